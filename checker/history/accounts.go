@@ -19,16 +19,17 @@ import (
 // single registers (prepare.go, narrow.go) do not apply to such an object, so its search is
 // slower, but equally exact.
 
-// accounts is the sequential specification of a set of keys that transfers connect. Its state is an
-// index into states.
+// accounts is the sequential specification of a set of bank accounts: keys that transfers connect,
+// and that must therefore be checked together. A state is a number that stands for the values of
+// all the keys.
 type accounts struct {
 	register *register               // register interns the values and executes single-key operations.
 	keys     []string                // keys is sorted.
 	states   vectorInterner[valueID] // states interns vectors with one value for each of keys.
 }
 
-// accountsInput is an operation on accounts with its response, in the form that porcupine passes to
-// the step function.
+// accountsInput is an operation on bank accounts together with its response, in the form that the
+// linearizability checker Porcupine passes to the model.
 type accountsInput struct {
 	registerInput
 	key, to       int // key and to are indices into accounts.keys.
@@ -89,12 +90,12 @@ func parseBalance(v Value) (int64, bool) {
 }
 
 // searchLazily is a fast but incomplete search, which reports whether it found a linearization. It
-// places indeterminate operations only in short runs, directly before an operation on a common key
-// whose response is impossible without them.
+// tries operations with an unknown outcome only a few at a time, directly before an operation on a
+// common key whose response is impossible without them.
 //
 // Transfers commute unless an account runs out of money, so a linearizable history nearly always
-// has such a linearization. The complete search places k indeterminate operations early, and may
-// try 2^k subsets of them before a response refutes its choice.
+// has such a linearization. The complete search, by contrast, may try all 2^k subsets of k such
+// operations.
 func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b *budget) bool {
 	numOK := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
 	for maxRun := 1; maxRun < len(ops)-numOK && !b.exhausted(); maxRun *= 2 {
@@ -105,22 +106,26 @@ func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b
 	return false
 }
 
-// lazyState is the state of the search in accounts.searchLazily.
+// lazyState is the state of the fast, incomplete search for a linearization of bank transfers,
+// which uses operations with an unknown outcome only where a response needs them.
 type lazyState struct {
 	// state is the state of the accounts after all operations linearized so far.
 	state int
 	// afterLastOK is the state of the accounts after the last operation with the outcome OK.
 	afterLastOK int
-	// runLength counts the indeterminate operations linearized since afterLastOK.
+	// runLength counts the operations with an unknown outcome that have been linearized since the
+	// last successful one.
 	runLength int
-	// sharedKeys is the intersection of the keyBits of those indeterminate operations.
+	// sharedKeys is a bit set of the keys that are common to all operations with an unknown outcome
+	// linearized since the last successful one.
 	sharedKeys uint64
 	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
 	remainingOK int
 }
 
-// lazyModel returns the porcupine model for searchLazily. The history has numOK operations with the
-// outcome OK, and the model allows at most maxRun indeterminate operations before each.
+// lazyModel returns the Porcupine model for the fast, incomplete search. The history has numOK
+// successful operations, and the model allows at most maxRun operations with an unknown outcome
+// before each.
 func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	step := func(at lazyState, in accountsInput) (bool, lazyState) {
 		if at.remainingOK == 0 { // All responses are explained, so the remaining order is irrelevant.
@@ -143,12 +148,13 @@ func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	return newPorcupineModel(lazyState{sharedKeys: math.MaxUint64, remainingOK: numOK}, step, func(at lazyState) int { return at.state })
 }
 
-// searchModel implements specification.
+// searchModel returns the model of the accounts that Porcupine uses to search for a linearization.
 func (s *accounts) searchModel() porcupine.Model {
 	return newPorcupineModel(0, s.apply, func(state int) int { return state })
 }
 
-// displayModel implements specification.
+// displayModel returns the Porcupine model for the HTML visualization, which shows each state as a
+// list of account balances.
 func (s *accounts) displayModel(render func(i18n.Message) string) porcupine.Model {
 	model := s.searchModel()
 	model.DescribeState = func(state any) string {
@@ -161,7 +167,8 @@ func (s *accounts) displayModel(render func(i18n.Message) string) porcupine.Mode
 	return model
 }
 
-// input implements specification. It converts op to an accountsInput.
+// input converts an operation and its response to the form that the Porcupine model of the accounts
+// takes, with keys replaced by their indices.
 func (s *accounts) input(op *Operation) any {
 	in := accountsInput{registerInput: s.register.input(op).(registerInput), amount: op.Amount, readKey: -1, indeterminate: op.Outcome == Info}
 	place := func(key string) int {
@@ -184,7 +191,7 @@ func spansKeys(ops History) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Transfer || op.Key != ops[0].Key })
 }
 
-// mayChangeState reports whether the operation changed its object, or may have.
+// mayChangeState reports whether the operation changed the stored data, or may have.
 func (o *Operation) mayChangeState() bool {
 	switch o.Kind {
 	case Read:
@@ -195,8 +202,8 @@ func (o *Operation) mayChangeState() bool {
 	return o.Outcome != Fail
 }
 
-// objectRoots maps each key to the smallest key that transfers connect it with, which may be the
-// key itself. Keys with the same root form one object.
+// objectRoots groups the keys that bank transfers connect, directly or indirectly, because they
+// must be checked together. It maps each key to the smallest key of its group.
 func (h History) objectRoots() map[string]string {
 	first, keys := make(map[string]string), h.Keys()
 	for _, key := range keys {
@@ -252,8 +259,9 @@ func (h History) objectHistory(key string) History {
 	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] != objects[key] })
 }
 
-// WithoutKey returns a copy of h without the operations on the given key and on all keys that
-// transfers connect it with. Checking the result finds the next violated key.
+// WithoutKey returns a copy of h without the operations on the given key and on all keys that bank
+// transfers connect it with. After a violation on that key, checking the copy finds violations on
+// other keys.
 func (h History) WithoutKey(key string) History {
 	objects := h.objectRoots()
 	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] == objects[key] })

@@ -67,7 +67,8 @@ type causalChecker struct {
 	writes map[string][]int
 	// reads lists the reads whose write is known.
 	reads []readFrom
-	// edges holds each operation's outgoing edges in the causal order, which binds all sessions.
+	// edges holds each operation's outgoing edges in the causal order, which all sessions must
+	// respect.
 	edges [][]edge
 }
 
@@ -134,11 +135,13 @@ func (c *causalChecker) addSessionEdges() {
 
 // contradiction is the evidence that a history violates causal memory.
 type contradiction struct {
-	// cycle is a short cycle in order. It is empty if stalePath is set.
+	// cycle is a short cycle of "must precede" edges between operations. It is empty if the
+	// evidence is a stale read of an initial value instead.
 	cycle []edge
-	// stalePath leads from a write to a read of the same key that returned the initial value.
+	// stalePath is a chain of "must precede" edges from a write to a read of the same key that
+	// nevertheless returned the initial value.
 	stalePath []edge
-	// order is the relation in which the cycle or path was found.
+	// order is the "must precede" relation on operations in which the violation was found.
 	order *partialOrder
 }
 
@@ -194,7 +197,8 @@ func (c *causalChecker) checkSession(reads []readFrom) *contradiction {
 	}
 }
 
-// shortestCycle returns a cycle of low cycleWeight. The relation must have a cycle.
+// shortestCycle returns a cycle of the relation that is short to explain, preferring direct edges
+// to inferred ones. The relation must have a cycle.
 func (o *partialOrder) shortestCycle() []edge {
 	component := cycles.Components(o.edges, edge.target)
 	var closing []edge
@@ -206,8 +210,9 @@ func (o *partialOrder) shortestCycle() []edge {
 	return lightestCycle(closing, func(l edge) []edge { return o.path(l.to, l.from) }, cycleWeight)
 }
 
-// cycleWeight estimates how long the explanation of a cycle is. An inferred edge counts three times
-// as much as a direct one, because it needs a justification of its own.
+// cycleWeight estimates how long the explanation of a cycle in the causal order would be. An edge
+// that was inferred from a read counts three times as much as a direct one, because it needs a
+// justification of its own.
 func cycleWeight(cycle []edge) int {
 	n := 0
 	for _, l := range cycle {
@@ -219,8 +224,8 @@ func cycleWeight(cycle []edge) int {
 	return n
 }
 
-// counterexample returns the operations on the contradiction's cycle or path, together with those
-// that justify its inferred edges.
+// counterexample returns the operations that prove the violation of causal consistency: those on
+// the offending cycle or path, and those from which its edges were inferred.
 func (w *contradiction) counterexample(c *causalChecker) History {
 	rests, expanded := []int{}, map[edge]bool{}
 	pending := slices.Concat(w.cycle, w.stalePath)
@@ -236,8 +241,9 @@ func (w *contradiction) counterexample(c *causalChecker) History {
 	return c.operationsAt(rests)
 }
 
-// justification returns the path from the source of the inferred edge l to the read from which l
-// was inferred. The path uses only edges of earlier rounds.
+// justification shows why the edge l between two writes was inferred. It returns the path from the
+// earlier write to the read that returned the later write, using only edges that were known before
+// l.
 func (w *contradiction) justification(l edge) []edge {
 	earlier := partialOrder{edges: make([][]edge, len(w.order.edges))}
 	for i, out := range w.order.edges {
@@ -250,8 +256,8 @@ func (w *contradiction) justification(l edge) []edge {
 	return earlier.path(l.from, l.read)
 }
 
-// explain describes the contradiction. For a cycle with inferred edges, it has one sentence for
-// each of those and one for each run of direct edges.
+// explain describes the violation of causal consistency. For a cycle, it has one sentence for each
+// edge that was inferred from a read, and one for each stretch of direct causal edges.
 func (w *contradiction) explain(c *causalChecker) i18n.Message {
 	if len(w.cycle) == 0 {
 		return i18n.New("history.causal.initial-value", "Events", c.describePath(w.stalePath))

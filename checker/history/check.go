@@ -12,23 +12,24 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// DefaultMaxSteps is the default of Options.MaxSteps. In the worst case, that many steps on one key
-// take a few seconds and a gigabyte of memory.
+// DefaultMaxSteps is the default limit on the steps of the search for a linearization of one key.
+// In the worst case, that many steps take a few seconds and a gigabyte of memory.
 const DefaultMaxSteps = 5_000_000
 
-// firstPassDivisor sets the step limit of a quick first search: MaxSteps / firstPassDivisor. Check
-// runs that search on every key before it spends the full limit on any.
+// firstPassDivisor divides the limit on search steps to give the limit for a quick first search.
+// Every key gets that quick search before the full limit is spent on any.
 const firstPassDivisor = 50
 
-// lazySearchDivisor sets the additional steps that accounts.searchLazily may use: the remaining
-// steps divided by lazySearchDivisor.
+// lazySearchDivisor sets the step limit of the fast, incomplete search that is tried first on bank
+// transfers. It gets the remaining search steps divided by this number, as an extra allowance.
 const lazySearchDivisor = 4
 
 // Options configures [Check], [CheckSequential] and [LinearizationPoints]. The zero value
 // selects the defaults.
 type Options struct {
-	// MaxSteps limits the search on each key. One step tests whether one operation can come next.
-	// Unlike a timeout, the limit gives the same result on every machine. 0 means DefaultMaxSteps.
+	// MaxSteps limits the search for a valid order of the operations on each key. One step tests
+	// whether one operation can come next. Unlike a timeout, the limit gives the same result on
+	// every machine. 0 means DefaultMaxSteps.
 	MaxSteps int
 	// Clock is the unit of the history's times.
 	Clock Clock
@@ -59,7 +60,8 @@ type Result struct {
 	// Explanation describes the violation, or says why Status is Unknown. It is empty if Status
 	// is Holds.
 	Explanation i18n.Message
-	// Levels has the result for each of [Levels], if the model is checked for isolation.
+	// Levels has the result for each isolation level, from the weakest to the strictest. It is set
+	// only for histories of transactions.
 	Levels []LevelResult
 	// Exercised counts the reads or ordering constraints that could have revealed a violation. If
 	// it is 0, the property holds vacuously. The checks of linearizability and of sequential
@@ -125,8 +127,8 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	return result, nil
 }
 
-// checkObject checks whether the operations on one object are linearizable. It returns Unknown if
-// the budget runs out first.
+// checkObject checks whether the operations on one object (a key, or keys that transfers connect)
+// are linearizable. It returns Unknown if the budget of search steps runs out first.
 func checkObject(ops History, b *budget) verdict.Status {
 	if b.exhausted() {
 		return verdict.Unknown
@@ -147,8 +149,9 @@ func checkObject(ops History, b *budget) verdict.Status {
 	return verdict.Violated
 }
 
-// toPorcupineHistory prepares the operations on one object for the search. It returns the object's
-// specification, the prepared operations, and the same operations in porcupine's form.
+// toPorcupineHistory prepares the operations on one object for the linearizability checker
+// Porcupine. It returns the object's sequential specification, the simplified operations, and the
+// same operations in Porcupine's form.
 func toPorcupineHistory(ops History) (specification, History, []porcupine.Operation) {
 	prepared := sortByInvocation(prepare(ops))
 	c := newSpecification(prepared)

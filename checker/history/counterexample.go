@@ -46,8 +46,8 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 	return offender, sortByInvocation(restored)
 }
 
-// sortedByReturn returns the operations with the outcome OK, sorted by return time. Only their
-// responses can reveal a violation.
+// sortedByReturn returns the successful operations, sorted by return time. Only their responses can
+// reveal a violation.
 func sortedByReturn(ops History) History {
 	known := slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome != OK })
 	slices.SortFunc(known, func(a, b Operation) int { return compareReturns(&a, &b) })
@@ -59,8 +59,9 @@ func compareReturns(a, b *Operation) int {
 	return cmp.Or(cmp.Compare(a.Return, b.Return), cmp.Compare(a.ID, b.ID))
 }
 
-// prefixUntil returns the history as it was known when the operation last returned. Operations that
-// were still in flight become indeterminate. Later and failed operations are omitted.
+// prefixUntil returns the history as it was known at the moment when the given operation returned.
+// Operations that were still in flight get an unknown outcome. Later and failed operations are
+// omitted.
 func prefixUntil(ops History, last Operation) History {
 	var part History
 	for _, op := range ops {
@@ -75,9 +76,9 @@ func prefixUntil(ops History, last Operation) History {
 	return part
 }
 
-// reduce removes operations from part for as long as the removal is sound and the rest is still not
-// linearizable. It never removes the operation with the ID offender. The method is delta debugging
-// (Zeller and Hildebrandt, 2002).
+// reduce shrinks a history that is not linearizable by delta debugging (Zeller and Hildebrandt,
+// 2002). It removes operations for as long as the rest still proves the violation. It never removes
+// the operation whose ID is `offender`.
 func reduce(part History, offender int, b *budget) History {
 	for {
 		before := len(part)
@@ -93,8 +94,9 @@ func reduce(part History, offender int, b *budget) History {
 	}
 }
 
-// groupByValue groups operation IDs by the value that the operations write or observe. Removing all
-// operations on a value is sound, whereas removing only its write is not.
+// groupByValue groups operation IDs by the value that the operations write or observe, for
+// shrinking a counterexample. All operations on a value can be removed together, whereas removing
+// only its write would create a false violation.
 func groupByValue(part History) [][]int {
 	var byValue grouping[Value]
 	for i := range part {
@@ -138,9 +140,9 @@ func singletonGroups(part History) [][]int {
 	return groups
 }
 
-// removeGroups tries to remove consecutive groups of operations from part, first many at a time and
-// then fewer. It keeps each removal that is sound and leaves a violation, and returns the remaining
-// operations.
+// removeGroups shrinks a counterexample by trying to remove the given groups of operations, first
+// many groups at a time and then fewer. It keeps each removal after which the rest still proves the
+// violation, and returns the remaining operations.
 func removeGroups(part History, offender int, groups [][]int, b *budget) History {
 	for size := max(1, len(groups)/2); ; size /= 2 {
 		for from := 0; from < len(groups); {
@@ -159,8 +161,8 @@ func removeGroups(part History, offender int, groups [][]int, b *budget) History
 	}
 }
 
-// withoutGroups returns the operations of part whose IDs are in none of the groups. The operation
-// with the ID offender is always kept.
+// withoutGroups returns the given operations except those whose IDs are in one of the groups. The
+// operation whose ID is `offender` is always kept.
 func withoutGroups(part History, groups [][]int, offender int) History {
 	removed := make(map[int]bool)
 	for _, group := range groups {
@@ -171,11 +173,12 @@ func withoutGroups(part History, groups [][]int, offender int) History {
 	return slices.DeleteFunc(slices.Clone(part), func(op Operation) bool { return removed[op.ID] })
 }
 
-// isSoundReduction reports whether a violation in rest, which is a subset of part, proves a
-// violation in part. That is so if rest does not depend on any removed operation.
+// isSoundReduction reports whether a counterexample may be shrunk from the operations `part` to
+// their subset `rest`. It may if a violation in the subset proves one in the whole, which is so if
+// no remaining operation depends on a removed one.
 //
-// An operation that only reads can always be removed. By the lemma at dropUnobservedWrites, a write
-// can be removed if rest does not observe its value and dependsOnUnobservedWrites(rest) is false.
+// A read can always be removed. A write can if the subset never observes its value and has no
+// append or failed CAS; see the lemma at dropUnobservedWrites.
 func isSoundReduction(part, rest History) bool {
 	if isQueueOrLock(part) {
 		return isSoundQueueOrLockReduction(part, rest)

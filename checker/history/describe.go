@@ -17,7 +17,7 @@ import (
 // Clock is the unit of the times in a history. It affects only how explanations state times.
 type Clock int
 
-// The clocks.
+// The units in which the times of a history can be given.
 const (
 	// Nanoseconds means that times are nanoseconds since the start of the run.
 	Nanoseconds Clock = iota
@@ -29,7 +29,8 @@ const (
 	StepNumbers
 )
 
-// TicksPerStep is the number of time units in one step of the clock [StepNumbers].
+// TicksPerStep is how many units of history time one step of the model checker spans. The model
+// checker has no clock, so its histories use step numbers scaled by this factor as times.
 const TicksPerStep = 1 << 20
 
 // at returns a phrase for the time t, such as "at 7.0 s", "in line 12" or "in step 3".
@@ -64,8 +65,9 @@ func (c Clock) interval(op *Operation) i18n.Message {
 	return i18n.New("history.time.between", "From", time.Duration(op.Invoke), "To", time.Duration(op.Return))
 }
 
-// when is like interval, but gives only the invocation time of an operation that was so short
-// that its return time is less than 1% later.
+// when returns a phrase for when op happened, such as "between 12 ms and 14 ms". For a successful
+// operation that was so short that its two times differ by less than 1%, it gives only the
+// invocation time.
 func (c Clock) when(op *Operation) i18n.Message {
 	if c == Nanoseconds && op.Outcome == OK && op.Return-op.Invoke < op.Invoke/100 {
 		return c.at(op.Invoke)
@@ -220,7 +222,8 @@ func (o *Operation) DescribeRequest() i18n.Message {
 	return i18n.New("history.request."+string(o.Kind), "Key", key, "Value", o.In.describe())
 }
 
-// maxShownReplyBytes is the length at which DescribeResponse cuts off the reply to a Request.
+// maxShownReplyBytes is the length at which a Maelstrom program's JSON reply is cut off when an
+// operation is described to the user.
 const maxShownReplyBytes = 160
 
 // DescribeResponse returns a short description of the response that the client received, such as

@@ -45,7 +45,8 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 	return result, nil
 }
 
-// checkObject checks the late reads of one object, and records the outcome in result. The
+// checkObject checks that the reads of one key agree once writes and faults have stopped for long
+// enough, and records the outcome in result. Keys that transfers connect are passed together. The
 // operations must be sorted by invocation.
 func (o *EventualOptions) checkObject(ops History, result *Result) {
 	quiet := o.FaultsEnd
@@ -81,8 +82,8 @@ func (o *EventualOptions) checkObject(ops History, result *Result) {
 	}
 }
 
-// mayReadIndeterminateWrite reports whether the result of read may come from an indeterminate
-// operation in ops.
+// mayReadIndeterminateWrite reports whether the given read may have returned the effect of an
+// operation whose outcome is unknown, such as a write that timed out.
 func mayReadIndeterminateWrite(ops History, read *Operation) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool {
 		v, writes := op.writtenValue()
@@ -90,8 +91,9 @@ func mayReadIndeterminateWrite(ops History, read *Operation) bool {
 	})
 }
 
-// wasWritten reports whether an operation in ops wrote the result of read, or each of its siblings.
-// It returns true if ops has an append or a transfer, because those compute new values.
+// wasWritten reports whether some operation wrote the value that the given read returned. If the
+// read returned several concurrent versions, each must have been written. It always returns true if
+// there is an append or a transfer, because those compute new values.
 func wasWritten(ops History, read *Operation) bool {
 	return !slices.ContainsFunc(read.Out.Siblings(), func(sibling Value) bool {
 		return !slices.ContainsFunc(ops, func(op Operation) bool {

@@ -13,7 +13,7 @@ import (
 type explainer struct {
 	// ops holds all operations on the object.
 	ops History
-	// counterexample is the subset of ops that proves the violation.
+	// counterexample is a small subset of the operations that is enough to prove the violation.
 	counterexample History
 	// offender is the first operation whose response no linearization explains.
 	offender *Operation
@@ -51,8 +51,9 @@ func (e *explainer) event(op *Operation) i18n.Message {
 	return describeEvent(op, e.key, e.clock.when(op))
 }
 
-// listCounterexample returns the general explanation, which lists the last few operations of
-// the counterexample with their exact intervals.
+// listCounterexample returns the fallback explanation of a linearizability violation, for when no
+// well-known anomaly fits. It lists the last few operations of the counterexample with their exact
+// intervals.
 func (e *explainer) listCounterexample() i18n.Message {
 	const maxListed = 6
 	var others []i18n.Message
@@ -82,8 +83,9 @@ func writersOf(ops History, v Value) History {
 	return writers
 }
 
-// unwrittenValue explains the violation if the offender observed a value that no client wrote,
-// or whose only write failed.
+// unwrittenValue explains a linearizability violation in which an operation observed a value that
+// no client wrote, or whose only write failed. It returns the empty message if that is not what
+// happened.
 func (e *explainer) unwrittenValue(observed Value) i18n.Message {
 	if !observed.Present || len(writersOf(e.ops, observed)) > 0 {
 		return i18n.Message{}
@@ -97,8 +99,8 @@ func (e *explainer) unwrittenValue(observed Value) i18n.Message {
 	return i18n.New("history.unwritten-value", "Event", e.event(e.offender))
 }
 
-// futureRead explains the violation if every write of the observed value began after the
-// offender had returned.
+// futureRead explains a linearizability violation in which an operation observed a value before any
+// write of that value had begun. It returns the empty message if that is not what happened.
 func (e *explainer) futureRead(observed Value) i18n.Message {
 	if !observed.Present {
 		return i18n.Message{}
@@ -120,16 +122,18 @@ func (e *explainer) futureRead(observed Value) i18n.Message {
 		"Writer", clientName(first), "Value", observed.describe(), "At", e.clock.at(first.Invoke))
 }
 
-// writtenBefore reports whether every write of v that the offender could have observed had
-// finished before op was invoked. That is trivially true of the initial value.
+// writtenBefore reports whether v is certainly older than op: every write of v that the violating
+// operation could have observed had finished before op was invoked. That is trivially true of the
+// initial value.
 func (e *explainer) writtenBefore(v Value, op *Operation) bool {
 	return !slices.ContainsFunc(writersOf(e.ops, v), func(w Operation) bool {
 		return w.Invoke <= e.offender.Return && (w.Outcome != OK || w.Return >= op.Invoke)
 	})
 }
 
-// staleRead explains the violation if a completed write had replaced the observed value before
-// the offender was invoked. If the offender is a CAS, the anomaly is called a lost update.
+// staleRead explains a linearizability violation in which an operation observed a value that a
+// completed write had already replaced. For a CAS, the anomaly is called a lost update. It returns
+// the empty message if that is not what happened.
 func (e *explainer) staleRead(observed Value) i18n.Message {
 	for i := range e.counterexample {
 		w := &e.counterexample[i]
@@ -152,8 +156,9 @@ func (e *explainer) staleRead(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// readOlderThanEarlierRead explains the violation if an operation that had returned before the
-// offender was invoked observed a newer value.
+// readOlderThanEarlierRead explains a linearizability violation in which an operation observed an
+// older value than one that had returned before it began. It returns the empty message if that is
+// not what happened.
 func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
 	for i := range e.counterexample {
 		r := &e.counterexample[i]
@@ -170,8 +175,9 @@ func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// revertedValue explains the violation if clients saw the observed value, then a different
-// value, and then the first value again, although it was written at most once.
+// revertedValue explains a linearizability violation in which clients saw a value, then a different
+// one, and then the first again, although it was written at most once. It returns the empty message
+// if that is not what happened.
 func (e *explainer) revertedValue(observed Value) i18n.Message {
 	if len(writersOf(e.ops, observed)) > 1 {
 		return i18n.Message{}
@@ -191,8 +197,9 @@ func (e *explainer) revertedValue(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// lostAppend explains the violation if the observed value lacks a text whose append had finished
-// before the offender was invoked, and no write can have replaced the value since.
+// lostAppend explains a linearizability violation in which an operation observed a value that lacks
+// an earlier, completed append, although no write can have replaced the value since. It returns the
+// empty message if that is not what happened.
 func (e *explainer) lostAppend(observed Value) i18n.Message {
 	for _, a := range e.counterexample {
 		if a.Kind != Append || a.Outcome != OK || a.Return >= e.offender.Invoke || strings.Contains(observed.Text, a.In.Text) {
@@ -208,8 +215,9 @@ func (e *explainer) lostAppend(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// invalidDequeue explains the violation if the dequeued element was never enqueued, was enqueued
-// only later, or had already been dequeued.
+// invalidDequeue explains a linearizability violation in which the dequeued element was never
+// enqueued, was enqueued only later, or had already been dequeued. It returns the empty message if
+// that is not what happened.
 func (e *explainer) invalidDequeue() i18n.Message {
 	var enqueues, dequeues []*Operation
 	for i := range e.ops {
@@ -234,8 +242,8 @@ func (e *explainer) invalidDequeue() i18n.Message {
 	return i18n.Message{}
 }
 
-// releaseWithoutAcquire explains the violation if the offender released a lock that its session
-// had never acquired.
+// releaseWithoutAcquire explains a linearizability violation in which a session released a lock
+// that it had never acquired. It returns the empty message if that is not what happened.
 func (e *explainer) releaseWithoutAcquire() i18n.Message {
 	if slices.ContainsFunc(e.ops, func(op Operation) bool {
 		return op.Kind == Acquire && op.Outcome != Fail && op.Session == e.offender.Session && op.Invoke <= e.offender.Return
@@ -245,8 +253,9 @@ func (e *explainer) releaseWithoutAcquire() i18n.Message {
 	return i18n.New("history.lock.never-acquired", "Event", e.event(e.offender))
 }
 
-// invalidAcquire explains the violation if the offender got a lower fencing token than an earlier
-// acquire, or got the lock although an earlier holder had not released it.
+// invalidAcquire explains a linearizability violation in which a client acquired a lock that was
+// still held, or got a lower fencing token than an earlier holder. It returns the empty message if
+// that is not what happened.
 func (e *explainer) invalidAcquire() i18n.Message {
 	for _, earlier := range e.counterexample {
 		if earlier.Kind != Acquire || earlier.Outcome != OK || earlier.Return >= e.offender.Invoke {

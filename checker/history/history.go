@@ -19,17 +19,19 @@ type Kind string
 const (
 	// Read returns the key's value.
 	Read Kind = "read"
-	// Write replaces the key's value by In. A write of the absent Value deletes the key.
+	// Write replaces the key's value by Operation.In. Writing the zero Value deletes the key.
 	Write Kind = "write"
-	// CAS (compare-and-set) replaces the key's value by In if the value equals Expected.
+	// CAS (compare-and-set) replaces the key's value by Operation.In if the value equals
+	// Operation.Expected.
 	CAS Kind = "cas"
-	// Append adds In to the end of the value; an absent value counts as "".
+	// Append adds the text in Operation.In to the end of the key's value; a missing value counts as
+	// "".
 	Append Kind = "append"
 	// Transfer subtracts Amount from the integer in Key and adds it to the integer in To. It is
 	// refused if Key would become negative or if either key holds something other than an integer.
 	// An absent value counts as 0. If ReadKey is set, the transfer atomically reads that key too.
 	Transfer Kind = "transfer"
-	// Enqueue adds In to the end of a FIFO queue.
+	// Enqueue adds the element in Operation.In to the end of a FIFO queue.
 	Enqueue Kind = "enqueue"
 	// Dequeue removes and returns the oldest element, or the absent Value if the queue is empty.
 	Dequeue Kind = "dequeue"
@@ -37,10 +39,11 @@ const (
 	Acquire Kind = "acquire"
 	// Release frees a lock that the session holds.
 	Release Kind = "release"
-	// Txn is a transaction, which should execute its MicroOps atomically.
+	// Txn is a transaction: a list of reads and writes that should be executed atomically.
 	Txn Kind = "transaction"
-	// Request is a request to a Maelstrom program. In holds the JSON of the request, and Out the
-	// JSON of the reply. No Model supports this kind; package workloads checks such operations.
+	// Request is a raw request to an external program that speaks Maelstrom's protocol.
+	// Operation.In holds the JSON of the request, and Operation.Out that of the reply. No Model
+	// supports this kind; package workloads checks such operations.
 	Request Kind = "request"
 )
 
@@ -48,10 +51,10 @@ const (
 // Jepsen's completion types.
 type Outcome string
 
-// The outcomes.
+// The possible outcomes of a client operation.
 const (
-	// OK means that the operation was executed exactly once, between Invoke and Return, with the
-	// result in Out or Swapped.
+	// OK means that the operation was executed exactly once, between its invocation and its return,
+	// and that its recorded result is valid.
 	OK Outcome = "ok"
 	// Fail means that the operation did not take effect and never will.
 	Fail Outcome = "fail"
@@ -60,20 +63,20 @@ const (
 	Info Outcome = "info"
 )
 
-// Never is the Return of an operation whose client never got a reply. It is allowed only
-// with the outcome Info.
+// Never is the return time of an operation whose client never got a reply. It is allowed only if
+// the outcome is unknown (Info).
 const Never int64 = math.MaxInt64
 
 // Value is the content of a key. The zero Value is absent: the key was never written, or was
 // deleted. An absent value differs from a present empty string.
 type Value struct {
-	// Text is the content. It is "" if the value is absent.
+	// Text is the string that the key holds. It is "" if the key does not exist.
 	Text string
-	// Present is false if the value is absent.
+	// Present is false if the key was never written or has been deleted.
 	Present bool
 }
 
-// Some returns the present Value with the given text.
+// Some returns the Value of a key that exists and holds the given text.
 func Some(text string) Value { return Value{Text: text, Present: true} }
 
 // String returns the text in quotes, or "null" if the value is absent.
@@ -86,7 +89,8 @@ func (v Value) String() string {
 
 // Operation is one request of a client together with its response.
 type Operation struct {
-	// ID identifies the operation within its history. Negative IDs are for [InitialWrites].
+	// ID identifies the operation within its history. Negative IDs are reserved for the artificial
+	// writes that set the keys' initial values.
 	ID int
 	// Session identifies the client, like Jepsen's process. Operations of a session may overlap.
 	Session uint64
@@ -94,7 +98,8 @@ type Operation struct {
 	Client string
 	// Node is the name of the node that received the request, or "" if it is unknown.
 	Node string
-	// Side is the side of the network partition that Node was on, or "" if it is unknown.
+	// Side is the name of the client's group, usually the side of a network partition that it was
+	// on. It is "" if unknown.
 	Side string
 	// Key is the key that the operation acts on. It may be "" in a history of a single object.
 	Key string
@@ -111,10 +116,11 @@ type Operation struct {
 	// MicroOps lists the reads and writes of a Txn in order. Unless the outcome is OK, the results
 	// of the reads are unknown and their Out is empty.
 	MicroOps []MicroOp
-	// ReadKey is a third key that a Transfer reads, or "" if it reads none.
+	// ReadKey is a third account that a bank transfer reads in the same transaction, or "" if it
+	// reads none.
 	ReadKey string
-	// Out is the result of a Read, Dequeue or Acquire with the outcome OK. For a Transfer that
-	// moved its amount, it is the value of ReadKey.
+	// Out is the result of a successful Read, Dequeue or Acquire. For a bank transfer that moved
+	// its amount, it is the value of the third account that the transfer read, if any.
 	Out Value
 	// Swapped is true if a CAS replaced the value or a Transfer moved the amount. A CAS whose
 	// comparison failed has the outcome OK and Swapped false, which says something about the
@@ -214,9 +220,9 @@ func (h History) idSet() map[int]bool {
 	return ids
 }
 
-// SplitTransactions separates the transactions of h from its other operations, because the two
-// are checked against different models. Operations of kind Request are in neither result. If h
-// has no transactions or requests, single is h itself and not a copy.
+// SplitTransactions separates the transactions of h from its other operations, because the two are
+// checked against different models. Raw Maelstrom requests are in neither result. If h has no
+// transactions or such requests, the first result is h itself and not a copy.
 func (h History) SplitTransactions() (single, transactions History) {
 	isTxnOrRequest := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
 	if !slices.ContainsFunc(h, isTxnOrRequest) {
@@ -234,8 +240,8 @@ func (h History) SplitTransactions() (single, transactions History) {
 // [Operation.Validate] rejects.
 func (h History) Validate() error { return h.validateEach("operation", (*Operation).Validate) }
 
-// validateEach returns an error for the first operation that has a duplicate ID or that validate
-// rejects. The error calls the operation by the given noun.
+// validateEach returns an error for the first operation that has a duplicate ID or that the given
+// function rejects. The error refers to it by `noun`, such as "transaction".
 func (h History) validateEach(noun string, validate func(*Operation) error) error {
 	seen := make(map[int]struct{}, len(h))
 	for i := range h {
@@ -321,8 +327,8 @@ func (o *Operation) returnsValue() bool {
 	return o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire
 }
 
-// hasReadThirdKey reports whether the operation is a successful Transfer that returned the value of
-// its ReadKey.
+// hasReadThirdKey reports whether the operation is a successful bank transfer that also read a
+// third account and returned its value.
 func (o *Operation) hasReadThirdKey() bool { return o.Kind == Transfer && o.ReadKey != "" && o.Swapped }
 
 // expectedKinds lists the valid kinds for error messages.
@@ -364,7 +370,8 @@ func InitialWrites(values map[string]Value, history History) History {
 	return writes
 }
 
-// isInitialWrite reports whether the operation was created by InitialWrites.
+// isInitialWrite reports whether the operation is an artificial write that sets a key's initial
+// value before the history begins.
 func (o *Operation) isInitialWrite() bool { return o.ID < 0 }
 
 // WhyVacuous explains why no response in h could violate the model, for example because nothing

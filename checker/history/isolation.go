@@ -132,7 +132,9 @@ type finding struct {
 	Explanation    i18n.Message
 }
 
-// checkTransactions implements Check for the models append, rw-register and set.
+// checkTransactions checks a history of transactions on lists, registers or sets against all
+// isolation levels. The overall status is that of the level that the options select, by default the
+// strictest.
 func checkTransactions(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	if err := validateTransactions(history); err != nil {
 		return Result{}, err
@@ -258,7 +260,7 @@ func validateTransactions(history History) error {
 // element identifies one write by its key and the value that was written or appended.
 type element struct{ key, text string }
 
-// txnName returns the short name of transaction i, such as "T7".
+// txnName returns the short name, such as "T7", of the transaction with index i.
 func (t *isolationChecker) txnName(i int) string { return fmt.Sprintf("T%d", t.txns[i].ID) }
 
 // describeTxn names transaction i together with its client, as in "T7 (client 2)".

@@ -24,11 +24,14 @@ const (
 	rt
 )
 
-// dependency is an edge of the dependency graph: transaction from must precede transaction to.
+// dependency is an edge of the dependency graph: the transaction `from` must precede the
+// transaction `to`. Both are indices.
 type dependency struct {
 	from, to int
 	kind     dependencyKind
-	// version is the version that the later transaction wrote (ww, rw) or read (wr). It is nil for rt.
+	// version is the version of a key that causes the dependency: the one that the later
+	// transaction wrote or, for a write-read dependency, read. It is nil for a real-time
+	// dependency.
 	version *version
 }
 
@@ -37,15 +40,16 @@ type dependencyGraph struct {
 	*isolationChecker
 	// orders holds the version order of each key, from which the edges were derived.
 	orders []versionOrder
-	// out holds the outgoing edges of each vertex. The first len(txns) vertices are the
-	// transactions. The others are points in time, which addRealTimeEdges adds.
+	// out holds the outgoing edges of each vertex. The first vertices are the transactions. Any
+	// others stand for points in time, and express real-time order with few edges.
 	out [][]dependency
-	// suffix is added to the names of cycles if the graph includes real-time or session order.
+	// suffix is "-realtime" or "-process" if the graph includes real-time or session order, and is
+	// then appended to the names of the anomalies found.
 	suffix Anomaly
 }
 
-// buildGraph returns the graph of the ww, wr and rw dependencies that the given version orders
-// imply.
+// buildGraph returns the graph of the write-write, write-read and read-write dependencies between
+// transactions that the given orders of each key's versions imply.
 func (t *isolationChecker) buildGraph(orders []versionOrder) *dependencyGraph {
 	g := &dependencyGraph{isolationChecker: t, orders: orders, out: make([][]dependency, len(t.txns))}
 	for _, order := range orders {
@@ -132,9 +136,9 @@ func (g *dependencyGraph) findCycle(kinds dependencyKind) *finding {
 	return g.shortestCycle(closing, kinds, component)
 }
 
-// shortestCycle returns, as an anomaly, the shortest cycle that starts with an edge of closing and
-// continues with edges of the given kinds. Every edge of closing must lie on such a cycle. It
-// returns nil if closing is empty.
+// shortestCycle returns, as an anomaly, the shortest dependency cycle that starts with one of the
+// candidate edges in `closing` and continues with edges of the given kinds. Every candidate must
+// lie on such a cycle. It returns nil if there are no candidates.
 func (g *dependencyGraph) shortestCycle(closing []dependency, kinds dependencyKind, component []int) *finding {
 	best := lightestCycle(closing, func(d dependency) []dependency { return g.shortestPath(d.to, d.from, kinds, component) }, g.countTxns)
 	if best == nil {
@@ -155,8 +159,8 @@ func (g *dependencyGraph) countTxns(path []dependency) int {
 	return n
 }
 
-// shortestPath returns the path between two vertices of one component that has the fewest
-// transactions and uses only edges of the given kinds. Such a path must exist.
+// shortestPath returns the path between two vertices of one strongly connected component that has
+// the fewest transactions and uses only edges of the given kinds. Such a path must exist.
 func (g *dependencyGraph) shortestPath(from, to int, kinds dependencyKind, component []int) []dependency {
 	came := map[int]dependency{}
 	var next []int // the vertices that are one transaction further away

@@ -15,13 +15,13 @@ import (
 // reveal the order of all versions, it builds a polygraph and searches for an order without a
 // forbidden cycle.
 
-// checkLevel checks whether some order of the versions satisfies an isolation level, and returns an
-// anomaly if none does.
+// checkLevel checks whether some order of each key's versions satisfies an isolation level, and
+// returns an anomaly if none does.
 //
 // The transactions of a real database mostly take effect in real-time order, and an order that
 // respects real time is quick to find. So checkLevel tries that first, but ignores the times of the
-// transactions in late, which are known to contradict real time. Each failed round adds more
-// transactions to that set.
+// transactions listed in `late`, which are known to contradict real time. Each failed round adds
+// more transactions to that set.
 func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, b *budget) (verdict.Status, *finding) {
 	kinds, fallback := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
 	switch level {
@@ -59,13 +59,14 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, 
 	return g.solve(kinds, fallback, b)
 }
 
-// maxRealTimeRounds limits how often checkLevel tries an order guided by real time before it falls
-// back to the general search.
+// maxRealTimeRounds limits how often the check of an isolation level tries to order the writes by
+// real time, which is fast, before it falls back to the general search.
 const maxRealTimeRounds = 5
 
-// solve searches for an order of the versions in which the edges of the given kinds form no
-// cycle. It solves each independent part of the graph separately. If there is no such order but
-// also no definite cycle, it reports the anomaly fallback.
+// solve searches for an order of each key's versions in which the dependencies of the given kinds
+// form no cycle. It solves each independent part of the graph separately. If every order has a
+// cycle but no single cycle is common to all, it reports the anomaly under the name given in
+// `fallback`.
 func (g *dependencyGraph) solve(kinds dependencyKind, fallback Anomaly, b *budget) (verdict.Status, *finding) {
 	if found := g.findCycle(kinds); found != nil {
 		return verdict.Violated, found
@@ -99,9 +100,9 @@ func (g *dependencyGraph) indicesOf(counterexample History) []int {
 	return places
 }
 
-// explainUnsolvable returns the anomaly for a set of transactions that no order of versions can
-// explain. It prefers a cycle that exists under every order, and otherwise reports a small subset
-// as the anomaly fallback.
+// explainUnsolvable describes the anomaly in a set of transactions for which every order of the
+// versions has a forbidden cycle. It prefers a cycle that exists under every order. Otherwise it
+// reports a small subset of the transactions, under the anomaly name given in `fallback`.
 func (g *dependencyGraph) explainUnsolvable(part []int, kinds dependencyKind, fallback Anomaly, b *budget) *finding {
 	if found := g.findCycle(kinds); found != nil {
 		return found
@@ -135,8 +136,9 @@ func (g *dependencyGraph) findLostUpdate() *finding {
 	return nil
 }
 
-// withRealTime returns a new graph in which real time adds rt edges and also orders versions that
-// the reads leave unordered. It ignores the times of the transactions whose IDs are in untimed.
+// withRealTime returns a new dependency graph that also respects real time: it orders transactions
+// that do not overlap, and versions that the reads leave unordered. It ignores the times of the
+// transactions whose IDs are in the set `untimed`.
 func (g *dependencyGraph) withRealTime(committed []bool, untimed map[int]bool) *dependencyGraph {
 	over := make([]int64, len(g.txns)) // the time by which each transaction had certainly taken effect
 	for i := range g.txns {
@@ -235,7 +237,10 @@ func (g *dependencyGraph) independentParts() [][]int {
 	return parts
 }
 
-// buildPolygraph returns the polygraph of the vertices in part, renumbered from 0. Dependencies of the given kinds become its edges, and the others its forbiddenBackPaths.
+// buildPolygraph turns the given vertices of the dependency graph, renumbered from 0, into a
+// polygraph: a graph with fixed edges and open choices between version orders. Dependencies of the
+// given kinds become its edges. Each other dependency only forbids a path in the opposite
+// direction.
 func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *polygraph {
 	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: kinds&rw != 0}
 	local := make(map[int]int, len(part))
@@ -275,8 +280,9 @@ func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *poly
 	return p
 }
 
-// findGSingle returns a cycle within part that has exactly one anti-dependency and exists under
-// every order of the versions, or nil if there is none.
+// findGSingle looks among the given transactions for Adya's anomaly G-single: a cycle with exactly
+// one anti-dependency. The cycle must exist under every order of the versions. It returns nil if
+// there is none.
 func (g *dependencyGraph) findGSingle(part []int, kinds dependencyKind) *finding {
 	if kinds&rw != 0 {
 		return nil // findCycle would have found such a cycle already.
@@ -294,11 +300,12 @@ func (g *dependencyGraph) findGSingle(part []int, kinds dependencyKind) *finding
 	return g.shortestCycle(closing, kinds, g.components(kinds|rw))
 }
 
-// maxIsolationShrinkTests limits the number of subsets that minimizeUnsolvable tests.
+// maxIsolationShrinkTests limits the number of subsets of transactions that are tested while
+// shrinking a counterexample to an isolation level.
 const maxIsolationShrinkTests = 2000
 
-// minimizeUnsolvable shrinks part to a small set of transactions that still no order of versions
-// explains, and reports that set as the given anomaly.
+// minimizeUnsolvable shrinks a set of transactions for which every order of the versions has a
+// forbidden cycle. It reports a small subset with the same property as the given anomaly.
 func (g *dependencyGraph) minimizeUnsolvable(anomaly Anomaly, part []int, kinds dependencyKind, b *budget) *finding {
 	again := b.withLimit(b.limit)
 	small := shrink.Minimize(part, func(part []int) bool {

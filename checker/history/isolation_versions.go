@@ -22,11 +22,13 @@ type isolationChecker struct {
 	model Model
 	// sessionOrder is true if the strictest level respects session order instead of real time.
 	sessionOrder bool
-	// writer maps each written element to its transaction.
+	// writer maps each written pair of key and value to the index of the transaction that wrote it.
 	writer map[element]int
-	// isFinalWrite is true for an element that is its transaction's last write to the key.
+	// isFinalWrite is true for a pair of key and value that is its transaction's last write to that
+	// key.
 	isFinalWrite map[element]bool
-	// numDependencies counts the edges of the dependency graph, for Result.Exercised.
+	// numDependencies counts the edges of the dependency graph. It is reported as a measure of how
+	// much the history tested.
 	numDependencies int
 }
 
@@ -146,7 +148,7 @@ func (t *isolationChecker) findDirtyRead() *finding {
 	return nil
 }
 
-// version is one state of a key, identified by the element whose write created it.
+// version is one state of a key, identified by the value whose write or append created it.
 type version struct {
 	element
 	writer  int   // writer is the index of the writing transaction, or initialWriter.
@@ -286,8 +288,8 @@ func (t *isolationChecker) versionOrders(committed []bool) ([]versionOrder, *fin
 // previous one. It is then enough to relate an element to the last reads that lack it and the first
 // reads that contain it.
 
-// setVersionOrders returns one version order for each set element that a committed transaction
-// added.
+// setVersionOrders infers version orders for a history of sets. It treats each element that a
+// committed transaction added as a key of its own, with the two versions "absent" and "present".
 func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 	reads := map[string][]txnRead{}
 	for r := range t.reads() {
@@ -312,10 +314,10 @@ func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 	return orders
 }
 
-// elementVersionOrders returns the version orders of the elements of one set. The reads must be
-// sorted by size. The map unseen holds the set's committed elements, and is modified. If two reads
-// each contain an element that the other lacks, it stops after those two elements, which form a
-// cycle.
+// elementVersionOrders returns, for each element of one set, its two versions "absent" and
+// "present" with the reads that saw each. The reads must be sorted by the size of their results.
+// The map `unseen` holds the set's committed elements, and is modified. If two reads each contain
+// an element that the other lacks, it stops after those two elements, which form a cycle.
 func (t *isolationChecker) elementVersionOrders(key string, unseen map[string]bool, reads []txnRead) []versionOrder {
 	var orders []versionOrder
 	link := func(text string, without, with []int) {
@@ -358,9 +360,9 @@ func (t *isolationChecker) elementVersionOrders(key string, unseen map[string]bo
 	return orders
 }
 
-// findDifference returns an element that only smaller contains, and one that only other contains.
-// Both results are "" if smaller is a subset of other. The set other must be at least as large as
-// smaller.
+// findDifference compares two sets, the second at least as large as the first. It returns an
+// element that only the first contains, and one that only the second contains. Both results are ""
+// if the first is a subset of the second.
 func findDifference(smaller, other []string) (lost, more string) {
 	in := func(list []string) map[string]bool {
 		all := make(map[string]bool, len(list))

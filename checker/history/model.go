@@ -95,8 +95,8 @@ func (m Model) ChecksLinearizability() bool {
 	return m.Property == propertyLinearizable || m.Property == ""
 }
 
-// HasSingleOpTxns reports whether the model represents every read and every add as a Txn of its
-// own. That is so for sets, counters and banks.
+// HasSingleOpTxns reports whether the model represents every read and every addition as a
+// transaction with only that operation. That is so for sets, counters and banks.
 func (m Model) HasSingleOpTxns() bool {
 	return m.Name == "set" || m.Name == "counter" || m.Name == "bank"
 }

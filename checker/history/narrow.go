@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// maxNarrowPasses limits the passes of narrowIntervals. Each pass propagates a time bound across
-// one more CAS in a chain. Fewer passes would still be correct, but would slow the search.
+// maxNarrowPasses limits how often the operations' time intervals are tightened before the search
+// for a linearization. Each pass propagates a time bound across one more CAS in a chain. Fewer
+// passes would still be correct, but would slow the search.
 const maxNarrowPasses = 8
 
 // narrowIntervals speeds up the search on a register by shortening the intervals of ops in place,
@@ -46,7 +47,8 @@ func narrowIntervals(ops History) {
 	}
 }
 
-// narrower holds the working state of narrowIntervals.
+// narrower tightens the time intervals of a register's operations where their values reveal their
+// order, which speeds up the search for a linearization.
 type narrower struct {
 	ops History
 	// written and observed give, for each operation, the writers of the value that it writes or
@@ -64,9 +66,11 @@ type valueWriters struct {
 }
 
 const (
-	// noWriter is returned by narrower.soleWriter if a value does not have exactly one writer.
+	// noWriter replaces the index of a value's writing operation if the value does not have exactly
+	// one.
 	noWriter = -1
-	// noBlock marks an operation in narrower.blockOf that belongs to no block.
+	// noBlock marks an operation that belongs to no block. A block is a value's only write together
+	// with all reads of that value.
 	noBlock = -1
 )
 
@@ -126,7 +130,8 @@ type block struct {
 	maxInvoke int64 // maxInvoke is the latest invocation time among the operations.
 }
 
-// listBlocks recomputes n.blocks and n.blockOf. If no operation writes the initial value, the reads
+// listBlocks groups the operations into blocks, each made of a value's only write and all reads of
+// that value, and computes their time bounds. If no operation writes the initial value, the reads
 // of that value form a block too, which precedes all others.
 func (n *narrower) listBlocks() {
 	n.blocks = n.blocks[:0]
@@ -156,9 +161,10 @@ func (n *narrower) listBlocks() {
 	}
 }
 
-// narrowBlocks shortens the interval of each operation to lie between the blocks that certainly
-// precede and follow its own block. It reports whether anything changed. A block certainly precedes
-// another if its minReturn is less than the other's maxInvoke.
+// narrowBlocks tightens the operations' time intervals, and reports whether anything changed. It
+// uses the fact that a value's only write and its reads form an uninterrupted block in any
+// linearization. If one operation of a block returned before one of another block was invoked, the
+// whole first block precedes the second.
 func (n *narrower) narrowBlocks() bool {
 	n.listBlocks()
 	reversed := make([]block, len(n.blocks)) // the same blocks with time running backwards
@@ -175,9 +181,9 @@ func (n *narrower) narrowBlocks() bool {
 	return changed
 }
 
-// latestBefore returns, for each block, the latest maxInvoke among the other blocks that certainly
-// precede it. It sweeps the blocks in the order of minReturn, and tracks the two latest values so
-// that it can exclude the block itself.
+// latestBefore returns, for each block (a value's only write with all its reads), the latest
+// invocation time in any other block that certainly precedes it. It sweeps the blocks in order of
+// their earliest return, and tracks the two latest times so that it can exclude the block itself.
 func latestBefore(blocks []block) []int64 {
 	byReturn, byInvoke := make([]int, len(blocks)), make([]int, len(blocks))
 	for i := range blocks {

@@ -18,13 +18,14 @@ type polygraph struct {
 	forbiddenBackPaths [][2]int
 	// choices holds the pairs of versions whose order is still open.
 	choices [][2]*version
-	// antiDependenciesAreEdges is true if an anti-dependency is added to edges, and false if it is
-	// added to forbiddenBackPaths, which forbids only the cycles with a single anti-dependency.
+	// antiDependenciesAreEdges selects which cycles are forbidden. If it is true, anti-dependencies
+	// are ordinary edges, so that every cycle is. If it is false, cycles with two or more
+	// anti-dependencies are allowed.
 	antiDependenciesAreEdges bool
 }
 
-// orderVersions decides that version a precedes version b. That puts a's writer and a's readers
-// before b's writer.
+// orderVersions decides that version a of a key precedes version b. That puts a's writer and a's
+// readers before b's writer.
 func (p *polygraph) orderVersions(a, b *version) {
 	add := func(from int) { p.edges[from] = append(p.edges[from], edge{from: from, to: b.writer}) }
 	add(a.writer)
@@ -39,8 +40,8 @@ func (p *polygraph) orderVersions(a, b *version) {
 	}
 }
 
-// withoutChoices returns a copy of p that has no open choices. Adding edges to the copy does not
-// change p.
+// withoutChoices returns a copy of the graph with only its fixed edges, dropping the pairs of
+// versions whose order is undecided. Adding edges to the copy does not change p.
 func (p *polygraph) withoutChoices() *polygraph {
 	edges := slices.Clone(p.edges)
 	for i := range edges {
@@ -67,8 +68,9 @@ func mustPrecede(o *partialOrder, a, b *version) bool {
 	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
 }
 
-// solve makes all forced choices and then searches over the remaining ones. It returns Holds if it
-// finds a solution, Violated if there is none, and Unknown if the budget runs out.
+// solve looks for an order of each undecided pair of versions that creates no forbidden cycle. It
+// first makes all forced choices and then searches over the rest. It returns Holds if it finds a
+// solution, Violated if there is none, and Unknown if the budget of search steps runs out.
 func (p *polygraph) solve(b *budget) verdict.Status {
 	var o *partialOrder
 	for progress := true; progress; {
@@ -109,11 +111,12 @@ func (p *polygraph) solve(b *budget) verdict.Status {
 	return p.guess(o, b)
 }
 
-// choicesPerBudgetCheck is the number of choices that the solver of a polygraph handles between two
-// checks of whether its context is done.
+// choicesPerBudgetCheck is how many undecided pairs of versions the search for a version order
+// handles between two checks for cancellation.
 const choicesPerBudgetCheck = 1 << 10
 
-// cost estimates how many budget steps one round of solve is worth.
+// cost estimates the work of one round of the solver on this graph, in search steps, so that it can
+// be charged to the step limit.
 func (p *polygraph) cost() int {
 	edges := len(p.edges)
 	for i := range p.edges {
@@ -122,9 +125,9 @@ func (p *polygraph) cost() int {
 	return 1 + edges*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
 }
 
-// guess makes all open choices according to a topological order of o. If that creates a forbidden
-// cycle, it picks one choice that is involved and solves the polygraph for both of its
-// alternatives.
+// guess orders all undecided pairs of versions according to a topological order of o. If that
+// creates a forbidden cycle, it picks one pair that is involved, and solves the graph for both
+// orders of that pair.
 func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	place := make([]int, len(p.edges))
 	for at, i := range o.topological {
@@ -164,9 +167,9 @@ func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	return status
 }
 
-// findConflict returns nil if p, which must have no open choices, has no forbidden cycle. Otherwise
-// it returns a function that reports whether ordering version a before version b contributes to
-// such a cycle.
+// findConflict looks for a forbidden cycle in a graph whose versions have all been ordered, and
+// returns nil if there is none. Otherwise it returns a function that reports whether putting
+// version a before version b contributes to such a cycle.
 func (p *polygraph) findConflict() func(a, b *version) bool {
 	o := newPartialOrder(p.edges)
 	if o.hasCycle() {
@@ -187,13 +190,16 @@ func (p *polygraph) findConflict() func(a, b *version) bool {
 	}
 }
 
-// edge says that the operation from must precede the operation to.
+// edge says that one operation must precede another. Its fields `from` and `to` are the indices of
+// the two.
 type edge struct {
 	from, to int
-	// read is set by the causal check if it inferred the edge. It is the index of a read that
-	// returned the value written by to, although the write from preceded that read.
+	// read is set if the check of causal consistency inferred this edge between two writes. It is
+	// the index of the read that shows their order: the read follows the first write but returned
+	// the second.
 	read int
-	// round is the round in which the causal check inferred the edge, or 0 for a direct edge.
+	// round is the iteration in which the check of causal consistency inferred the edge from a
+	// read, or 0 for a direct edge.
 	round int
 }
 
@@ -239,8 +245,8 @@ func (o *partialOrder) hasCycle() bool {
 	return len(o.topological) < len(o.edges)
 }
 
-// computeClosure computes the transitive closure of the relation, which the method before needs. It
-// panics if the relation has a cycle.
+// computeClosure computes the transitive closure of the relation, so that any two operations can be
+// compared quickly. It panics if the relation has a cycle.
 func (o *partialOrder) computeClosure() {
 	if o.hasCycle() {
 		panic("history: the relation has a cycle")

@@ -39,7 +39,8 @@ func (o *Operation) observedValue() (Value, bool) {
 	return Value{}, false
 }
 
-// observedValues returns the set of values that the operations of h observe or may observe.
+// observedValues returns the set of values that the reads of h returned, or that its CAS operations
+// found or may have found.
 func (h History) observedValues() map[Value]bool {
 	observed := map[Value]bool{}
 	for i := range h {
@@ -68,8 +69,9 @@ func hasAppend(ops History) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Append })
 }
 
-// prepare simplifies the operations on one object for the search, and gives each a finite return
-// time. The result is linearizable if and only if ops is. It does not modify ops.
+// prepare simplifies the operations on one object to speed up the search for a linearization, and
+// gives each a finite return time. The result is linearizable if and only if ops is. It does not
+// modify ops.
 func prepare(ops History) History {
 	if isQueueOrLock(ops) {
 		return prepareQueueOrLock(ops)

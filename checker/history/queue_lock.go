@@ -60,7 +60,8 @@ type queueOrLockState struct {
 
 // queueOrLock is the sequential specification of a FIFO queue or of a lock.
 type queueOrLock struct {
-	// elements is used only to intern the queue's elements.
+	// elements maps the queue's elements to small integers. Only the register's table of values is
+	// used.
 	elements *register
 	// queues interns the contents of the queue, oldest element first.
 	queues vectorInterner[valueID]
@@ -150,12 +151,14 @@ func (o *queueOrLock) wouldOvertake(queue []valueID, element valueID) bool {
 	})
 }
 
-// searchModel implements specification.
+// searchModel returns the model of the queue or lock that Porcupine uses to search for a
+// linearization.
 func (o *queueOrLock) searchModel() porcupine.Model {
 	return newPorcupineModel(queueOrLockState{token: math.MinInt64}, o.apply, func(s queueOrLockState) int { return s.elements })
 }
 
-// displayModel implements specification.
+// displayModel returns the Porcupine model for the HTML visualization, which shows each state as
+// the queue's contents or the lock's holder.
 func (o *queueOrLock) displayModel(render func(i18n.Message) string) porcupine.Model {
 	model := o.searchModel()
 	model.DescribeState = func(state any) string {
@@ -175,7 +178,8 @@ func (o *queueOrLock) displayModel(render func(i18n.Message) string) porcupine.M
 	return model
 }
 
-// input implements specification. The step function takes the operation itself.
+// input returns op unchanged, because the Porcupine model of a queue or lock takes operations as
+// they are.
 func (o *queueOrLock) input(op *Operation) any { return op }
 
 // parseToken returns the number in a fencing token. Operation.Validate has checked its syntax.
@@ -215,9 +219,10 @@ func queueOrLockGroups(part History) [][]int {
 	return slices.Concat(elements.ids, pairs, sessions.ids)
 }
 
-// keepDequeuesUnknown replaces each dequeue in restored by its version in part, which may be
-// indeterminate, if part lacks the enqueue of the dequeued element. Otherwise the counterexample
-// would seem to dequeue an element that was never enqueued.
+// keepDequeuesUnknown keeps a shrunk counterexample from seeming to dequeue an element that was
+// never enqueued. `restored` and `part` hold the same operations, with their real outcomes and with
+// those used while shrinking. If a dequeue's enqueue was removed, the dequeue in `restored` is
+// replaced by its copy in `part`, whose outcome may be unknown.
 func keepDequeuesUnknown(restored, part History) History {
 	for i := range restored {
 		op := &restored[i]
@@ -240,9 +245,10 @@ func elementOf(op *Operation) string {
 	return op.Out.Text
 }
 
-// isSoundQueueOrLockReduction is isSoundReduction for queues and locks. A linearization of part
-// stays valid if one removes all operations on an element, dequeues that found the queue empty, all
-// operations of a session, or an acquire together with the release that certainly matches it.
+// isSoundQueueOrLockReduction reports whether a counterexample on a queue or lock may be shrunk
+// from the operations `part` to their subset `rest` without creating a false violation. It is safe
+// to remove all operations on an element, dequeues that found the queue empty, all operations of a
+// session, or an acquire together with the release that certainly matches it.
 func isSoundQueueOrLockReduction(part, rest History) bool {
 	kept, keptElements, sessions := map[int]bool{}, map[string]bool{}, map[uint64]bool{}
 	for i := range rest {

@@ -12,7 +12,7 @@ import (
 // valueID is a small integer that stands for a Value within one check.
 type valueID int
 
-// absentID is the valueID of the absent Value.
+// absentID is the number that stands for the value of a key that does not exist.
 const absentID valueID = 0
 
 // register is the sequential specification of one key with reads, writes, compare-and-set and
@@ -20,25 +20,30 @@ const absentID valueID = 0
 type register struct {
 	// values maps a valueID to its Value.
 	values []Value
-	// ids is the inverse of values.
+	// ids maps each value to the small integer that stands for it.
 	ids map[Value]valueID
-	// concatCache caches the results of concat.
+	// concatCache maps the IDs of a value and of an appended text to the ID of their concatenation.
 	concatCache map[[2]valueID]valueID
-	// comparedTexts is the sorted list of the texts that reads returned or that a CAS expected. If
-	// it is nil, concat does not merge states.
+	// comparedTexts is the sorted list of the texts that reads returned or that a CAS expected.
+	// Results of appends that are not a prefix of any of them are merged into one state. If it is
+	// nil, no states are merged.
 	comparedTexts []string
 	// numOK is the number of operations with the outcome OK.
 	numOK int32
-	// classOf gives the equivalence class of each indeterminate operation, by operation ID.
+	// classOf groups the operations with an unknown outcome by their effect, because those with the
+	// same effect are interchangeable in the search. The key is the operation's ID.
 	classOf map[int]classMember
-	// placedCounts interns vectors that count, for each class, the operations linearized so far.
+	// placedCounts gives a number to each vector that says how many operations have been linearized
+	// from each group of interchangeable operations with an unknown outcome. A search state can
+	// then hold just that number.
 	placedCounts vectorInterner[int32]
-	// representatives caches the results of representative, by valueID.
+	// representatives maps each value's ID to the ID that the search uses for it. All values that
+	// no response can match share one ID.
 	representatives []valueID
 }
 
-// registerInput is an operation on a register with its response, in the form that porcupine
-// passes to the step function.
+// registerInput is an operation on a register together with its response, in the form that the
+// linearizability checker Porcupine passes to the model.
 type registerInput struct {
 	kind         Kind
 	in, expected valueID
@@ -67,13 +72,14 @@ func (r *register) intern(v Value) valueID {
 	return id
 }
 
-// unobservableID is the valueID shared by all texts that no response can match, even after further
-// appends, because they are not a prefix of any of register.comparedTexts.
+// unobservableID is the ID shared by all register values that no response can match, even after
+// further appends. They are not a prefix of any value that a read returned or a CAS expected, so
+// the search need not tell them apart.
 const unobservableID valueID = 1
 
-// concat returns the register's state after text is appended to state. It merges all results that
-// no response can match into unobservableID, because they behave alike until the next write.
-// Otherwise every order of the appends would be a separate state.
+// concat returns the ID of the register's value after appending a text to it. All results that no
+// response can match get one shared ID, because they behave alike until the next write. Otherwise
+// every order of the appends would be a separate state of the search.
 func (r *register) concat(state, text valueID) valueID {
 	if r.values[text].Text == "" || state == unobservableID {
 		return state // Appending "" leaves even an absent key unchanged.
@@ -136,8 +142,9 @@ func (r *register) apply(state valueID, in registerInput) (bool, valueID) {
 	panic("history: a register has no operation of kind " + string(in.kind))
 }
 
-// displayModel implements specification. It turns off the merging of states in concat, so r
-// must not be used for a search afterwards.
+// displayModel returns the Porcupine model for the HTML visualization, which shows the register's
+// exact value in each state. It stops r from merging equivalent values, so r must not be used for a
+// search afterwards.
 func (r *register) displayModel(render func(i18n.Message) string) porcupine.Model {
 	r.comparedTexts = nil
 	clear(r.concatCache)
@@ -146,7 +153,8 @@ func (r *register) displayModel(render func(i18n.Message) string) porcupine.Mode
 	return model
 }
 
-// input implements specification. It converts op to a registerInput.
+// input converts an operation and its response to the form that the register's Porcupine model
+// takes, with values replaced by small integers.
 func (r *register) input(op *Operation) any {
 	return registerInput{
 		kind: op.Kind, in: r.intern(op.In), expected: r.intern(op.Expected), class: r.classOf[op.ID],
@@ -169,15 +177,16 @@ func (r *register) input(op *Operation) any {
 // If any linearization exists, one survives all three rules: take those with the fewest
 // indeterminate operations before the end, and among them the one with each class in order.
 
-// searchState is the state of the pruned search on a register. It is kept small because a search
+// searchState is the state of the search for a linearization of a register's operations. Besides
+// the value, it holds what is needed to skip equivalent orders. It is kept small because a search
 // creates very many.
 type searchState struct {
 	// value is the valueID of the register's current value.
 	value int32
 	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
 	remainingOK int32
-	// placedCounts is an index into register.placedCounts. That vector counts the linearized
-	// operations of each class.
+	// placedCounts identifies a vector in register.placedCounts, which says how many operations
+	// have been linearized from each group of interchangeable operations with an unknown outcome.
 	placedCounts int32
 	// valueUnobserved is true if an indeterminate operation wrote the current value, and no
 	// operation has followed it.
@@ -224,8 +233,8 @@ func (r *register) classifyIndeterminate(ops History) {
 	r.placedCounts.intern(make([]int32, len(total)))
 }
 
-// representative returns unobservableID if no response can match the given register state, and
-// otherwise the state itself.
+// representative returns the ID that the search uses for a register value. That is the value's own
+// ID, unless no response can match the value; all such values share unobservableID.
 func (r *register) representative(state valueID) valueID {
 	for int(state) >= len(r.representatives) {
 		id := valueID(len(r.representatives))
@@ -237,13 +246,15 @@ func (r *register) representative(state valueID) valueID {
 	return r.representatives[state]
 }
 
-// searchModel implements specification with the pruned search.
+// searchModel returns the model of the register that Porcupine uses to search for a linearization.
+// The model skips orders that are equivalent to others.
 func (r *register) searchModel() porcupine.Model {
 	return newPorcupineModel(searchState{remainingOK: r.numOK}, r.searchStep, func(at searchState) int { return int(at.value) })
 }
 
-// searchStep is the step function of the pruned search. Like apply it rejects an operation whose
-// response is impossible. It also rejects one if the search is sure to try an equivalent order.
+// searchStep tries to linearize one more operation on the register, and returns the next state of
+// the search. It rejects an operation whose response is impossible. It also rejects one if the
+// search is sure to try an equivalent order.
 func (r *register) searchStep(at searchState, in registerInput) (ok bool, next searchState) {
 	ok, value := r.apply(valueID(at.value), in)
 	if !ok || in.kind == Write && at.valueUnobserved && at.remainingOK > 0 {

@@ -42,9 +42,10 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 // a counterexample.
 const maxSequentialShrinkTests = 2000
 
-// containsAllWriters reports whether part contains every write in all that could explain one of its
-// responses: the writes of the values that it observes and, for a failed comparison, all writes of
-// that key. Only then does a violation in part prove a violation in all.
+// containsAllWriters reports whether a subset of a history contains every write of the full history
+// that could explain one of the subset's responses. Those are the writes of the values that it
+// observes and, for a failed CAS, all writes of that key. Only then does a violation in the subset
+// prove one in the full history.
 func containsAllWriters(part, all []Operation) bool {
 	there := History(part).idSet()
 	for i := range part {
@@ -63,9 +64,9 @@ func containsAllWriters(part, all []Operation) bool {
 	return true
 }
 
-// findSequentialOrder reports whether ops is sequentially consistent. It first searches only the
-// orders that agree with the write order that inferOrder chose. If that fails and the choice may
-// have been wrong, it searches all orders.
+// findSequentialOrder reports whether ops is sequentially consistent. It first guesses an order of
+// each key's writes from the reads, and searches only the total orders that agree with it. If that
+// fails and the guess may have been wrong, it searches all orders.
 func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
 	s := newSequentialSearch(ops, initial, b)
 	impossible, decided := s.inferOrder(initial)
@@ -80,8 +81,8 @@ func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) v
 	return s.run()
 }
 
-// run starts the search with no operation placed. It returns Holds if it finds a valid order,
-// Violated if there is none, and Unknown if the budget runs out.
+// run searches from scratch for a sequentially consistent order of the operations. It returns Holds
+// if it finds one, Violated if there is none, and Unknown if the budget of search steps runs out.
 func (s *sequentialSearch) run() verdict.Status {
 	for i := range s.ops {
 		if s.unplacedPredecessors[i] == 0 {
@@ -96,27 +97,31 @@ func (s *sequentialSearch) run() verdict.Status {
 type sequentialSearch struct {
 	budget *budget
 	ops    History
-	// register interns the values and executes the operations.
+	// register maps values to small integers, and computes the effect of each operation on its key.
 	register *register
 	// inputs holds each operation in the form that register.apply takes.
 	inputs []registerInput
-	// unplacedPredecessors counts, for each operation, the unplaced operations that must precede it.
+	// unplacedPredecessors counts, for each operation, the operations that must precede it and are
+	// not yet in the order being built.
 	unplacedPredecessors []int
 	// successors lists, for each operation, the operations that must follow it.
 	successors [][]int
-	// ready is the sorted list of the unplaced operations whose predecessors are all placed.
+	// ready is the sorted list of the operations that can come next in the order being built,
+	// because all their predecessors are already in it.
 	ready []int
-	// remainingOK counts the unplaced operations with the outcome OK.
+	// remainingOK counts the successful operations that are not yet in the order being built.
 	remainingOK int
-	// state holds the value of each key after the placed operations.
+	// state holds the value of each key after the operations that have been ordered so far.
 	state map[string]valueID
 	// keys is the sorted list of all keys.
 	keys []string
-	// placed is the bit set of the placed operations.
+	// placed is the bit set of the operations that are already in the order being built.
 	placed []byte
-	// deadEnds holds the stateKey of each search state from which no valid order exists.
+	// deadEnds holds the encoding of each search state from which no valid order exists, so that it
+	// is not searched again.
 	deadEnds map[string]struct{}
-	// usages lists the readers and writers of every value, and usageOf indexes that list.
+	// usages lists the readers and writers of every value of every key. usageOf finds an entry by
+	// key and value.
 	usages  []*valueUsage
 	usageOf map[keyValue]*valueUsage
 	// observedBy and writtenBy give the value that each operation observes and writes, or nil.
@@ -155,8 +160,8 @@ func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *
 	return s
 }
 
-// search tries to extend the placed operations to a complete valid order. If it returns Violated,
-// it has restored the state in which it was called.
+// search tries, by backtracking, to extend the order built so far to a complete, sequentially
+// consistent one. If it returns Violated, it has restored the state in which it was called.
 func (s *sequentialSearch) search() verdict.Status {
 	observed := s.placeObservers()
 	if s.remainingOK == 0 {
@@ -190,8 +195,9 @@ func (s *sequentialSearch) search() verdict.Status {
 	return verdict.Violated
 }
 
-// placeObservers places every ready operation that changes nothing and whose response matches the
-// current state, and returns their indices. Placing such an operation later could never help.
+// placeObservers appends to the order every operation that may come next, changes nothing, and
+// whose response matches the current values. It returns their indices. Ordering such an operation
+// later could never help.
 func (s *sequentialSearch) placeObservers() (observed []int) {
 	for again := true; again; {
 		again = false
@@ -221,7 +227,7 @@ func (s *sequentialSearch) place(i int) {
 	}
 }
 
-// unplace undoes place(i).
+// unplace removes operation i from the end of the order being built, when the search backtracks.
 func (s *sequentialSearch) unplace(i int) {
 	for _, k := range s.successors[i] {
 		if s.unplacedPredecessors[k]++; s.unplacedPredecessors[k] == 1 {
@@ -234,8 +240,8 @@ func (s *sequentialSearch) unplace(i int) {
 	s.markReady(i)
 }
 
-// adjustCounts adds delta to the counts of unplaced operations that include operation i. The argument
-// is -1 when i is placed, and 1 when that is undone.
+// adjustCounts updates the counts of the successful operations, readers and writers that remain to
+// be ordered. delta is -1 when operation i is added to the order, and 1 when it is removed again.
 func (s *sequentialSearch) adjustCounts(i, delta int) {
 	if s.ops[i].Outcome == OK {
 		s.remainingOK += delta
@@ -248,13 +254,15 @@ func (s *sequentialSearch) adjustCounts(i, delta int) {
 	}
 }
 
-// markReady inserts operation i into the sorted list of operations that can be placed next.
+// markReady inserts operation i into the sorted list of operations that can come next in the order
+// being built.
 func (s *sequentialSearch) markReady(i int) {
 	at, _ := slices.BinarySearch(s.ready, i)
 	s.ready = slices.Insert(s.ready, at, i)
 }
 
-// stateKey encodes the set of placed operations and the values of all keys, as a key for deadEnds.
+// stateKey encodes which operations have been ordered so far and the values of all keys, so that
+// the search can recognize states that have already failed.
 func (s *sequentialSearch) stateKey() string {
 	key := slices.Clone(s.placed)
 	for _, k := range s.keys {
@@ -293,8 +301,9 @@ func explainSequential(counterexample History) i18n.Message {
 // constraints of a polygraph, as for transactions on registers. Its solution guides the search, and
 // if it has no solution, no order exists.
 
-// maxPolygraphOps is the largest history for which the check of sequential consistency builds a
-// polygraph, which needs one bit for each pair of operations.
+// maxPolygraphOps is the largest number of operations for which the check of sequential consistency
+// infers ordering constraints before it searches. The inference needs one bit for each pair of
+// operations.
 const maxPolygraphOps = 2048
 
 // valueUsage lists the operations that observe and that write one value of one key.
@@ -302,8 +311,8 @@ type valueUsage struct {
 	keyValue
 	observers []int // observers holds the operations that certainly observed the value.
 	writers   []int // writers holds the operations that wrote the value or may have.
-	// unplacedObservers and unplacedWriters count the entries of the two lists that the search has
-	// not placed yet.
+	// unplacedObservers and unplacedWriters count the value's readers and writers that are not yet
+	// in the order that the search is building.
 	unplacedObservers, unplacedWriters int
 }
 
@@ -335,8 +344,8 @@ func (s *sequentialSearch) indexValues() {
 	}
 }
 
-// overwritesNeededValue reports whether placing operation i would overwrite its key's current value, although another unplaced operation must observe that value and none can write it
-// again.
+// overwritesNeededValue reports whether ordering operation i next would overwrite its key's current
+// value, although a remaining operation must observe that value and none can write it again.
 func (s *sequentialSearch) overwritesNeededValue(i int, current valueID) bool {
 	now := s.usageOf[keyValue{s.ops[i].Key, s.register.values[current]}]
 	if now == nil || now.unplacedWriters > 0 {
@@ -349,10 +358,10 @@ func (s *sequentialSearch) overwritesNeededValue(i int, current valueID) bool {
 	return left > 0
 }
 
-// inferOrder solves the history's polygraph and adds the resulting edges to the search's ordering
-// constraints. The result impossible is true if no valid order exists. The result decided is true
-// if the solver completed an order of the writes; that may involve arbitrary choices, so a failed
-// search is then not conclusive.
+// inferOrder speeds up the search by inferring an order of each key's writes from the reads, and
+// adding it to the search's constraints. `impossible` is true if no valid order exists. `decided`
+// is true if all writes were ordered; that may involve arbitrary choices, so a failed search is
+// then not conclusive.
 func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, decided bool) {
 	if len(s.ops) > maxPolygraphOps {
 		return false, false
@@ -375,9 +384,10 @@ func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, dec
 	return false, decided
 }
 
-// buildPolygraph returns the polygraph whose choices are the orders of each key's writes. Its edges
-// are the session order and the dependencies of the reads whose value was written only once or is
-// the initial value.
+// buildPolygraph returns the history's ordering constraints as a polygraph: a graph with fixed
+// edges and open choices. The choices are the orders of each key's writes. The edges are the
+// session order, and the dependencies of reads whose value was written only once or is the initial
+// value.
 func (s *sequentialSearch) buildPolygraph(initial map[string]Value) *polygraph {
 	p := &polygraph{edges: make([][]edge, len(s.ops)), antiDependenciesAreEdges: true}
 	add := func(a, b int) { p.edges[a] = append(p.edges[a], edge{from: a, to: b}) }

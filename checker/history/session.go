@@ -56,8 +56,8 @@ func Guarantees() []Guarantee {
 // reported as stale.
 const SiblingSeparator = "‖"
 
-// Siblings splits v at each [SiblingSeparator]. It returns only v if v is absent or has no
-// separator.
+// Siblings returns the concurrent versions in the result of a read, which a Dynamo-style store
+// joins with [SiblingSeparator]. It returns only v if v is absent or is a single version.
 func (v Value) Siblings() []Value {
 	if !v.Present {
 		return []Value{v}
@@ -105,8 +105,8 @@ func unsupportedKind(kind Kind) Result {
 type seenValue struct {
 	// value is an index into valueIndex.values.
 	value int
-	// fromGuarantee is true if the checked guarantee makes the value count as seen, and false if
-	// only the assumption of monotonic reads does.
+	// fromGuarantee is true if the value counts as seen because of the session guarantee being
+	// checked. It is false if the value counts only because monotonic reads are assumed.
 	fromGuarantee bool
 	// evidence holds the indices of the operations through which the session saw the value.
 	evidence []int
@@ -114,7 +114,7 @@ type seenValue struct {
 
 // constraint says that one value of a key is older than another.
 type constraint struct {
-	// from is the older value and to the newer one, as indices into valueIndex.values.
+	// `from` is the older value and `to` the newer one, as indices into valueIndex.values.
 	from, to int
 	// fromGuarantee is true if the constraint follows from the guarantee that is being checked.
 	fromGuarantee bool
@@ -136,13 +136,16 @@ type sessionChecker struct {
 	states map[uint64]*sessionState
 	// impliedBy maps a value to the values that a session has implicitly seen once it has read it.
 	impliedBy map[int][]seenValue
-	// exercised counts the constraints that came from the guarantee.
+	// exercised counts the ordering constraints that the checked session guarantee produced. If
+	// there are none, the guarantee holds vacuously.
 	exercised int
-	// writeConstraints holds the constraints that come from writes. They apply to all sessions.
+	// writeConstraints holds the "is older than" relations between values that follow from writes.
+	// They apply to all sessions.
 	writeConstraints constraintSet
 }
 
-// constraintSet holds at most one constraint for each pair of an older and a newer value.
+// constraintSet holds "is older than" relations between values, at most one for each pair of an
+// older and a newer value.
 type constraintSet map[[2]int]constraint
 
 // sessionState records what one session has seen and written so far. It omits entries that later
@@ -152,7 +155,8 @@ type sessionState struct {
 	seenValues map[string][]seenValue
 	// lastWrites holds the indices of the session's latest successful writes, by key.
 	lastWrites map[string][]int
-	// readConstraints holds the constraints from the session's reads, which apply to it alone.
+	// readConstraints holds the "is older than" relations between values that follow from the
+	// session's reads. They apply to this session alone.
 	readConstraints constraintSet
 	// inFlight holds the session's operations that have not returned yet.
 	inFlight []inFlightOp
@@ -166,13 +170,14 @@ type inFlightOp struct {
 	older []int
 }
 
-// precedesInSession reports whether a returned before b was invoked, for two operations of one
-// session. Equal times count as ordered, because a client may send its next request at the instant
+// precedesInSession reports whether operation a returned before operation b of the same session was
+// invoked. Equal times count as ordered, because a client may send its next request at the instant
 // at which it gets a response.
 func precedesInSession(a, b *Operation) bool { return a.Return <= b.Invoke && a.Invoke < b.Invoke }
 
-// onInvoke handles the invocation of operation i. It first completes the operations of the session
-// that have returned by then, and then adds the constraints of operation i.
+// onInvoke handles the invocation of operation i. It first completes the operations of the same
+// session that have returned by then. It then records what operation i implies about which values
+// are older than others.
 func (s *sessionChecker) onInvoke(i int) {
 	op := &s.ops[i]
 	state := s.states[op.Session]
@@ -203,8 +208,9 @@ func (s *sessionChecker) onInvoke(i int) {
 	state.inFlight = append(state.inFlight, now)
 }
 
-// onWrite records the values that must precede the value id, which operation i writes. For a CAS,
-// observed holds the value that it replaces.
+// onWrite records which values must be older than the one that operation i writes, under the
+// session guarantee being checked. `id` is the number of the written value. For a CAS, `observed`
+// holds the value that it replaces.
 func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int) {
 	switch s.guarantee {
 	case MonotonicWrites:
@@ -226,8 +232,9 @@ func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int)
 	}
 }
 
-// addImplication records that a session which sees the value id, written by operation i, has also
-// seen the value before. If both are values of one key, it also records that before is older.
+// addImplication records that any session that sees the value written by operation i has implicitly
+// seen an earlier value too. `id` is the number of the written value, and `before` is the earlier
+// one. If both belong to one key, it also records which is older.
 func (s *sessionChecker) addImplication(before seenValue, i, id int) {
 	if s.writer[before.value] == initialWriter {
 		return // The initial value is the oldest anyway.
@@ -297,8 +304,9 @@ func (s *sessionChecker) observedIDs(i int) []int {
 	return ids
 }
 
-// addConstraint adds to a set the constraint that the value from is older than the value to, unless
-// either value was written more than once. It keeps an existing constraint that is at least as good.
+// addConstraint records in a set that one value (`from`) is older than another (`to`), unless
+// either was written more than once. If the set already says so, it keeps the entry that gives the
+// better explanation.
 func (s *sessionChecker) addConstraint(set constraintSet, from, to int, fromGuarantee bool, evidence []int) {
 	if fromGuarantee {
 		s.exercised++
@@ -313,19 +321,20 @@ func (s *sessionChecker) addConstraint(set constraintSet, from, to int, fromGuar
 	}
 }
 
-// isWeakerThan reports whether st should be replaced by a constraint on the same values with the
-// given fromGuarantee and evidence. A constraint from the checked guarantee is
-// preferred, and then one with less evidence.
+// isWeakerThan reports whether st would explain a violation less well than another constraint on
+// the same two values, which the arguments describe. A constraint that follows from the checked
+// session guarantee is better, and then one that rests on fewer operations.
 func (st constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
 	return fromGuarantee && !st.fromGuarantee || fromGuarantee == st.fromGuarantee && len(evidence) < len(st.evidence)
 }
 
-// maxCycleCandidates limits the number of edges through which lightestCycle looks for a cycle. It
-// bounds the time spent on a history with very many violations.
+// maxCycleCandidates limits the number of edges that are tried in the search for a short cycle to
+// report. It bounds the time spent on a history with very many violations.
 const maxCycleCandidates = 1000
 
-// findCycle returns a cycle of constraints that includes one from the checked guarantee and rests
-// on few operations, or nil if there is no such cycle.
+// findCycle looks for a violation of the session guarantee: a cycle of "is older than" relations
+// between values, at least one of which follows from the guarantee. It prefers a cycle that rests
+// on few operations, and returns nil if there is none.
 func (s *sessionChecker) findCycle() []constraint {
 	best := s.findCycleIn(s.writeConstraints)
 	for _, session := range slices.Sorted(maps.Keys(s.states)) {
@@ -351,8 +360,9 @@ func (k constraintSet) sortedPairs() [][2]int {
 	})
 }
 
-// findCycleIn is findCycle for one set of constraints. It adds the constraints that each key's
-// initial value is the oldest.
+// findCycleIn returns a short cycle in the given "is older than" relations between values, or nil.
+// At least one relation in the cycle must follow from the checked session guarantee. Each key's
+// initial value is taken to be its oldest.
 func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
 	newer := make([][]constraint, len(s.values)) // the outgoing edges of each value
 	pairs := all.sortedPairs()
@@ -384,9 +394,9 @@ func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
 	}, evidenceCount)
 }
 
-// lightestCycle returns the cycle of least weight among those that consist of one edge of closing
-// and the path that back returns for that edge. It returns nil if closing is empty. It stops early
-// at weight 2, which is the minimum.
+// lightestCycle returns a cycle of least weight. Each candidate consists of one of the edges in
+// `closing`, and the path that the function `back` returns from that edge's end to its start. It
+// returns nil if there are no such edges, and stops early at weight 2, which is the minimum.
 func lightestCycle[E any](closing []E, back func(E) []E, weight func([]E) int) []E {
 	var best []E
 	for _, edge := range closing[:min(len(closing), maxCycleCandidates)] {
@@ -400,7 +410,8 @@ func lightestCycle[E any](closing []E, back func(E) []E, weight func([]E) int) [
 	return best
 }
 
-// evidenceCount returns the total number of operations in the evidence of a cycle's constraints.
+// evidenceCount returns how many operations are needed to justify all the ordering constraints of a
+// cycle. A smaller count gives a shorter explanation.
 func evidenceCount(cycle []constraint) int {
 	n := 0
 	for _, st := range cycle {
@@ -409,8 +420,8 @@ func evidenceCount(cycle []constraint) int {
 	return n
 }
 
-// counterexample returns the operations that imply the constraints of a cycle, sorted by
-// invocation.
+// counterexample returns the operations from which a cycle of "is older than" relations follows,
+// sorted by invocation.
 func (s *sessionChecker) counterexample(cycle []constraint) History {
 	var places []int
 	for _, st := range cycle {
@@ -419,8 +430,8 @@ func (s *sessionChecker) counterexample(cycle []constraint) History {
 	return s.operationsAt(places)
 }
 
-// explain describes a violation of the guarantee, with one sentence for each constraint of the
-// cycle.
+// explain describes a violation of the session guarantee, with one sentence for each "is older
+// than" relation in the cycle.
 func (s *sessionChecker) explain(cycle []constraint) i18n.Message {
 	key := keyName(s.values[cycle[0].from].key)
 	sentences := []i18n.Message{i18n.New("history.session."+string(s.guarantee), "Key", key)}

@@ -8,20 +8,25 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// specification is the sequential specification of one object, in the forms that porcupine needs.
-// It is implemented by register, accounts and queueOrLock.
+// specification is the sequential specification of one object, in the forms that the
+// linearizability checker Porcupine needs. There are implementations for a register, bank accounts,
+// and a queue or lock.
 type specification interface {
-	// searchModel returns the model for the search, which may merge equivalent states.
+	// searchModel returns the Porcupine model for the search for a linearization. It may merge
+	// equivalent states.
 	searchModel() porcupine.Model
-	// displayModel returns a model that keeps all states distinct and can describe them.
+	// displayModel returns the Porcupine model for the HTML visualization. It keeps all states
+	// distinct and can describe them.
 	displayModel(render func(i18n.Message) string) porcupine.Model
-	// input converts an operation and its response to the input of both models' step functions.
+	// input converts an operation and its response to the form that the Step function of the
+	// Porcupine models takes.
 	input(op *Operation) any
 }
 
-// toPorcupine converts a prepared operation to porcupine's form, for the given row of the
-// timeline. The input includes the response, so the output is free to carry the original
-// operation for Visualize. Porcupine's intervals are closed, like those of this package.
+// toPorcupine converts an operation to the form that the linearizability checker Porcupine takes;
+// `row` is its row in the HTML timeline. The input includes the response, so the output is free to
+// carry the original, unsimplified operation for display. Porcupine's intervals are closed, like
+// those of this package.
 func toPorcupine(s specification, op, original *Operation, row int) porcupine.Operation {
 	return porcupine.Operation{ClientId: row, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
 }
@@ -43,8 +48,9 @@ func newPorcupineModel[S comparable, I any](initial S, step func(S, I) (bool, S)
 	}
 }
 
-// newSpecification returns the specification for ops, which are the prepared operations on one
-// object, sorted by invocation.
+// newSpecification returns the sequential specification that fits the operations on one object: a
+// register, bank accounts, or a queue or lock. The operations must have been simplified for the
+// search, and sorted by invocation.
 func newSpecification(ops History) specification {
 	if isQueueOrLock(ops) {
 		return newQueueOrLock(ops)

@@ -39,7 +39,8 @@ type totalsChecker struct {
 	checkedReads int
 }
 
-// checkTotals implements Check for the models counter and bank.
+// checkTotals checks a history of a counter or a bank by its sums. A read of a counter must lie
+// within the bounds that the adds allow, and all reads of a bank must show the same total.
 func checkTotals(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	t := &totalsChecker{history: sortByInvocation(slices.Clone(history)), model: model, clock: options.Clock, budget: newBudget(ctx, options)}
 	check := t.checkBank
@@ -60,8 +61,8 @@ func checkTotals(ctx context.Context, history History, model Model, options Opti
 	return result, err
 }
 
-// counterBound is the change, at one time, of the lower and upper bound on a counter's value. After
-// counterBounds.accumulate it holds the sum of all changes up to that time.
+// counterBound is the change, at one time, of the lowest and highest value that a counter can have.
+// Once a list of them has been accumulated, each holds the sum of all changes up to its time.
 type counterBound struct{ time, lower, upper int64 }
 
 // counterBounds lists how a counter's bounds change at the invocations of its adds, or at their
@@ -76,8 +77,8 @@ func (b counterBounds) accumulate() {
 	}
 }
 
-// before returns the total of the changes strictly before the given time. The list must have been
-// accumulated.
+// before returns the total change of the counter's lower and upper bound strictly before the given
+// time. The list must already hold running totals.
 func (b counterBounds) before(time int64) counterBound {
 	at, _ := slices.BinarySearchFunc(b, time, func(x counterBound, time int64) int { return cmp.Compare(x.time, time) })
 	if at == 0 {
@@ -201,7 +202,8 @@ func (t *totalsChecker) describeTotal(read *Operation, total int64) i18n.Message
 		"Count", len(read.MicroOps), "When", t.clock.when(read))
 }
 
-// violation returns a Result with ops as its counterexample, which blames the last of them.
+// violation returns a failed Result with the given explanation and with ops as its counterexample.
+// It names the last of them as the offending operation.
 func (t *totalsChecker) violation(explanation i18n.Message, ops ...*Operation) Result {
 	result := Result{Explanation: explanation, OffendingID: ops[len(ops)-1].ID}
 	for _, op := range ops {

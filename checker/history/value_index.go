@@ -15,7 +15,7 @@ type valueIndex struct {
 	ops History
 	// values maps the number of a value to its key and content.
 	values []keyValue
-	// ids is the inverse of values.
+	// ids maps each pair of key and value to its number.
 	ids map[keyValue]int
 	// writer holds, for each value, the index in ops of its write, or initialWriter or multipleWriters.
 	writer []int
@@ -51,8 +51,8 @@ func newValueIndex(history History, initial map[string]Value) valueIndex {
 	return o
 }
 
-// returnedValues returns the values that a successful operation observed. It splits the result into
-// siblings, unless some operation wrote exactly that result.
+// returnedValues returns the values that a successful operation observed. It splits a result that
+// holds several concurrent versions, unless some operation wrote exactly that text.
 func (o *valueIndex) returnedValues(op *Operation) []Value {
 	v, observes := op.observedValue()
 	if !observes || op.Outcome != OK {
@@ -64,9 +64,9 @@ func (o *valueIndex) returnedValues(op *Operation) []Value {
 	return v.Siblings()
 }
 
-// identifiedValues returns the numbers of the values that op observed and that are initial or have
-// exactly one write, which was invoked before op returned. The result all is true if that covers
-// every value that op observed.
+// identifiedValues returns the numbers of the values that op observed and whose origin is certain.
+// Such a value is initial, or has exactly one write, which was invoked before op returned. The
+// second result is true if every value that op observed is of this kind.
 func (o *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {
 	values := o.returnedValues(op)
 	for _, v := range values {

@@ -25,8 +25,9 @@ func Visualize(w io.Writer, history History, result Result, faults []Fault, rend
 	return visualize(w, history, result, faults, render, DefaultMaxSteps)
 }
 
-// visualize is Visualize with a limit on the steps of the search. If the search reaches the limit,
-// the page shows the partial linearizations found until then.
+// visualize writes the HTML timeline of a linearizability violation, with a limit on the steps of
+// the search. If the search reaches the limit, the page shows the partial linearizations found
+// until then.
 func visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string, steps int) error {
 	if result.Status != verdict.Violated {
 		return errors.New("only a violated key can be shown")
@@ -95,8 +96,8 @@ func sortPartials(info porcupine.LinearizationInfo) {
 	}
 }
 
-// annotations returns the timeline's annotations: the faults, and the operations of ops that are
-// not among the searched ones.
+// annotations returns the extra bars for the HTML timeline: the faults, and the operations that
+// were left out of the search for a linearization, such as failed ones.
 func annotations(ops, searched History, rows map[int]int, faults []Fault, render func(i18n.Message) string) []porcupine.Annotation {
 	used := searched.idSet()
 	end := ops[0].Invoke

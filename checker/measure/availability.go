@@ -54,13 +54,15 @@ func (s Share) String() string {
 	return fmt.Sprintf("%d/%d (%v%%)", s.Answered, s.Total, float64(tenths)/10)
 }
 
-// SideShare is the Share of one kind of operation on one side of a network partition.
+// SideShare counts how many operations of one kind were answered for one group of clients, such as
+// those on one side of a network partition.
 type SideShare struct {
-	// Side names the group of clients, as in history.Operation.
+	// Side is the name of the group of clients, such as those on one side of a network partition.
 	Side string `json:"side"`
 	// Kind is the kind of the operations, such as read or write.
 	Kind history.Kind `json:"kind"`
-	// Share counts those operations.
+	// Share holds the number of the group's operations of this kind, and how many of them were
+	// answered.
 	Share
 }
 
@@ -92,10 +94,11 @@ func FaultWindows(faults []Window, deadline, end int64) []Window {
 	return windows
 }
 
-// Availability counts, by side and kind, how many operations that were scheduled in one of the
-// windows were answered within deadline. Operations that a blocked client never started count as
-// unanswered. It omits unsupported operations, those that were answered in time but after their
-// window had ended, and unanswered ones whose deadline lies after the end of the run.
+// Availability counts how many operations were answered within the deadline, for each group of
+// clients and kind of operation. Only operations scheduled in one of the given windows count.
+// Operations that a blocked client never started count as unanswered. It omits unsupported
+// operations, those that were answered in time but after their window had ended, and unanswered
+// ones whose deadline lies after the end of the run.
 func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64) []SideShare {
 	var shares []SideShare
 	for op := range ops {
@@ -127,15 +130,17 @@ func (s *Share) count(answered bool) {
 
 // SideTimeline is the availability on one side of a network partition over time.
 type SideTimeline struct {
-	// Side names the group of clients, as in history.Operation.
+	// Side is the name of the group of clients, such as those on one side of a network partition.
 	Side string
-	// Shares counts the operations that were scheduled in each interval, starting at time 0.
+	// Shares holds the number of scheduled and of answered operations for each consecutive interval
+	// of time, starting at time 0.
 	Shares []Share
 }
 
-// AvailabilityOverTime counts, for each side and each interval of length span, how many of the
-// operations scheduled in that interval were answered within deadline. ops must be sorted by
-// intended start, and end is the end of the run.
+// AvailabilityOverTime divides the run into intervals of length `span`. For each group of clients
+// and each interval, it counts how many of the operations scheduled then were answered within the
+// deadline. The operations must be sorted by scheduled start, and `end` is the time at which the
+// run ended.
 func AvailabilityOverTime(ops []Operation, span, deadline, end int64) []SideTimeline {
 	var sides []SideTimeline
 	for i := range ops {
@@ -226,9 +231,9 @@ func SortErrors(counts []ErrorCount) {
 	})
 }
 
-// FailoverTime returns the time from the start of a fault until the first successful return of an
-// operation that was invoked after that start and for which include is true. ok is false if no such
-// operation returned during the fault.
+// FailoverTime returns the time from the start of a fault until the first success of an operation
+// that was invoked after that start. Only operations that the filter `include` accepts count. ok is
+// false if no such operation succeeded during the fault.
 func FailoverTime(ops []Operation, fault Window, include func(*Operation) bool) (after int64, ok bool) {
 	for i := range ops {
 		op := &ops[i]
@@ -249,9 +254,10 @@ const (
 )
 
 // RecoveryTime returns the time from the end of a fault until availability is back at 95% of its
-// level in the window before, and stays there until workEnds. Availability is the share of
-// operations answered within deadline, over a sliding window of two seconds. ok is false if it
-// never recovers, or if there are no operations to compare.
+// earlier level, and stays there until the time workEnds. The earlier level is measured in the
+// window `before`. Availability is the share of operations answered within the deadline, over a
+// sliding window of two seconds. ok is false if it never recovers, or if there are no operations to
+// compare.
 func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int64) (after int64, ok bool) {
 	baseline, known := answeredIn(ops, before, deadline).Ratio()
 	if !known || baseline == 0 {

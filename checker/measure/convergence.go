@@ -8,18 +8,20 @@ import (
 	"quorumlab/checker/history"
 )
 
-// DivergenceLevel says how much the replicas disagree, from some time until the next level.
+// DivergenceLevel is one point in a time series of how much the replicas disagree. It applies from
+// its time until that of the next point.
 type DivergenceLevel struct {
-	// At is the time at which the level begins.
+	// At is the time, in nanoseconds, at which the replicas began to disagree by this amount.
 	At int64
 	// Extra is the largest number of distinct values among the replicas of any key, minus one. It
 	// is 0 if all replicas agree.
 	Extra int
 }
 
-// Divergence returns a DivergenceLevel for each time at which the disagreement among replicas
-// changes. updates must be in order of time. replicas maps each key of interest to the nodes that
-// should store it. Nodes that are down are ignored, and a missing value counts as a distinct value.
+// Divergence returns a time series of how much the replicas disagree, with a point for each change.
+// The updates must be in order of time. The map `replicas` gives, for each key of interest, the
+// nodes that should store it. Nodes that are down are ignored, and a missing value counts as a
+// distinct value.
 func Divergence(updates []ReplicaValue, replicas map[string][]string) []DivergenceLevel {
 	current := map[string]map[string]history.Value{} // The current values, by key and node.
 	up := map[string]bool{}
@@ -62,8 +64,9 @@ func countExtraValues(replicas []string, current map[string]history.Value, up ma
 	return max(0, len(values)-1)
 }
 
-// ConvergenceTime returns how long after the time healed the replicas still disagreed, or 0 if they
-// already agreed. ok is false if they still disagree at the last level.
+// ConvergenceTime returns how long the replicas went on disagreeing after a fault ended, or 0 if
+// they already agreed. `levels` is the time series of their disagreement, and `healed` is the time
+// at which the fault ended. ok is false if they still disagree at the end of the series.
 func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bool) {
 	ok = true
 	for i, l := range levels {
@@ -76,7 +79,8 @@ func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bo
 	return max(0, after), ok
 }
 
-// MaxDivergence returns the highest Extra among the levels that overlap the window.
+// MaxDivergence returns the worst disagreement among replicas during the window, given its time
+// series. The result is the largest number of distinct values that any key had at once, minus one.
 func MaxDivergence(levels []DivergenceLevel, during Window) int {
 	highest := 0
 	for i, l := range levels {
@@ -91,8 +95,9 @@ func MaxDivergence(levels []DivergenceLevel, during Window) int {
 	return highest
 }
 
-// UnchangedKeys maps a key to true if it was written before the time from, and no operation invoked
-// since then may have changed it. Only the replicas of such keys can be expected to converge.
+// UnchangedKeys maps a key to true if it was written before the given time, and no operation
+// invoked since then may have changed it. Only the replicas of such keys can be expected to
+// converge.
 func UnchangedKeys(ops history.History, from int64) map[string]bool {
 	unchanged := map[string]bool{}
 	for i := range ops {
@@ -164,7 +169,7 @@ func CountOutcomes(decisions []Decision) (decided, mixed int) {
 
 // Spread summarizes the values that a metric had in several runs.
 type Spread struct {
-	// Median is the median of the values.
+	// Median is the median of the metric over the runs.
 	Median float64 `json:"median"`
 	// Low is the first quartile.
 	Low float64 `json:"q1"`

@@ -11,15 +11,16 @@ import (
 type Operation struct {
 	// Operation is the operation as the history recorded it.
 	history.Operation
-	// Intended is the scheduled start time. It equals Invoke if the schedule is unknown.
+	// Intended is the time at which the operation was scheduled to start. It equals the actual
+	// start if the schedule is unknown.
 	Intended int64
 	// Started is false if the run ended before the client sent the request. The times and the
 	// outcome in Operation are then meaningless.
 	Started bool
 }
 
-// isAnsweredWithin reports whether the operation was served at most deadline after its intended
-// start.
+// isAnsweredWithin reports whether the operation was served, and its latency from its scheduled
+// start was within the deadline.
 func (o *Operation) isAnsweredWithin(deadline int64) bool {
 	return o.Started && IsServed(&o.Operation) && o.Return-o.Intended <= deadline
 }
@@ -30,8 +31,8 @@ func IsServed(op *history.Operation) bool {
 	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
 }
 
-// isCutOff reports whether the operation was still unanswered when the run ended, and its deadline
-// had not yet passed.
+// isCutOff reports whether the run ended too early to judge the operation: it was still unanswered,
+// and its deadline had not yet passed.
 func (o *Operation) isCutOff(deadline, end int64) bool {
 	return end-o.Intended < deadline && (!o.Started || o.Return == history.Never)
 }
@@ -62,7 +63,7 @@ type Window struct {
 	To int64
 }
 
-// Contains reports whether the time at, in nanoseconds, lies in the window.
+// Contains reports whether the given time, in nanoseconds, lies in the window.
 func (w Window) Contains(at int64) bool { return at >= w.From && at <= w.To }
 
 // Seconds returns the length of the window in seconds.

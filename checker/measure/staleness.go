@@ -16,13 +16,14 @@ type ReadStaleness struct {
 	// K is the number of writes that were acknowledged before the read began and are newer than
 	// the value it returned (k-staleness). It is 0 if the read was not stale.
 	K int
-	// Age is the time in nanoseconds from the earliest acknowledgement of those writes to the
-	// start of the read (t-staleness).
+	// Age is how long the returned value had been out of date when the read began, in nanoseconds
+	// (t-staleness). It is measured from the earliest acknowledgement of a newer write.
 	Age int64
 	// SinceLatest is the time in nanoseconds from the latest acknowledged write of the key to the
 	// start of the read. It is negative if there was no such write.
 	SinceLatest int64
-	// SawLatest is true unless that latest write is newer than the returned value (t-visibility).
+	// SawLatest is false if the last write of the key that was acknowledged before the read is
+	// newer than the value returned (t-visibility).
 	SawLatest bool
 }
 
@@ -56,7 +57,8 @@ func Staleness(ops history.History) []ReadStaleness {
 	return reads
 }
 
-// keyHistory summarizes the operations on one key, for Staleness.
+// keyHistory summarizes when each value of one key was written and seen, so that the staleness of
+// reads can be measured.
 type keyHistory struct {
 	// hasDerivedValues is true if a transfer or append changes the key, so that a value cannot be
 	// traced to one write.
@@ -69,7 +71,8 @@ type keyHistory struct {
 	visibleBy map[history.Value]int64
 }
 
-// historyOf returns the keyHistory of a key, and adds it to keys if it is new.
+// historyOf returns the summary of the operations on a key, and adds an empty one to the map if the
+// key is new.
 func historyOf(keys map[string]*keyHistory, key string) *keyHistory {
 	if keys[key] == nil {
 		keys[key] = &keyHistory{writes: map[history.Value]int{}, visibleBy: map[history.Value]int64{}}
@@ -102,9 +105,9 @@ func (k *keyHistory) markVisible(v history.Value, by int64) {
 	}
 }
 
-// visibleTime returns the time by which a value that was read had certainly taken effect. For a set
-// of siblings it returns the latest such time, and for a value that no operation wrote,
-// math.MinInt64. It reports false if several operations wrote the value.
+// visibleTime returns the time by which the write of a value had certainly taken effect. If v holds
+// several concurrent versions, it returns the latest such time; for a value that no operation
+// wrote, it returns math.MinInt64. It reports false if several operations wrote the value.
 func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 	latest := int64(math.MinInt64)
 	for _, v := range v.Siblings() {
@@ -119,7 +122,8 @@ func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 	return latest, true
 }
 
-// measureRead returns the staleness of a read whose value had taken effect by the time settled.
+// measureRead returns the staleness of a read. `settled` is the time by which the value that it
+// returned had certainly been written; writes invoked later count as newer.
 func (k *keyHistory) measureRead(read *history.Operation, settled int64) ReadStaleness {
 	r := ReadStaleness{ID: read.ID, SinceLatest: -1, SawLatest: true}
 	for _, w := range k.acked {
@@ -139,9 +143,9 @@ func (k *keyHistory) measureRead(read *history.Operation, settled int64) ReadSta
 }
 
 // StaleByVersion counts the reads that returned an older version than a write that was acknowledged
-// before they began. Unlike Staleness it also orders concurrent writes, by the time at which each
-// value first appeared on some replica. checked is the number of successful reads whose value
-// appears in updates.
+// before they began. Unlike the function Staleness, it also orders concurrent writes: by when each
+// value first appeared on some replica, according to `updates`. The second result is the number of
+// successful reads whose value appears there.
 func StaleByVersion(ops history.History, updates []ReplicaValue) (stale, checked int) {
 	versions := map[string][]history.Value{}
 	for _, h := range updates {

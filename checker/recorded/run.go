@@ -46,7 +46,7 @@ type Run struct {
 	lastRequest map[protocols.ClientID]protocols.Requested
 	// clientSteps queues the steps in which clients receive the replies of the latest node step.
 	clientSteps []sim.Step
-	// audience infers what ZooKeeper clients observed, such as acquiring a lock, from their
+	// audience infers what ZooKeeper clients observed, such as replies and watch events, from their
 	// messages with the servers. Real clients leave no trace of their own.
 	audience zookeeper.ClientObserver
 
@@ -396,9 +396,9 @@ func (r *Run) applyEffects(n *node) {
 	}
 }
 
-// queueClientNotes infers what a ZooKeeper client observed, such as acquiring a lock, from a
-// message that it exchanges with node n. It queues a step in which the client reports those events,
-// so that invariants can check them.
+// queueClientNotes infers what a ZooKeeper client observed, such as a reply or a watch event, from
+// a message that it exchanges with node n. It queues a step in which the client reports those
+// events, so that invariants can check them.
 func (r *Run) queueClientNotes(n *node, client protocols.NodeID, message protocols.Message) {
 	var clientNotes protocols.Effects
 	for _, note := range r.audience.Notes(n.id, client, message) {

@@ -30,11 +30,13 @@ type CheckOptions struct {
 type FileResult struct {
 	// Result is the verdict with its evidence.
 	history.Result
-	// Report describes the file.
+	// Report describes the file's format, its faults, and anything in it that was ignored or
+	// adjusted.
 	Report Report
 	// History holds the operations in the file.
 	History history.History
-	// InitialWrites holds the writes that stand for CheckOptions.Initial.
+	// InitialWrites holds the artificial writes that were put before the history to set the keys'
+	// initial values.
 	InitialWrites history.History
 	// Property names the property that was checked: the model's, or "sequential".
 	Property string

@@ -15,7 +15,8 @@ import (
 // maxEventBytes is the largest size of one line or event, so that a bad file cannot exhaust memory.
 const maxEventBytes = 16 << 20
 
-// Report describes a decoded file, apart from its operations.
+// Report describes a decoded history file, apart from its operations: its format, its faults, and
+// anything that was ignored or adjusted.
 type Report struct {
 	// Format is "JSON", "EDN" or "text".
 	Format string
@@ -25,7 +26,7 @@ type Report struct {
 	Open int
 	// HasRegisterTxns is true if some transaction writes a register ([:w KEY VALUE]).
 	HasRegisterTxns bool
-	// Faults lists the faults that the nemesis injected.
+	// Faults lists the faults that the file records, as injected by Jepsen's nemesis process.
 	Faults []history.Fault
 	// Shifted counts the events whose time was not later than that of the previous event. The order
 	// in the file takes precedence, so each was moved to one nanosecond after the previous event.

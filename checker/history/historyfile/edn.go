@@ -154,7 +154,7 @@ func (e *ednReader) skipSpace() rune {
 	}
 }
 
-// readForm parses the next value.
+// readForm parses the next EDN or JSON value.
 func (e *ednReader) readForm() form {
 	r := e.skipSpace()
 	f := form{line: e.line, column: e.column}
@@ -182,8 +182,8 @@ func (e *ednReader) readForm() form {
 	return f
 }
 
-// readCollection consumes an opening bracket and all elements up to closer, and returns f with
-// these elements.
+// readCollection parses the elements of a vector, set or map, from its opening bracket to the given
+// closing bracket. It returns f with these elements added.
 func (e *ednReader) readCollection(f form, closer rune) form {
 	e.readRune()
 	for {

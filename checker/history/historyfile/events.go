@@ -23,15 +23,20 @@ type decoder struct {
 	open map[string]openCall
 	// sessionByName holds the session numbers assigned to processes that have names.
 	sessionByName map[string]uint64
-	// firstEvent is the first event of a client.
+	// firstEvent is the first client event in the file. All later events must give their times in
+	// the same field.
 	firstEvent form
 	// timeField is the field that holds each event's time: "time", "invoke", or "" if there is none.
 	timeField string
-	// independentKeys is true if values have the form [KEY VALUE]. The first value decides that.
+	// independentKeys is true if the events' values have the form [KEY VALUE], as with
+	// jepsen.independent. The first value in the file decides that.
 	independentKeys bool
-	// firstValueLine is the line of that first value, or 0 before it has been read.
+	// firstValueLine is the line of the first value in the file, which decides whether values
+	// include keys. It is 0 until that value has been read.
 	firstValueLine int
-	// bareScalarKind is the kind of ambiguous scalar that disambiguate leaves unmarked.
+	// bareScalarKind resolves clashes between scalars with the same text, such as the string "1"
+	// and the number 1. The type that occurs first in the file, recorded here, keeps its plain
+	// text; the other gets its type appended.
 	bareScalarKind formKind
 	// unused counts the occurrences of each unknown field.
 	unused map[string]int
@@ -144,7 +149,7 @@ func (d *decoder) advanceClock(event form) error {
 	return err
 }
 
-// parseTime parses a time in nanoseconds. It returns a *SyntaxError if the form is not an integer.
+// parseTime parses a time in nanoseconds. It returns a *SyntaxError if the value is not an integer.
 func parseTime(at form) (int64, error) {
 	time, err := strconv.ParseInt(at.text, 10, 64)
 	if err != nil || at.kind != intForm || time == history.Never {
@@ -153,8 +158,8 @@ func parseTime(at form) (int64, error) {
 	return time, nil
 }
 
-// addInvocation appends the operation that an invocation event starts. The operation is
-// indeterminate until addCompletion completes it.
+// addInvocation appends the operation that an invocation event starts. Its outcome stays unknown
+// until its completion event is read.
 func (d *decoder) addInvocation(event form) error {
 	process := event.field("process")
 	if earlier, open := d.open[process.text]; open {

@@ -11,6 +11,7 @@ import (
 // formKind is the type of an EDN value, worded for use in error messages.
 type formKind string
 
+// The types of value that the parser of EDN and JSON distinguishes.
 const (
 	noForm      formKind = "" // noForm is the kind of a missing field.
 	nilForm     formKind = "nil"
@@ -35,8 +36,8 @@ type form struct {
 	line, column int
 }
 
-// String returns the form as EDN. Equal values have the same text, regardless of the order within a
-// set or map.
+// String returns the parsed value as EDN. Equal values have the same text, regardless of the order
+// within a set or map.
 func (f form) String() string {
 	switch f.kind {
 	case nilForm:
@@ -72,7 +73,8 @@ func (f form) formatCollection() string {
 	return "{" + strings.Join(pairs, ", ") + "}"
 }
 
-// value converts the form to the value of a key. Nil and a missing field become the absent value.
+// value converts a parsed EDN or JSON value to the content of a key in a history. Nil and a missing
+// field become the absent value.
 func (f form) value() history.Value {
 	switch f.kind {
 	case noForm, nilForm:
@@ -83,8 +85,8 @@ func (f form) value() history.Value {
 	return history.Some(f.text)
 }
 
-// name converts the form to the name of a key. The keyword :x and the string "x" give the same
-// name.
+// name converts a parsed EDN or JSON value to the name of a key. The keyword :x and the string "x"
+// give the same name.
 func (f form) name() string {
 	if f.kind == keywordForm {
 		return f.text
@@ -92,8 +94,8 @@ func (f form) name() string {
 	return f.value().Text
 }
 
-// field returns the value of the named field of a map. For a missing field it returns a form of
-// kind noForm with the map's position.
+// field returns the value of the named field of a parsed map. For a missing field it returns a
+// placeholder (kind noForm) with the map's position in the file.
 func (f form) field(name string) form {
 	for i := 0; i+1 < len(f.items); i += 2 {
 		if f.items[i].text == name {
@@ -103,15 +105,16 @@ func (f form) field(name string) form {
 	return form{line: f.line, column: f.column}
 }
 
-// isPresent reports whether the form is neither a missing field nor nil.
+// isPresent reports whether f is an actual value, rather than nil or the placeholder for a missing
+// field.
 func (f form) isPresent() bool { return f.kind != noForm && f.kind != nilForm }
 
-// syntaxError returns a *SyntaxError at the form's position.
+// syntaxError returns a *SyntaxError at the line and column of this parsed value.
 func (f form) syntaxError(found, expected string) error {
 	return &SyntaxError{Line: f.line, Column: f.column, Found: found, Expected: expected}
 }
 
-// describe returns the form's type and text for an error message.
+// describe returns the type and text of a parsed value, for an error message.
 func (f form) describe() string {
 	switch f.kind {
 	case noForm:

@@ -18,10 +18,11 @@ type faultTracker struct {
 	list []history.Fault
 	// active holds the indices in list of the faults that have not been repaired yet.
 	active []int
-	// pendingAction is the action that has begun and is not done yet, or "".
+	// pendingAction is the name of the fault injector's action that has begun and is not done yet,
+	// or "".
 	pendingAction string
-	// pendingIsFault is true if pendingAction injects the last fault in list, rather than repairing
-	// one.
+	// pendingIsFault is true if the fault injector's unfinished action starts a fault, rather than
+	// repairing one. That fault is then the last in the list.
 	pendingIsFault bool
 }
 
@@ -65,7 +66,8 @@ func repairActionFor(fault string) string {
 	return map[string]string{"kill": "start", "pause": "resume", "bump-clock": "reset-clock", "partition": "heal"}[fault]
 }
 
-// finish returns all faults. A fault that was never repaired lasts until the time end.
+// finish returns all faults. A fault that was never repaired lasts until the given end of the
+// history.
 func (f *faultTracker) finish(end int64) []history.Fault {
 	for _, i := range f.active {
 		f.list[i].To = max(f.list[i].To, end)

@@ -49,8 +49,8 @@ func parseKind(m history.Model, f form) (history.Kind, error) {
 }
 
 // interpret fills in op's kind, key, argument and result from its invocation and completion events.
-// The caller has set op.Outcome. Before the operation completes, completed has the kind noForm.
-// Either event may omit the value or repeat that of the other.
+// The caller has set op.Outcome. If the operation has not completed yet, the completion event is an
+// empty placeholder. Either event may omit the value or repeat that of the other.
 func (d *decoder) interpret(op *history.Operation, invoked, completed form) error {
 	f := invoked.field("f")
 	kind, err := parseKind(d.options.Model, f)
@@ -241,9 +241,9 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 	return nil
 }
 
-// singleMicroOps returns the micro-operations of a lone add or read in a set, counter or bank. A
-// read of a bank returns a map, which becomes one read per account. The result is used only if
-// known is true.
+// singleMicroOps converts an add or a read on a set, counter or bank to the micro-operations of a
+// transaction. A read of a bank returns a map, which becomes one read per account. The result of a
+// read is used only if `known` is true.
 func singleMicroOps(key string, add bool, argument, result form, known bool) []history.MicroOp {
 	switch {
 	case add:

@@ -12,8 +12,8 @@ import (
 
 // Sets and counters are eventually consistent: a read may be stale, unless it is final.
 
-// countIfFinal reports whether a read is final, which means that it began at least SettleTime after
-// the last fault. It counts such a read as exercised.
+// countIfFinal reports whether a read began so long after the last fault (SettleTime) that the
+// nodes must have converged. Such a read is called final, and is counted as a test of the workload.
 func (ch *checker) countIfFinal(read call) bool {
 	is := time.Duration(read.Invoke) >= ch.FaultsEnd+ch.SettleTime
 	if is {
@@ -22,13 +22,14 @@ func (ch *checker) countIfFinal(read call) bool {
 	return is
 }
 
-// mustReflect reports whether a final read must reflect an update that was known at the given time,
-// because that was at least SettleTime before the read began.
+// mustReflect reports whether a read must include an update that had taken effect by the time
+// `known`. It must if the nodes had the full settling time to converge before the read began.
 func (ch *checker) mustReflect(known int64, read call) bool {
 	return known <= read.Invoke-int64(ch.SettleTime)
 }
 
-// requireFinalRead makes the status Unknown if there was neither a final read nor a violation.
+// requireFinalRead makes the result inconclusive if no read began late enough after the faults to
+// test convergence, unless a violation was found anyway.
 func (ch *checker) requireFinalRead() {
 	if ch.exercised == 0 && ch.offender == nil {
 		ch.explanation = i18n.New("maelstrom.no-final-read", "Time", ch.FaultsEnd+ch.SettleTime, "Settle", ch.SettleTime)
@@ -97,7 +98,9 @@ func setChecker(add, field, contents string) func(*checker) {
 	}
 }
 
-// checkNoElementLost reports a violation if a final read lacks an element that it must reflect.
+// checkNoElementLost checks a read of a set that began after the nodes should have converged. It
+// reports a violation if the read lacks an element that was acknowledged or read long enough
+// before.
 func (ch *checker) checkNoElementLost(read call, all []*element) {
 	var lacks []*element
 	for _, e := range all {
@@ -116,8 +119,9 @@ func (ch *checker) checkNoElementLost(read call, all []*element) {
 		"Earlier", first.evidence.describe(), "Settle", ch.SettleTime)
 }
 
-// checkCounter checks that every final read of a counter equals the sum of all adds that it must
-// reflect, plus any subset of the adds that are recent or indeterminate.
+// checkCounter checks the reads of a counter that began after the nodes should have converged. Each
+// must equal the sum of the adds acknowledged long enough before, plus any subset of the adds that
+// are recent or have an unknown outcome.
 func checkCounter(ch *checker) {
 	var adds []call
 	var deltas []int64

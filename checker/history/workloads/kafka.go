@@ -22,8 +22,8 @@ func requestForKeys(kind string, keys int) string {
 	return `{"type":"` + kind + `","keys":[` + strings.Join(names, ",") + "]}"
 }
 
-// generateKafka generates one turn of the kafka workload. A producer sends a message. A consumer
-// usually polls and commits, and sometimes lists the committed offsets.
+// generateKafka returns a client's next requests in Maelstrom's kafka workload. A producer sends a
+// message. A consumer usually polls and commits, and sometimes lists the committed offsets.
 func generateKafka(t Turn) []string {
 	switch {
 	case !t.IsRead:

@@ -19,8 +19,8 @@ const (
 	turnsPerKey = 13
 )
 
-// transactionGenerator returns a generator of random transactions. The argument is the function
-// that they write with, "append" or "w".
+// transactionGenerator returns a generator of random Maelstrom transactions. The argument names the
+// micro-operation that they write with: "append" for lists, or "w" for registers.
 func transactionGenerator(change string) func(Turn) []string {
 	return func(t Turn) []string {
 		steps := make([]string, 1+t.randomBelow(maxMicroOps))

@@ -35,15 +35,16 @@ import (
 type Workload struct {
 	// Name is the workload's name in Maelstrom, such as "broadcast".
 	Name string
-	// Generate returns the JSON bodies of the requests that a client sends in one turn. It is nil
-	// for Registers, whose requests are those of an ordinary scenario.
+	// Generate returns the JSON bodies of a client's next requests. It is nil for the workload
+	// lin-kv, whose reads and writes come from the scenario as usual.
 	Generate func(Turn) []string
 	// FinalRequests returns the requests that each client sends at the end of a run, when all nodes
 	// should agree, given the number of keys. It is nil if the workload has no such requests.
 	FinalRequests func(keys int) []string
 	// Model returns the model for the workload's transactions. It is nil if there are none.
 	Model func() history.Model
-	// check examines the recorded calls and reports violations to the checker.
+	// check examines the recorded requests and replies by the workload's rules, and records any
+	// violation in its argument.
 	check func(*checker)
 }
 
@@ -51,7 +52,8 @@ type Workload struct {
 const (
 	// Registers is the workload of a linearizable key-value store.
 	Registers = "lin-kv"
-	// Broadcast is the workload whose nodes need a topology.
+	// Broadcast is Maelstrom's broadcast workload, whose nodes must first be sent a network
+	// topology.
 	Broadcast = "broadcast"
 )
 
@@ -111,7 +113,8 @@ func Names() (names []string) {
 // ByName returns the workload with the given name. It panics if the name is not among [Names].
 func ByName(name string) Workload { return All()[slices.Index(Names(), name)] }
 
-// Recording is the input of Workload.Check: what the clients of one run observed.
+// Recording holds what the clients of one run observed, and the times needed to check it against a
+// Maelstrom workload.
 type Recording struct {
 	// History holds the operations in the order of their invocations.
 	History history.History
@@ -168,10 +171,11 @@ func isUpdate(op *history.Operation) bool {
 		slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(op.In.Text, mark) })
 }
 
-// checker holds the state of one call of Workload.Check.
+// checker holds the state of checking one run's requests and replies against the rules of a
+// Maelstrom workload.
 type checker struct {
 	Recording
-	// calls holds the operations of kind Request.
+	// calls holds the operations that are raw Maelstrom requests, each with its parsed JSON body.
 	calls []call
 	// succeeded counts the operations with the outcome OK.
 	succeeded int
@@ -179,8 +183,8 @@ type checker struct {
 	exercised int
 	// offender is the violating operation that returned first, or nil.
 	offender *history.Operation
-	// explanation describes the offender's violation. Without an offender, it says why the status is
-	// Unknown.
+	// explanation describes the violation that was found. If there is none, it is empty or says why
+	// the result is inconclusive.
 	explanation i18n.Message
 	// transactions holds the calls of type "txn", converted for history.Check.
 	transactions history.History
@@ -195,7 +199,8 @@ func parseObject(object string) (f jsonObject) {
 	return f
 }
 
-// call is an operation of kind Request together with its parsed request body.
+// call is a client operation that holds a raw Maelstrom request, together with the request's parsed
+// JSON body.
 type call struct {
 	*history.Operation
 	request jsonObject
@@ -223,8 +228,9 @@ func (ch *checker) reportViolation(c call, id string, namesAndValues ...any) {
 	}
 }
 
-// decodeReply decodes one field of the reply to c into the pointer into. If that fails, it reports
-// a violation and returns false. The argument expected is the ID of a message for the field's type.
+// decodeReply decodes one field of the JSON reply to c into the given pointer. If that fails, it
+// reports a violation and returns false. `expected` is the ID of the message that names the field's
+// proper type.
 func (ch *checker) decodeReply(c call, field string, into any, expected string) bool {
 	if json.Unmarshal(parseObject(c.Out.Text)[field], into) != nil {
 		ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(expected))
@@ -287,8 +293,9 @@ func toJSON(text string) string {
 	return string(quoted)
 }
 
-// fromJSON is the inverse of toJSON. It converts null to the absent value, and keeps any value that
-// toJSON does not produce as JSON text.
+// fromJSON converts a JSON key or value from a Maelstrom message to a history value. Null becomes
+// the absent value, and a string loses its quotes unless it could then be mistaken for an integer.
+// Anything else is kept as JSON text.
 func fromJSON(raw json.RawMessage) history.Value {
 	value, text := maelstrom.CanonicalJSON(raw), ""
 	switch {

@@ -6,15 +6,19 @@ import (
 	"go/types"
 )
 
-// A compiler may compute x*y + z in one fused instruction, even if the product comes from
-// an earlier statement or an inlined function; processors that have the instruction then
-// round once instead of twice. According to the language specification, only an explicit
-// conversion of the product prevents this. So a floating-point product must be converted at
-// once, or used where no sum can absorb it: in a comparison, a division or another product.
+// roundProduct is the advice given for a floating-point product whose result could differ between
+// processors.
+//
+// A compiler may compute x*y + z in one fused instruction, even if the product comes from an
+// earlier statement or an inlined function; processors that have the instruction then round once
+// instead of twice. According to the language specification, only an explicit conversion of the
+// product prevents this. So a floating-point product must be converted at once, or used where no
+// sum can absorb it: in a comparison, a division or another product.
 
 const roundProduct = "round it: float64(x * y)"
 
-// visitOperator checks a floating-point product within an expression.
+// visitOperator reports a floating-point product that the compiler could fuse with an addition,
+// which would make its rounding depend on the processor.
 func (s *scan) visitOperator(n *ast.BinaryExpr) {
 	if n.Op != token.ADD && n.Op != token.SUB {
 		s.settled[ast.Unparen(n.X)], s.settled[ast.Unparen(n.Y)] = true, true
@@ -24,7 +28,8 @@ func (s *scan) visitOperator(n *ast.BinaryExpr) {
 	}
 }
 
-// visitProductAssigned checks an assignment x *= y.
+// visitProductAssigned reports a floating-point assignment x *= y. The compiler could fuse the
+// product with a later addition, which would make its rounding depend on the processor.
 func (s *scan) visitProductAssigned(n *ast.AssignStmt) {
 	if n.Tok == token.MUL_ASSIGN && s.isFloat(n.Lhs[0]) {
 		s.found(n, "floating-point product that may be fused with a sum", roundProduct)

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// Finding is one violation of the rules.
+// Finding is one violation of the project's rules for its own source code, such as a forbidden
+// import or an overlong function.
 type Finding struct {
 	// File is the path of the file or folder, relative to the module's root and with slashes.
 	File string
@@ -15,13 +16,14 @@ type Finding struct {
 	Line int
 	// Rule is the rule that is violated.
 	Rule Rule
-	// Text describes the violation.
+	// Text describes how the source code violates the rule.
 	Text string
-	// Instead says how to correct it.
+	// Instead tells the author how to correct the violation.
 	Instead string
 }
 
-// Rule names a group of rules.
+// Rule names a group of rules for the project's own source code, such as those on imports or on
+// size.
 type Rule string
 
 const (
@@ -29,7 +31,8 @@ const (
 	Layout Rule = "layout"
 	// Imports limits which packages may import which.
 	Imports Rule = "imports"
-	// Pure requires the same output for the same input on every machine.
+	// Pure requires certain packages to be deterministic: the same input must give the same output
+	// on every machine.
 	Pure Rule = "pure"
 	// Size limits the size of packages, files and functions.
 	Size Rule = "size"
@@ -48,9 +51,10 @@ func (f Finding) String() string {
 	return fmt.Sprintf("%s: %s: %s; instead: %s", place, f.Rule, f.Text, f.Instead)
 }
 
-// Check checks the module rooted at dir against the rules and returns the violations,
-// sorted by position. It needs the go command for the types of pure packages. An error
-// means that the module could not be read, or does not compile; violations are not errors.
+// Check checks the source code of the module rooted at dir against the project's rules on layout,
+// imports, determinism, size and style. It returns the violations, sorted by position. It runs the
+// go command to type-check the deterministic packages. An error means that the module could not be
+// read, or does not compile; violations are not errors.
 func Check(dir string) ([]Finding, error) {
 	root, err := filepath.EvalSymlinks(dir)
 	if err == nil {

@@ -38,6 +38,7 @@ func checkImport(m *module, row Row, path string) (text, instead string) {
 	return "", ""
 }
 
+// packageName returns the name by which a violation refers to a package: its folder, or "the root".
 func packageName(row Row) string {
 	if row.Folder == "." {
 		return "the root"

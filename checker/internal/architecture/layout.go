@@ -15,7 +15,8 @@ import (
 	"strings"
 )
 
-// checkRoot reports entries of the root folder that the rules do not list.
+// checkRoot reports files and folders in the repository's root that are not on the list of allowed
+// entries.
 func (m *module) checkRoot() error {
 	entries, err := os.ReadDir(m.root)
 	if err != nil {
@@ -121,6 +122,7 @@ func (m *module) checkFieldComments(name string, syntax *ast.File) {
 	}
 }
 
+// checkLength reports a Go file that has too many lines, and a main.go that has too much code.
 func (m *module) checkLength(name, text string) {
 	if lines := strings.Count(text, "\n"); lines > maxFileLines {
 		m.found(name, maxFileLines+1, Size, fmt.Sprintf("%d lines, %d are allowed", lines, maxFileLines),
@@ -138,6 +140,7 @@ func (m *module) checkLength(name, text string) {
 	}
 }
 
+// checkFunction reports a function that has too many lines, and any init function.
 func (m *module) checkFunction(name string, test bool, function *ast.FuncDecl) {
 	first, last := m.line(function.Pos()), m.line(function.End())
 	limit := maxFunctionLines
@@ -153,8 +156,9 @@ func (m *module) checkFunction(name string, test bool, function *ast.FuncDecl) {
 	}
 }
 
-// checkSleeps reports the uses of time.Sleep, where clock is the name under which the file imports
-// package time. It needs no types, so it also covers tests that are not compiled on this machine.
+// checkSleeps reports the uses of time.Sleep in a test file. The parameter `clock` is the name
+// under which the file imports package time. It needs no types, so it also covers tests that are
+// not compiled on this machine.
 func (m *module) checkSleeps(name string, syntax *ast.File, clock string) {
 	for n := range ast.Preorder(syntax) {
 		if selector, ok := n.(*ast.SelectorExpr); ok && selector.Sel.Name == "Sleep" && types.ExprString(selector.X) == clock {

@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// module holds the state of one check of a module.
+// module holds the state of checking a Go module's source code against the project's rules,
+// including the violations found so far.
 type module struct {
 	root string // root is the absolute path of the module, with symbolic links resolved.
 	path string // path is the module path in go.mod.
@@ -25,6 +26,7 @@ type module struct {
 	findings []Finding
 }
 
+// found records a violation of a rule at a line of a file, with advice on what to do instead.
 func (m *module) found(file string, line int, rule Rule, text, instead string) {
 	m.findings = append(m.findings, Finding{File: file, Line: line, Rule: rule, Text: text, Instead: instead})
 }
@@ -80,7 +82,7 @@ func (m *module) relative(name string) string {
 	return filepath.ToSlash(short)
 }
 
-// line returns the line of a position.
+// line returns the line number of a position in the parsed source code.
 func (m *module) line(pos token.Pos) int {
 	return m.fset.Position(pos).Line
 }

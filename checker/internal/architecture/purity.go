@@ -10,8 +10,8 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// checkPurity uses the types of all pure packages to report anything that could make them
-// differ between runs or machines.
+// checkPurity type-checks the packages that must be deterministic, and reports anything that could
+// make their results differ between runs or machines.
 func (m *module) checkPurity() error {
 	var patterns []string
 	for folder := range m.documented {
@@ -39,7 +39,8 @@ func (m *module) checkPurity() error {
 	return nil
 }
 
-// checkLoaded applies the rules of purity to one type-checked package.
+// checkLoaded reports anything in one type-checked package that could make it nondeterministic,
+// such as ranging over a map or a file that only some platforms compile.
 func (m *module) checkLoaded(p *packages.Package) {
 	row, _ := m.rowOf(strings.TrimPrefix(p.PkgPath, m.path+"/"))
 	for _, ignored := range p.IgnoredFiles {

@@ -2,7 +2,7 @@ package architecture
 
 import "strings"
 
-// These are the limits on size.
+// These are the limits on the size of the project's source files, functions and packages.
 const (
 	maxFileLines         = 800 // This applies to every Go file.
 	maxFunctionLines     = 70  // Lines count from "func" to the closing brace.
@@ -120,15 +120,16 @@ tui/command/...: ... github.com/go-zookeeper/zk github.com/robfig/cron/v3 github
 .: tui/command
 `
 
-// pureStandard lists the standard packages that any pure package may import.
+// pureStandard lists the standard packages that any package marked as deterministic ("pure") may
+// import.
 var pureStandard = strings.Fields(`
 	bufio bytes cmp container/heap container/list context crypto/sha256 encoding encoding/base64
 	encoding/binary encoding/hex encoding/json errors fmt hash hash/crc32 hash/fnv io iter maps math
 	math/big math/bits path reflect regexp slices sort strconv strings time unicode unicode/utf16 unicode/utf8
 `)
 
-// banned lists the functions and variables of the pureStandard packages whose results depend on
-// the machine.
+// banned lists the standard functions and variables that deterministic packages may not use, such
+// as time.Now, although they may import their packages.
 var banned = []ban{
 	{
 		in: "time", names: "Now Since Until Sleep After AfterFunc Tick NewTimer NewTicker Local LoadLocation",

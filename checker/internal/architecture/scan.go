@@ -7,23 +7,28 @@ import (
 	"strings"
 )
 
-// scan applies the rules of purity to one file.
+// scan walks the syntax tree of one file and reports constructs that could make the code
+// nondeterministic.
 type scan struct {
 	module *module
 	row    Row
 	fset   *token.FileSet
 	info   *types.Info
-	// settled holds the identifiers and products that an enclosing expression has shown to be
-	// harmless.
+	// settled holds the syntax nodes that would normally be reported, but that their context makes
+	// deterministic. Examples are maps.Keys inside slices.Sorted, and a floating-point product
+	// inside a conversion.
 	settled map[ast.Node]bool
 }
 
+// found records that the syntax node n could make the code nondeterministic, with advice on what to
+// do instead.
 func (s *scan) found(n ast.Node, text, instead string) {
 	place := s.fset.Position(n.Pos())
 	s.module.found(s.module.relative(place.Filename), place.Line, Pure, text, instead)
 }
 
-// visit checks one syntax node. It is called for a node's ancestors first.
+// visit reports a syntax node that could make the code nondeterministic, such as a go statement or
+// a range over a map. It is called for a node's ancestors first.
 func (s *scan) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.GoStmt:
@@ -63,7 +68,8 @@ func (s *scan) visit(n ast.Node) bool {
 	return true
 }
 
-// visitUse checks an identifier that refers to a function, a method or a variable.
+// visitUse reports an identifier that refers to a nondeterministic function or variable, such as
+// time.Now, or maps.Keys without sorting.
 func (s *scan) visitUse(name *ast.Ident) {
 	object := s.info.Uses[name]
 	var full string // full is qualified, as in package.Type.Method.
@@ -97,8 +103,8 @@ func (s *scan) visitUse(name *ast.Ident) {
 	}
 }
 
-// visitCall inspects calls of predeclared functions, conversions, and values passed
-// directly to slices.Sorted or a variant of it.
+// visitCall reports calls of print and println, and builtins that modify a package variable. It
+// also marks the argument of a conversion or of slices.Sorted as deterministic.
 func (s *scan) visitCall(call *ast.CallExpr) {
 	if s.info.Types[call.Fun].IsType() {
 		s.settled[ast.Unparen(call.Args[0])] = true
@@ -141,7 +147,8 @@ func calledName(call *ast.CallExpr) *ast.Ident {
 	return nil
 }
 
-// visitWrite checks an expression that is assigned to, or whose address is taken.
+// visitWrite reports an expression that is assigned to, or whose address is taken, if it is part of
+// a package variable. Deterministic packages may not have mutable global state.
 func (s *scan) visitWrite(target ast.Expr) {
 	for {
 		switch e := target.(type) {
@@ -175,6 +182,7 @@ func (s *scan) isPackageVariable(name *ast.Ident) bool {
 	return ok && v.Pkg() != nil && v.Parent() == v.Pkg().Scope()
 }
 
+// foundWrite records a forbidden write to the named package variable.
 func (s *scan) foundWrite(name *ast.Ident) {
 	s.found(name, "write to the package variable "+name.Name, "hold it in a value that the caller owns")
 }

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Row is one row of the table of imports.
+// Row is one entry of the project's table of allowed imports. It says what a package may import,
+// and whether it must be deterministic.
 type Row struct {
 	// Folder is the package's folder relative to the module's root, or a pattern such as "sim/...".
 	Folder string
@@ -16,11 +17,12 @@ type Row struct {
 	Pure bool
 	// TestOnly is true if only tests may import the package.
 	TestOnly bool
-	// Reflection is true if a pure package may iterate over maps by reflection.
+	// Reflection is true if the package may iterate over maps by reflection although it must be
+	// deterministic. It must then sort the result.
 	Reflection bool
 }
 
-// Rows parses the table of imports.
+// Rows returns the entries of the project's table of allowed imports, in order.
 func Rows() []Row {
 	var rows []Row
 	for line := range strings.Lines(table) {
@@ -44,7 +46,8 @@ func Rows() []Row {
 	return rows
 }
 
-// rowOf returns the first row that matches a package, with Folder set to the package's own folder.
+// rowOf returns the first entry of the table of allowed imports that matches a package, with Folder
+// set to the package's own folder.
 func (m *module) rowOf(folder string) (Row, bool) {
 	for _, row := range m.rows {
 		if matches(row.Folder, folder) {
@@ -55,14 +58,15 @@ func (m *module) rowOf(folder string) (Row, bool) {
 	return Row{}, false
 }
 
-// matches reports whether a folder is the given one or, for a pattern "a/...", is a or below it.
+// matches reports whether a folder matches a pattern, which is either an exact folder or has the
+// form "dir/..." for a folder and everything below it.
 func matches(pattern, folder string) bool {
 	prefix, isTree := strings.CutSuffix(pattern, "...")
 	return folder == pattern || isTree && strings.HasPrefix(folder+"/", prefix)
 }
 
-// mayImport reports whether the row allows an import. A package of this module is given by its
-// folder, and any other by its import path.
+// mayImport reports whether the package that r describes may have the given import. A package of
+// this module is given by its folder, and any other by its import path.
 func (r Row) mayImport(path string) bool {
 	return slices.Contains(commonImports, path) || slices.ContainsFunc(r.Imports, func(allowed string) bool {
 		if isThirdParty(path) || isThirdParty(allowed) {
@@ -78,23 +82,25 @@ func isThirdParty(path string) bool {
 	return strings.Contains(strings.Trim(first, "."), ".")
 }
 
-// allowed lists the row's third-party imports, or its other imports, for an error message.
+// allowed lists the third-party imports that a package may have, or else its other permitted
+// imports, for an error message.
 func (r Row) allowed(thirdParty bool) string {
 	names := slices.DeleteFunc(slices.Clone(r.Imports), func(name string) bool { return isThirdParty(name) != thirdParty })
 	return cmp.Or(strings.Join(names, ", "), "nothing")
 }
 
-// ban forbids pure packages to use some functions and variables of a standard package.
+// ban forbids deterministic packages to use some functions and variables of a standard package.
 type ban struct {
 	// in is the import path of the standard package.
 	in string
 	// names lists the banned names, separated by spaces. If it is empty, all functions and
 	// variables are banned except those in allowed.
 	names, allowed string
-	// instead tells the author what to do.
+	// instead tells the author what to use in place of the banned function or variable.
 	instead string
 }
 
+// bans reports whether the ban covers the function or variable with the given name.
 func (b ban) bans(name string) bool {
 	if b.names == "" {
 		return !slices.Contains(strings.Fields(b.allowed), name)

@@ -52,8 +52,9 @@ func Components[E any](out [][]E, target func(E) int) []int {
 	return component
 }
 
-// ShortestPath returns the edges of a shortest path that starts at the vertex from and ends with an
-// edge for which isLast is true. It returns nil if there is no such path. The path may be a cycle.
+// ShortestPath returns the edges of a shortest path that starts at the given vertex and ends with
+// an edge for which isLast is true. It returns nil if there is no such path. The path may be a
+// cycle.
 func ShortestPath[E any](out [][]E, target func(E) int, from int, isLast func(E) bool) []E {
 	type arrival struct {
 		from int

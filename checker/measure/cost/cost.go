@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Cost holds the costs of one run. Its lists are sorted, and have no entries with a count of zero.
+// Cost holds what a simulated run cost in messages, bytes, fsyncs and message delays. Its lists are
+// sorted, and have no entries with a count of zero.
 type Cost struct {
 	// Operations holds the cost of the reads, if there were any, and then of the writes.
 	Operations []Operations `json:"operations"`
@@ -19,8 +20,8 @@ type Operations struct {
 	Kind string `json:"kind"`
 	// Answered is the number of operations that a node answered with a result.
 	Answered int64 `json:"answered"`
-	// Delays is a histogram of the answered operations by message delays. It omits operations whose
-	// chain of messages was interrupted by a crash.
+	// Delays is a histogram of how many consecutive messages the answered operations needed between
+	// request and reply. It omits operations whose chain of messages was interrupted by a crash.
 	Delays []Delays `json:"delays"`
 	// Usage holds the messages and fsyncs that the operations caused.
 	Usage
@@ -34,22 +35,25 @@ const (
 	Write = "write"
 )
 
-// Delays counts the operations that were sent to a node in one role and took the same number of
-// message delays.
+// Delays is one bucket of a histogram of latency in message delays. It counts the operations that
+// were sent to a node in one role, such as leader, and needed the same number of consecutive
+// messages.
 type Delays struct {
 	// Role is the role of the node that received the request from the client.
 	Role string `json:"role"`
 	// Delays is the number of consecutive messages between the request and its reply.
 	Delays int `json:"delays"`
-	// Operations is the number of such operations.
+	// Operations is the number of operations that were sent to a node in this role and took this
+	// many message delays.
 	Operations int64 `json:"operations"`
 }
 
 // Usage counts the messages and fsyncs that some activity caused.
 type Usage struct {
-	// Messages has one entry for each type of message.
+	// Messages counts the messages sent, with one entry for each type of message.
 	Messages []Messages `json:"messages"`
-	// Fsyncs has one entry for each node and role.
+	// Fsyncs counts the completed fsyncs, with one entry for each node and each role that it had,
+	// such as leader.
 	Fsyncs []Fsyncs `json:"fsyncs"`
 }
 
@@ -59,7 +63,7 @@ type Messages struct {
 	Type string `json:"type"`
 	// Count is the number of messages.
 	Count int64 `json:"count"`
-	// Bytes is the total size of their canonical encodings. It is 0 if the Meter has no codec.
+	// Bytes is the total encoded size of the messages. It is 0 if sizes were not measured.
 	Bytes int64 `json:"bytes"`
 }
 
@@ -67,7 +71,8 @@ type Messages struct {
 type Fsyncs struct {
 	// Node is the name of the node.
 	Node string `json:"node"`
-	// Role is the text of the node's latest Role note, or "" if it has emitted none.
+	// Role is the role that the node had last announced, such as leader or follower, or "" if it
+	// had announced none.
 	Role string `json:"role"`
 	// Count is the number of fsyncs.
 	Count int64 `json:"count"`
@@ -105,7 +110,7 @@ func (s Usage) FsyncCount(role string) int64 {
 }
 
 // findOrAppend returns a pointer to the first element of the list that matches. If there is none,
-// it appends added and returns a pointer to the new element.
+// it appends the given element and returns a pointer to that.
 func findOrAppend[T any](list *[]T, matches func(*T) bool, added T) *T {
 	for i := range *list {
 		if one := &(*list)[i]; matches(one) {
@@ -116,7 +121,8 @@ func findOrAppend[T any](list *[]T, matches func(*T) bool, added T) *T {
 	return &(*list)[len(*list)-1]
 }
 
-// sortedCopy returns a copy of o whose lists are sorted. nodes gives the order of the nodes' names.
+// sortedCopy returns a copy of o with its counts of messages, fsyncs and delays sorted for output.
+// Fsyncs follow the given order of node names.
 func (o Operations) sortedCopy(nodes []string) Operations {
 	o.Messages, o.Fsyncs, o.Delays = append([]Messages{}, o.Messages...), append([]Fsyncs{}, o.Fsyncs...), append([]Delays{}, o.Delays...)
 	slices.SortFunc(o.Messages, func(a, b Messages) int { return cmp.Compare(a.Type, b.Type) })

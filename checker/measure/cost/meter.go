@@ -9,30 +9,36 @@ import (
 	"quorumlab/sim"
 )
 
-// Meter measures the Cost of a simulated run. It implements sim.Observer.
+// Meter observes a simulated run and measures what reads and writes cost in messages, bytes, fsyncs
+// and message delays. It implements sim.Observer.
 type Meter struct {
 	// codec measures the size of messages. If it is nil, sizes are not measured.
 	codec *codec.Codec
-	// accounts holds the costs so far. The background account uses only its Usage.
+	// accounts holds the costs so far of background work, of reads and of writes. For background
+	// work only messages and fsyncs are counted.
 	accounts [accountCount]Operations
 	// open holds the requests that have reached a node and have not been answered.
 	open map[requestID]openRequest
-	// nodes holds the state of node i+1 at index i.
+	// nodes[i] holds the role of node i+1, and the client requests behind its pending writes and
+	// timers.
 	nodes []nodeState
-	// packets holds the attribution of each packet in flight, by ID, unless it is empty.
+	// packets records which client requests caused each packet in flight, by packet ID. Packets
+	// unrelated to any request have no entry.
 	packets map[uint64]attribution
-	// pruneAt is the size of packets at which lost packets are next removed from it.
+	// pruneAt is the size that the map `packets` may reach before the entries of lost packets are
+	// next removed.
 	pruneAt int
-	// machine is used only to distinguish reads from writes.
+	// machine is a spare state machine that is used only to tell read-only commands from writes.
 	machine protocols.StateMachine
 	setup   *sim.Setup
 	// buffer is scratch space for encoding messages.
 	buffer []byte
-	// current is the attribution of the step being observed.
+	// current says which client requests caused the step that is being observed.
 	current attribution
 }
 
-// The indexes of Meter.accounts. Bit 1<<i of attribution.accounts stands for account i.
+// The categories to which costs are charged: background work, reads and writes. They serve as array
+// indexes and as bit numbers.
 const (
 	backgroundAccount = iota
 	readAccount
@@ -42,26 +48,29 @@ const (
 
 // openRequest describes a request that a node has received and not yet answered.
 type openRequest struct {
-	// account is readAccount or writeAccount.
+	// account says whether the request's costs are charged to reads or to writes: it is readAccount
+	// or writeAccount.
 	account int
 	// role is the role of the node that received the request most recently.
 	role string
 }
 
-// nodeState holds what the Meter has tracked for one node since the node last started.
+// nodeState holds a node's role, and the client requests that caused its pending disk writes and
+// timers. It is reset when the node restarts.
 type nodeState struct {
 	role string
-	// known holds the open requests that the node has learned of, each with the number of message
-	// delays after which it first did.
+	// known holds the unanswered client requests that the node has heard of, each with the number
+	// of message delays after which it first did.
 	known []chain
-	// writes holds the node's unfinished Persist effects that have a non-empty attribution.
+	// writes holds the node's unfinished disk writes that are connected with client requests.
 	writes []pendingWrite
-	// timers holds the attribution of each running timer, unless it is empty.
+	// timers records which client requests caused each running timer. Timers unrelated to any
+	// request have no entry.
 	timers map[protocols.Timer]attribution
 }
 
-// pendingWrite is the mark of an unfinished Persist effect, with the attribution of the step that
-// issued it.
+// pendingWrite is an unfinished disk write, identified by its sequence number (mark), together with
+// the client requests that caused it.
 type pendingWrite struct {
 	mark uint64
 	attribution
@@ -89,7 +98,8 @@ func (m *Meter) Cost() Cost {
 	return c
 }
 
-// Observe implements sim.Observer.
+// Observe charges the messages and fsyncs of a simulator step to the reads or writes that caused
+// them, or else to background work.
 func (m *Meter) Observe(w *sim.World, step *sim.Step) {
 	if m.setup == nil {
 		m.setup, m.nodes = w.Setup(), make([]nodeState, len(w.Nodes))
@@ -115,7 +125,8 @@ func (m *Meter) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// attributeStep sets m.current to the attribution that the step's event carries.
+// attributeStep works out which client requests caused a step, from the request, message, disk
+// write or timer that triggered it. It stores the result in m.current.
 func (m *Meter) attributeStep(step *sim.Step) {
 	n := &m.nodes[step.Node-1]
 	m.current = attribution{chains: m.current.chains[:0]}
@@ -149,8 +160,8 @@ func (m *Meter) attributeStep(step *sim.Step) {
 	m.mergeKnownRequests(n)
 }
 
-// mergeKnownRequests drops answered requests from m.current and from n.known, and then adds to each
-// the open requests that only the other has.
+// mergeKnownRequests makes the current step and its node know the same unanswered client requests.
+// It drops answered requests from both, and adds to each the requests that only the other has.
 func (m *Meter) mergeKnownRequests(n *nodeState) {
 	closed := func(d chain) bool { return !m.isOpen(d) }
 	m.current.chains = slices.DeleteFunc(m.current.chains, closed)
@@ -168,14 +179,15 @@ func (m *Meter) mergeKnownRequests(n *nodeState) {
 	}
 }
 
-// isOpen reports whether the request of a chain is still unanswered.
+// isOpen reports whether the client request that d tracks is still unanswered.
 func (m *Meter) isOpen(d chain) bool {
 	_, open := m.open[d.requestID]
 	return open
 }
 
-// chargeEffects counts the fsync, messages and replies of a step, and attaches the step's
-// attribution to its packets, writes and timers.
+// chargeEffects counts the fsync, messages and replies of a step. It also tags the step's packets,
+// disk writes and timers with the client requests that caused the step, so that the steps which
+// they trigger are charged to the same requests.
 func (m *Meter) chargeEffects(step *sim.Step) {
 	n := &m.nodes[step.Node-1]
 	if _, ended := step.Event.(protocols.Persisted); ended {
@@ -213,7 +225,7 @@ func (m *Meter) chargeEffects(step *sim.Step) {
 	}
 }
 
-// setTimer records the attribution of a timer that the node has set.
+// setTimer records which client requests caused the node to set a timer.
 func (n *nodeState) setTimer(timer protocols.Timer, s attribution) {
 	if s.isEmpty() {
 		delete(n.timers, timer)
@@ -225,7 +237,8 @@ func (n *nodeState) setTimer(timer protocols.Timer, s attribution) {
 	n.timers[timer] = s
 }
 
-// forEachAccount calls count for each account that the current step is charged to.
+// forEachAccount calls the given function with the totals of each category that the current step is
+// charged to: reads, writes or both, or else background work.
 func (m *Meter) forEachAccount(count func(*Operations)) {
 	if m.current.accounts == 0 {
 		count(&m.accounts[backgroundAccount])
@@ -238,7 +251,8 @@ func (m *Meter) forEachAccount(count func(*Operations)) {
 	}
 }
 
-// countMessage charges one sent message to the accounts of the current step.
+// countMessage adds one sent message and its size to the cost of whatever caused the current step:
+// reads, writes or background work.
 func (m *Meter) countMessage(message protocols.Message) {
 	bytes := 0
 	if m.codec != nil {
@@ -272,8 +286,8 @@ func (m *Meter) countReply(e *protocols.Reply) {
 	delete(m.open, r)
 }
 
-// accountOf returns readAccount if the state machine answers the command as a query, and
-// writeAccount otherwise.
+// accountOf returns the category to which a command's costs are charged: readAccount if the state
+// machine treats it as read-only, and writeAccount otherwise.
 func (m *Meter) accountOf(command protocols.Command) int {
 	if m.machine == nil && m.setup.NewStateMachine != nil {
 		m.machine = m.setup.NewStateMachine()
@@ -289,8 +303,9 @@ func (m *Meter) accountOf(command protocols.Command) int {
 // minPruneSize is the number of tracked packets from which the Meter starts to look for lost ones.
 const minPruneSize = 4096
 
-// prune removes the packets that are no longer in the network from m.packets, once it has grown to
-// m.pruneAt. Broken connections, crashes and partitions lose packets without a step for each.
+// prune forgets tracked packets that are no longer in the network, once their number has reached a
+// threshold. This is needed because broken connections, crashes and partitions lose packets without
+// a simulator step for each.
 func (m *Meter) prune(w *sim.World) {
 	if len(m.packets) < m.pruneAt {
 		return
@@ -310,14 +325,16 @@ func (m *Meter) prune(w *sim.World) {
 // attribution says which requests caused a step. The step's messages, writes and timers pass it on
 // to the steps that they trigger.
 type attribution struct {
-	// accounts has a bit for each kind of operation that the step is charged to. If it is 0, the
-	// step is background work.
+	// accounts is a bit set that says whether the step is charged to reads, to writes or to both.
+	// If it is 0, the step is background work.
 	accounts uint8
-	// chains holds the open requests that are known in the step.
+	// chains holds the unanswered client requests that are known in the step, each with the number
+	// of message delays since it arrived.
 	chains []chain
 }
 
-// chain counts the consecutive messages that lead from the arrival of a request to some step.
+// chain tracks one client request. It counts the consecutive messages that lead from the request's
+// arrival to some step.
 type chain struct {
 	requestID
 	delays int
@@ -329,13 +346,14 @@ type requestID struct {
 	number uint64
 }
 
-// indexOfChain returns the index of the chain for request r, or -1 if there is none.
+// indexOfChain returns the index of the entry that counts the message delays of request r, or -1 if
+// there is none.
 func indexOfChain(chains []chain, r requestID) int {
 	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == r })
 }
 
-// afterMessages returns a deep copy of the attribution in which every chain is longer by the given
-// number of messages.
+// afterMessages returns a deep copy of s in which every tracked client request has the given number
+// of additional message delays.
 func (s attribution) afterMessages(messages int) attribution {
 	if len(s.chains) == 0 {
 		return attribution{accounts: s.accounts}
@@ -347,11 +365,12 @@ func (s attribution) afterMessages(messages int) attribution {
 	return attribution{accounts: s.accounts, chains: chains}
 }
 
-// isEmpty reports whether the attribution has no account and no chain.
+// isEmpty reports whether s is unrelated to any client request, so that it describes pure
+// background work.
 func (s attribution) isEmpty() bool { return s.accounts == 0 && len(s.chains) == 0 }
 
-// merge adds the accounts and chains of other to s. If both have a chain for the same request, the
-// longer chain is kept.
+// merge adds the causes in `other` to s: the kinds of operation to charge, and the tracked client
+// requests. If both track a request, the larger count of message delays is kept.
 func (s *attribution) merge(other attribution) {
 	s.accounts |= other.accounts
 	for _, d := range other.chains {
