@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -76,7 +77,7 @@ func TestPanicOfANodeNamesTheStep(t *testing.T) {
 	if !f.Deterministic || f.Step != 7 || f.Time != 15*ms || f.Node != "n2" || f.What != "told to" {
 		t.Errorf("got %+v", f)
 	}
-	if got := f.Error(); got != "step 7 at 15ms: node n2 panics: told to" {
+	if got := f.Error(); !regexp.MustCompile(`^step 7 at 15ms: node n2 panics: told to \(.*puppet_test.go:\d+\)$`).MatchString(got) {
 		t.Errorf("Error() = %q", got)
 	}
 }

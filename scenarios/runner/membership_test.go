@@ -336,7 +336,7 @@ func TestLeadershipTransfer(t *testing.T) {
 		}
 	}
 	_, err = lab.Parse("handover.yaml", strings.NewReader(scenarioHead("twopc", 3)+"timeline: [{at: 1s, lead: n2}]}"))
-	if err == nil || !strings.Contains(err.Error(), "these can: ") {
+	if err == nil || !strings.Contains(err.Error(), "does not support leadership transfers") {
 		t.Errorf("a handover in a protocol without one: %v", err)
 	}
 }
