@@ -150,7 +150,7 @@ func TestClusterUpIsIdempotent(t *testing.T) {
 	before := c.status().Nodes[0].PID
 	_, _, errText := c.run("cluster", "up", "--dir", c.dir, "--nodes", "1")
 	if after := c.status().Nodes[0].PID; after != before || !strings.Contains(errText, "is already up") {
-		t.Errorf("process %d became %d; it errText %s", before, after, errText)
+		t.Errorf("process %d became %d; it said %s", before, after, errText)
 	}
 	c.mustRun("kv", "put", "a", "1")
 	other := t.TempDir()
@@ -233,7 +233,7 @@ func TestNodeSurvivesSIGHUP(t *testing.T) {
 	}
 	for limit := time.Now().Add(20 * time.Second); !strings.Contains(supervisor.LastLines(filepath.Join(c.dir, "n1", "log"), 10), "SIGHUP"); {
 		if time.Now().After(limit) {
-			t.Fatal("nothing is errText of it")
+			t.Fatal("nothing is said of it")
 		}
 	}
 	c.mustRun("kv", "put", "a", "1")
