@@ -10,8 +10,9 @@ import (
 // and it must deliver committed transactions in that order everywhere. Links are FIFO and
 // ACKs cumulative, so a learner's last ACK is enough.
 
-// broadcast proposes a command as the epoch's next transaction. It does nothing and returns false
-// if the leader is about to hand over.
+// broadcast makes the leader log a client's command as the epoch's next transaction and propose it
+// to the followers. It does nothing and returns false if the leader is about to end its epoch and
+// name a successor.
 func (n *Node) broadcast(
 	client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects,
 ) bool {
@@ -31,8 +32,8 @@ func (n *Node) broadcast(
 	return true
 }
 
-// sendToLearners sends message to all learners that were sent NEWLEADER, or only to the voters
-// among them.
+// sendToLearners sends message to all followers and observers that were sent NEWLEADER, or only to
+// the voters among them.
 func (n *Node) sendToLearners(votersOnly bool, message protocols.Message, out *protocols.Effects) {
 	for p := range n.Leading.Learners {
 		if n.Leading.Learners[p].Stage >= NewLeaderSent && (!votersOnly || n.isVoter(p)) {
@@ -138,17 +139,18 @@ func (n *Node) lastCommittable() Zxid {
 	return zxid
 }
 
-// hasAckQuorum reports whether a quorum has the transaction zxid on disk. From a pending
-// configuration on, that takes a quorum of the old members and a quorum of the new.
+// hasAckQuorum reports whether a quorum has the transaction zxid on disk. If the transaction is or
+// follows an uncommitted membership change, that takes a quorum of the old members and a quorum of
+// the new.
 func (n *Node) hasAckQuorum(zxid Zxid) bool {
 	supports := func(p int) bool { return n.Leading.Learners[p].Acked >= zxid }
 	return n.ActiveConfig.containsQuorum(n.Disks, supports) &&
 		(n.PendingConfig.Quorum == 0 || zxid < n.PendingConfig.Configuration.Version || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
 
-// announceCommit tells the learners how far the leader has committed. Learners that already have
-// the transactions get COMMIT; observers get the transactions themselves, by INFORM. The argument
-// activates is true if the last committed transaction changes the configuration.
+// announceCommit tells the followers and observers how far the leader has committed. Those that
+// already have the transactions get COMMIT; the other observers get the transactions themselves, by
+// INFORM. The argument activates is true if the last committed transaction changes the membership.
 func (n *Node) announceCommit(activates bool, out *protocols.Effects) {
 	leading := &n.Leading
 	var commit protocols.Message = Commit{Epoch: leading.Epoch, Zxid: leading.Committed}
@@ -187,14 +189,14 @@ func (m Inform) handleAtLearner(n *Node, out *protocols.Effects) {
 	Commit{Epoch: f.Epoch, Zxid: transaction.Zxid}.handleAtLearner(n, out)
 }
 
-// handleAtLearner handles the message as an Inform. Delivering the transaction activates the
-// configuration.
+// handleAtLearner makes an observer log and deliver a committed membership change, which thereby
+// takes effect.
 func (m InformAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
 	Inform(m).handleAtLearner(n, out)
 }
 
-// handleAtLearner handles the message as a Commit. Delivering the transaction activates the
-// configuration.
+// handleAtLearner delivers the committed transactions up to m.Zxid. The last of them is a
+// membership change, which thereby takes effect.
 func (m CommitAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
 	Commit(m).handleAtLearner(n, out)
 }

@@ -48,8 +48,9 @@ func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
 	}
 }
 
-// submitWrite proposes w, or forwards it to the leader, and adds it to the waiting writes. During a
-// handover w only waits for the next epoch.
+// submitWrite proposes the client's write w, or forwards it to the leader, and remembers it until
+// it can be answered. While leadership is being handed over, the write is only queued for the next
+// epoch.
 func (n *Node) submitWrite(w Write, out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
 		n.touchSession(w.Client)
@@ -75,8 +76,9 @@ func (n *Node) submitWrite(w Write, out *protocols.Effects) {
 	n.Writes = append(n.Writes, w)
 }
 
-// handleAtLeader proposes a write that a learner has forwarded. During a handover the write is
-// dropped, and the learner resends it in the next epoch.
+// handleAtLeader proposes a write that a follower or observer has forwarded. If the leader is about
+// to end its epoch and name a successor, the write is dropped; the sender resends it in the next
+// epoch.
 func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if n.Phase != Broadcast || l.Stage != Serving || n.isHandingOver() {
@@ -99,10 +101,9 @@ func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// answerWrite answers the client of a delivered transaction, if it is waiting here. This
-// node's requests are proposed and delivered in the order of Writes, so only the first can
-// match. Any other transaction was submitted to another node, or to this one in an earlier
-// epoch.
+// answerWrite sends result to the client of the delivered transaction t, if that client waits at
+// this node. Only the oldest waiting write can match, because a node's writes are delivered in
+// order of arrival. The argument fresh is false if t repeats a request that was executed before.
 func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, out *protocols.Effects) {
 	if len(n.Writes) == 0 || n.Writes[0].Client != t.Client || n.Writes[0].Request != t.Request {
 		return

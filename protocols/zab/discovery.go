@@ -8,8 +8,9 @@ import "quorumlab/protocols"
 // history is at least as good as that of every node in the quorum, because it becomes the
 // epoch's initial history.
 
-// sendFollowerInfo begins an attempt to follow the elected leader. It does nothing until the
-// incarnation number is on disk, so that no attempt reuses the number of an earlier one.
+// sendFollowerInfo begins an attempt to join the elected leader by sending it FOLLOWERINFO.
+// Attempts are numbered using the node's restart count. Nothing is sent until that count is on
+// disk, so that no number is reused after a crash.
 func (n *Node) sendFollowerInfo(out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != PersistingIncarnation || n.Storage.Durable == 0 {
@@ -29,13 +30,14 @@ func (n *Node) sendFollowerInfo(out *protocols.Effects) {
 	out.Send(f.Leader, info)
 }
 
-// handle treats an observer's first message like a follower's.
+// handle processes an observer's request to join the leader (OBSERVERINFO) exactly like that of a
+// follower (FOLLOWERINFO).
 func (m ObserverInfo) handle(n *Node, position int, out *protocols.Effects) {
 	FollowerInfo(m).handle(n, position, out)
 }
 
-// handle admits the sender as a learner if this node leads. If this node may still become the
-// leader, it keeps the message for later. Otherwise it closes the attempt.
+// handle processes a node's request to follow this one. A leader admits the sender. A node that may
+// still become the leader keeps the message for later, and any other node rejects it.
 func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 	switch n.Role {
 	case Looking:
@@ -67,8 +69,9 @@ func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// admitLearner records the new connection of the learner at position. It replaces any earlier
-// connection, which the learner itself has given up.
+// admitLearner makes the leader record that the follower or observer n.Nodes[position] has
+// connected by sending m. This replaces any earlier connection of that node, which the node itself
+// has given up.
 func (n *Node) admitLearner(position int, m FollowerInfo) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -88,8 +91,8 @@ func (n *Node) admitLearner(position int, m FollowerInfo) {
 	}
 }
 
-// chooseEpoch fixes the epoch once a quorum has reported its accepted epochs. The leader is
-// the first to accept it.
+// chooseEpoch picks the prospective leader's new epoch once a quorum has reported its accepted
+// epochs: one above the highest of them. The leader then writes it to its own disk as accepted.
 func (n *Node) chooseEpoch(out *protocols.Effects) {
 	leading := &n.Leading
 	switch {
@@ -111,7 +114,7 @@ func (n *Node) chooseEpoch(out *protocols.Effects) {
 }
 
 // proposeEpoch counts the leader's own acceptance of its epoch once that is on disk, and then sends
-// LEADERINFO to the connected learners.
+// LEADERINFO to the connected followers and observers.
 func (n *Node) proposeEpoch(out *protocols.Effects) {
 	leading := &n.Leading
 	if leading.AcceptedEpochDurable || leading.Epoch == 0 || n.Storage.Durable < leading.EpochWrite {
@@ -127,7 +130,7 @@ func (n *Node) proposeEpoch(out *protocols.Effects) {
 	n.finishDiscoveryIfQuorum(out)
 }
 
-// sendLeaderInfo asks the learner at position to accept the leader's epoch.
+// sendLeaderInfo asks the follower or observer n.Nodes[position] to accept the leader's epoch.
 func (n *Node) sendLeaderInfo(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	l.Stage = LeaderInfoSent
@@ -170,8 +173,9 @@ func (n *Node) sendAckEpoch(out *protocols.Effects) {
 	})
 }
 
-// handleAtLeader counts a learner's promise, unless the learner's history is more recent than the
-// leader's. After discovery has ended, it synchronizes the learner at once.
+// handleAtLeader counts the sender's acceptance of the new epoch toward a quorum, unless the
+// sender's history is more recent than the leader's. If discovery has already ended, it
+// synchronizes the sender's log at once.
 func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage != LeaderInfoSent {

@@ -17,13 +17,14 @@ import (
 type Election struct {
 	// Round is the number of the election (ZooKeeper's logical clock). It is lost in a crash.
 	Round uint64
-	// Vote names the leader that this node proposes. After the election it is the answer to nodes
-	// that are still looking.
+	// Vote names the leader that this node proposes. After the election it is sent in reply to
+	// nodes that are still looking for a leader.
 	Vote Vote
-	// Votes holds, by position, the votes of this round (ZooKeeper's recvset).
+	// Votes holds each node's vote in this round (ZooKeeper's recvset). It is indexed like
+	// Node.Nodes.
 	Votes []Notification
-	// OutOfElection holds, by position, the votes of nodes that already follow or lead, of any
-	// round.
+	// OutOfElection holds the votes, of any round, from nodes that already follow or lead. It is
+	// indexed like Node.Nodes.
 	OutOfElection []Notification
 	// NotificationTimeout is how long the node currently waits before it resends its vote.
 	NotificationTimeout time.Duration
@@ -73,8 +74,9 @@ func (n *Node) startElectionRound(out *protocols.Effects) {
 	n.requestRepair(out)
 }
 
-// initialVote returns this node's vote for itself. If the node is not a candidate, the vote names
-// no leader and only states the history that a leader must have.
+// initialVote returns the vote with which this node begins an election, normally for itself. If the
+// node may not lead at present, the vote names no leader and only states how recent a leader's log
+// must be.
 func (n *Node) initialVote() Vote {
 	vote := Vote{Zxid: n.LastZxidBeforeDamage, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
 	switch {
@@ -122,7 +124,7 @@ func (n *Node) notification() Notification {
 	return m
 }
 
-// sendVote sends this node's current vote to the node at position.
+// sendVote sends this node's current vote to n.Nodes[position].
 func (n *Node) sendVote(position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], n.notification())
 }
@@ -134,8 +136,9 @@ func (n *Node) setNotificationTimer(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerNotification}, wait, wait+wait/4)
 }
 
-// onNotificationTimeout resends the vote and any request for damaged records. A candidate also
-// doubles its timeout.
+// onNotificationTimeout runs when an election has not ended in time. It resends the node's vote,
+// and any request for copies of damaged log records. A node that is itself a candidate also doubles
+// the timeout.
 func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	e := &n.Election
 	if n.isCandidate() { // Only candidates back off; other votes disturb no election.
@@ -148,8 +151,9 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	n.requestRepair(out)
 }
 
-// handle processes a vote. A node that is not looking only replies with its leader. A looking node
-// first adopts the sender's configuration if that is newer.
+// handle processes an election vote from another node. A node that already has a leader only
+// replies with that leader. A node that is still looking for one first adopts the sender's
+// membership configuration if that is newer, and then considers the vote.
 func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	if n.Role != Looking {
 		if m.State == Looking {
@@ -192,9 +196,10 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// onLookingVote handles the vote of another looking node. A non-voting node also supports
-// candidates, since some logs may list it as a voter. Such a node answers only votes that change
-// its own, so that two nodes do not answer each other forever.
+// onLookingVote handles the vote of another node that is also looking for a leader, and adopts it
+// if it is better than this node's. Even a non-voting node does so, since other nodes' logs may
+// list it as a voter. Such a node replies only to votes that change its own, so that two nodes do
+// not answer each other forever.
 func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	switch {
@@ -225,17 +230,17 @@ func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effect
 	n.tallyVotes(out)
 }
 
-// sendVoteToNonMember sends this node's vote to the node at position unless that node is a member.
-// Members have already received it from updateVote.
+// sendVoteToNonMember sends this node's vote to n.Nodes[position] unless that node is a voting
+// member. Members need no separate reply, because every change of the vote is sent to all of them.
 func (n *Node) sendVoteToNonMember(position int, out *protocols.Effects) {
 	if !n.isMember(position) {
 		n.sendVote(position, out)
 	}
 }
 
-// tallyVotes ends the election if all members support this node's vote and none knows a newer
-// configuration. If only a quorum does, a voter starts the finalize timer to wait for a better
-// vote. A member that may not vote ends the election only in the first case.
+// tallyVotes ends the election at once if all members support this node's vote and none knows a
+// newer configuration. If only a quorum supports it, the node starts a timer to wait briefly for a
+// better vote. A member whose disk was lost or damaged starts no such timer.
 func (n *Node) tallyVotes(out *protocols.Effects) {
 	e := &n.Election
 	if !n.isMember(n.Position) || e.Vote.Leader == 0 || !n.voteHasQuorum() {
@@ -255,8 +260,8 @@ func (n *Node) tallyVotes(out *protocols.Effects) {
 	}
 }
 
-// onFinalizeTimeout ends the election if no better vote has arrived and a quorum still supports
-// this node's vote.
+// onFinalizeTimeout runs when the node has waited in vain for a better vote than the one that has a
+// quorum. It ends the election if that quorum still holds.
 func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 	e := &n.Election
 	if !e.Finalizing {
@@ -269,8 +274,8 @@ func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 }
 
 // onOutOfElectionVote handles the vote of a node that already follows or leads. This is how a node
-// joins a running ensemble. A quorum of the pending configuration is not required, because the
-// ensemble may have gone on without that transaction.
+// joins a running ensemble. Only a quorum of the committed membership is required, because the
+// ensemble may have gone on without an uncommitted membership change in this node's log.
 func (n *Node) onOutOfElectionVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	if m.Vote.Round == e.Round {
@@ -298,7 +303,7 @@ func (n *Node) leaderConfirms(vote Vote, votes []Notification) bool {
 	return votes[position].State == LeadingFollowers && votes[position].Vote.Leader == vote.Leader
 }
 
-// votesLike returns a function that reports whether the vote at a position agrees with m.
+// votesLike returns a function that reports whether votes[position] supports the same leader as m.
 func votesLike(votes []Notification, m Notification) func(position int) bool {
 	return func(p int) bool { return votes[p].agreesWith(m) }
 }

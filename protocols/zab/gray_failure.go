@@ -21,17 +21,19 @@ import (
 //   - If a learner reports lost writes or aborts a long synchronization, the fault may be the
 // learner's or the leader's. The leader pads its pings, and backs off if no quorum answers them.
 
-// syncTimeout returns SyncLimit as a duration.
+// syncTimeout returns how long a leader or follower waits without contact before it gives up:
+// SyncLimit ticks, as a duration.
 func (o *Options) syncTimeout() time.Duration { return time.Duration(o.SyncLimit) * o.Tick }
 
-// commitTimeout returns how long an established leader waits for its next commit. A follower that
-// the leader needs may first have to join, or to finish an earlier fsync.
+// commitTimeout returns how long an established leader with open proposals may go without a commit
+// before it steps down. The time allows for a needed follower to join first, or to finish an
+// earlier fsync.
 func (o *Options) commitTimeout() time.Duration {
 	return max(time.Duration(o.InitLimit)*o.Tick, grayfailure.StallTimeout(o.syncTimeout())+o.syncTimeout())
 }
 
-// awaitsSnapshot reports whether a connected voter has made progress on a snapshot from this leader
-// and has not yet acknowledged NEWLEADER.
+// awaitsSnapshot reports whether this leader is waiting for a voting follower to finish installing
+// a snapshot: the follower has acknowledged some parts of it, but not yet NEWLEADER.
 func (n *Node) awaitsSnapshot() bool {
 	for p, l := range n.Leading.Learners {
 		if l.SnapshotProgressed && n.isVoter(p) {
@@ -48,8 +50,8 @@ func (n *Node) stepDownAndBackOff(why string, out *protocols.Effects) {
 	n.startLooking(why, out)
 }
 
-// checkHealth makes the node give up its role if its disk has stalled, or if it leads and cannot
-// commit. It runs at the end of every step.
+// checkHealth makes the node give up its role and return to the election if its disk has stalled,
+// or if it leads and cannot commit. It runs after every event that the node handles.
 func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if leading := &n.Leading; n.Role == LeadingFollowers {
 		waiting := n.Phase != Broadcast || leading.Committed < n.History.Last()
@@ -66,8 +68,9 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// receiveWhileStalled handles a message while the disk is stalled. A node that wants to follow this
-// one is sent Close, so that it does not wait for initLimit. All other messages are ignored.
+// receiveWhileStalled handles a message while an fsync on this node's disk hangs. A request to
+// follow this node is rejected, so that its sender need not wait for a timeout. All other messages
+// are ignored.
 func (n *Node) receiveWhileStalled(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	switch m := message.(type) {
 	case FollowerInfo:
@@ -80,9 +83,10 @@ func (n *Node) receiveWhileStalled(from protocols.NodeID, message protocols.Mess
 // isCandidate reports whether the node votes for itself in elections.
 func (n *Node) isCandidate() bool { return n.isEligible() && !n.BackingOff }
 
-// stepDownWithoutQuorum makes a leader that has no quorum start an election. That counts as a
-// failure of the leader only if it has been waiting for the quorum: an idle leader is not to blame
-// when its followers go away.
+// stepDownWithoutQuorum makes a leader that has no quorum start an election. If the leader was
+// waiting to establish its epoch or to commit, this is recorded as its failure, and repeated
+// failures make it hold back in elections. An idle leader is not to blame when its followers go
+// away.
 func (n *Node) stepDownWithoutQuorum(why string, out *protocols.Effects) {
 	switch leading := &n.Leading; {
 	case leading.Probe.Round != 0:
@@ -102,8 +106,8 @@ func (n *Node) startBackoff(out *protocols.Effects) {
 	}
 }
 
-// onBackoffTimeout makes the node a candidate again, and starts a new round if the node supports no
-// other candidate.
+// onBackoffTimeout ends the period in which a node that failed as a leader votes only for others.
+// It starts a new round of election if the node has found no other candidate to support.
 func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 	n.BackingOff = false
 	if n.Role == Looking && n.Election.Vote.Leader == 0 {
@@ -112,8 +116,9 @@ func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 }
 
 // checkLeadership runs at every tick of an established leader, and reports whether the node still
-// leads. The leader steps down if no quorum has answered its padded pings in time. Its earlier
-// failures are forgotten once it has led for long enough.
+// leads. The leader steps down if it is testing its links with oversized pings and no quorum has
+// answered them in time. Its earlier failures as a leader are forgotten once it has led for long
+// enough.
 func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	leading := &n.Leading
 	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSnapshot() {
@@ -127,11 +132,12 @@ func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	return true
 }
 
-// ForwardedWrites implements protocols.StarvationReporter.
+// ForwardedWrites returns the detector that notices when the writes that this node forwards to the
+// leader keep getting lost.
 func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
-// watchForwardedWrites reports the size of the largest unanswered forwarded write to n.Starvation.
-// It runs at every tick of a learner.
+// watchForwardedWrites runs at every tick of a follower or observer. It passes the size of the
+// largest forwarded write that is still unanswered to the detector of lost writes.
 func (n *Node) watchForwardedWrites() {
 	largest := 0
 	for i := range n.Writes {
@@ -142,41 +148,45 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Following.Leader, largest)
 }
 
-// starvedBytes returns the value for FollowerInfo.StarvedBytes. A lost write blocks the stream, and
-// so ends the attempt after about syncLimit. A write counts as lost, rather than in flight, after
-// half of that time.
+// starvedBytes returns the size from which the writes that this node forwarded to the leader seem
+// to get lost, or 0 if none were lost. A lost write blocks the connection, which then times out
+// after about syncLimit ticks. A write counts as lost, rather than in flight, after half of that
+// time.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Following.Leader, n.Options.SyncLimit/2)
 }
 
 // Probe is a leader's test of whether a quorum can exchange large messages with it.
 type Probe struct {
-	// Padding goes into every ping of the established leader. It is empty if there is no test.
+	// Padding is the filler that makes each of the leader's pings large during the test. It is
+	// empty if no test is running.
 	Padding grayfailure.Padding
 	// Round is the first round of pings that was padded, or 0 if no padded ping has been sent yet.
 	Round uint64
-	// Deadline is the tick by which a quorum must have answered that round or a later one.
+	// Deadline is the tick by which a quorum must have answered a padded ping.
 	Deadline uint64
 }
 
-// startProbe begins to pad the leader's pings to the given size, unless a Probe is already running
-// or bytes is 0.
+// startProbe makes the leader test whether large messages reach a quorum, by padding its pings to
+// the given size. It does nothing if such a test is already running or bytes is 0.
 func (n *Node) startProbe(bytes int) {
 	if probe := &n.Leading.Probe; probe.Padding == "" {
 		probe.Padding = grayfailure.NewPadding(bytes)
 	}
 }
 
-// probeIfSyncAborted starts a Probe if l, whose connection has just ended, had been synchronizing
-// for more than half of syncLimit. Lost large messages may be the cause.
+// probeIfSyncAborted is called when the connection of the follower or observer l has ended. If l
+// had been synchronizing for more than half of syncLimit, lost large messages may be the cause, so
+// the leader starts to test for that with oversized pings.
 func (n *Node) probeIfSyncAborted(l *Learner) {
 	if (l.Stage == SendingSnapshot || l.Stage == NewLeaderSent) && n.Phase == Broadcast && n.Leading.HalfTicks/2 > l.JoinTick+n.Options.SyncLimit/2 {
 		n.startProbe(grayfailure.MaxPadding)
 	}
 }
 
-// pingPadding returns the padding for the round of pings that has just begun. The first padded
-// round sets the deadline of the Probe.
+// pingPadding returns the filler to add to the round of pings that has just begun. It is empty
+// unless the leader is testing whether large messages get through. The first padded round sets the
+// deadline of that test.
 func (n *Node) pingPadding() grayfailure.Padding {
 	leading := &n.Leading
 	switch {

@@ -14,11 +14,12 @@ import (
 // The node must know exactly how much of its log and which metadata are on disk.
 
 // Transaction is a client's command together with its zxid. It is the record type of the log, and
-// the value of the Broadcast and Delivered notes.
+// is also what the node reports to the checkers when it broadcasts or delivers a command.
 type Transaction struct {
 	// Zxid is the transaction's position in the total order.
 	Zxid Zxid
-	// Nonce distinguishes two epochs that have the same number; see divergence.go.
+	// Nonce is the leader's clock reading when it chose the transaction's epoch. It tells apart two
+	// epochs that got the same number because disks were rolled back; see divergence.go.
 	Nonce protocols.Nonce
 	// Client is the client that sent the command, or 0 if the command has no session.
 	Client protocols.ClientID
@@ -28,10 +29,11 @@ type Transaction struct {
 	Command protocols.Command
 }
 
-// Origin implements protocols.ClientRequest.
+// Origin returns the client that sent the transaction's command, and the client's sequence number
+// for that request.
 func (t Transaction) Origin() (protocols.ClientID, uint64) { return t.Client, t.Request }
 
-// ClientCommand implements protocols.CommandCarrier.
+// ClientCommand returns the command that the transaction applies to the state machine.
 func (t Transaction) ClientCommand() protocols.Command { return t.Command }
 
 // Meta is the metadata that a node keeps on disk beside its log.
@@ -42,9 +44,10 @@ type Meta struct {
 	CurrentEpoch Epoch
 	// Incarnation counts how often the node has started with this disk.
 	Incarnation uint32
-	// LastZxidBeforeDamage stores Node.LastZxidBeforeDamage.
+	// LastZxidBeforeDamage is the last zxid that the log may have held before some of its records
+	// were damaged, or 0 if the log is intact.
 	LastZxidBeforeDamage Zxid
-	// ConfigVersion is the version of the active configuration.
+	// ConfigVersion is the zxid of the last membership change that is known to be committed, or 0.
 	ConfigVersion Zxid
 }
 
@@ -54,7 +57,8 @@ type History struct {
 	// Base is the zxid of the discarded transaction before Entries[0], or 0 if there is
 	// none.
 	Base Zxid
-	// BaseNonce is the nonce of the transaction Base.
+	// BaseNonce is the epoch nonce of the transaction Base: a number that tells apart two epochs
+	// that got the same epoch number after a disk rollback.
 	BaseNonce protocols.Nonce
 	// First is the index of Entries[0] in the log on disk.
 	First uint64
@@ -75,7 +79,8 @@ type History struct {
 type Entry struct {
 	// Zxid is a copy of the transaction's zxid, for fast searches.
 	Zxid Zxid
-	// Transaction always holds a value of type Transaction; see Propose.
+	// Transaction always holds a value of type Transaction. The field is an interface so that the
+	// log, the disk and the messages share one copy.
 	Transaction protocols.Record
 }
 
@@ -83,9 +88,9 @@ type Entry struct {
 type Storage struct {
 	// GroupCommit numbers the writes and batches them, with one batch in flight at a time.
 	protocols.GroupCommit
-	// MetaWrite is the number of the last write of the metadata.
+	// MetaWrite is the sequence number of the last queued write of the metadata.
 	MetaWrite uint64
-	// LogWrite is the number of the last write to the log.
+	// LogWrite is the sequence number of the last queued write to the log.
 	LogWrite uint64
 	// SubmittedIndex is the disk index of the last transaction that was passed to the disk.
 	SubmittedIndex uint64
@@ -120,7 +125,9 @@ func (h *History) zxidAt(index uint64) Zxid {
 	return 0
 }
 
-// findNonce returns the nonce of transaction z, and whether z is in the log or is Base.
+// findNonce returns the epoch nonce of transaction z, a number that tells apart two epochs with the
+// same epoch number. The result found is false unless z is in h.Entries or is h.Base, the last
+// transaction discarded from memory.
 func (h *History) findNonce(z Zxid) (nonce protocols.Nonce, found bool) {
 	if z == h.Base {
 		return h.BaseNonce, true
@@ -186,8 +193,8 @@ func (n *Node) flush(out *protocols.Effects) {
 	}
 }
 
-// onPersisted records that the batch of writes with the given mark is on disk, and continues the
-// work that waited for it.
+// onPersisted records that a batch of writes is on disk, and continues the work that waited for it.
+// The argument mark is the batch's sequence number.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	if !n.Storage.Done(mark) {
 		return
@@ -220,7 +227,8 @@ type Snapshot struct {
 	// Base is the zxid after which the log continues. It is at most Zxid; the transactions in
 	// between are kept for lagging nodes.
 	Base Zxid
-	// BaseNonce is the nonce of the transaction Base.
+	// BaseNonce is the epoch nonce of the transaction Base: a number that tells apart two epochs
+	// that got the same epoch number after a disk rollback.
 	BaseNonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
@@ -263,10 +271,10 @@ func (n *Node) takeSnapshot() Snapshot {
 	}
 }
 
-// trimHistory discards old delivered transactions from memory; the disk still has them. A node that
-// needs a discarded transaction must be sent the entire state. So more than commitLogCount
-// transactions are kept as long as they are smaller than the state, up to 4 MiB or an eighth of the
-// state.
+// trimHistory discards old delivered transactions from memory; the disk still has them. It normally
+// keeps the last commitLogCount. A follower that needs a discarded transaction must be sent a whole
+// snapshot, so more are kept as long as together they are smaller than a snapshot. What is kept
+// never exceeds 4 MiB or an eighth of the state's size, whichever is more.
 func (n *Node) trimHistory() {
 	h := &n.History
 	count, maxBytes := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
@@ -288,8 +296,8 @@ func (n *Node) trimHistory() {
 const entryOverheadBytes = 256
 
 const (
-	// snapshotDelayFactor is how many times longer than usual a leader keeps its log and defers
-	// the next snapshot while it sends a snapshot. The receiver needs the log from that point on.
+	// snapshotDelayFactor multiplies the interval between log compactions while a leader is sending
+	// a snapshot to a follower. The follower will need all of the log after that snapshot.
 	snapshotDelayFactor = 8
 	// minSnapshotDelay is the minimum number of transactions that a leader keeps while it sends a
 	// snapshot. With a small snapCount, a busy leader would otherwise outrun every snapshot that

@@ -17,17 +17,19 @@ import (
 
 // Configuration lists the voting members of the ensemble, as set by one transaction.
 type Configuration struct {
-	// Version is the zxid of that transaction, or 0 for the initial configuration.
+	// Version is the zxid of the transaction that set these members, or 0 for the initial
+	// configuration.
 	Version Zxid
 	// Members lists the nodes that vote.
 	Members []protocols.NodeID
-	// Disks holds the serial of the disk with which each member votes, in the order of Members. Nil
-	// means that all members have their original disks.
+	// Disks holds, in the order of Members, the serial number of the disk with which each member
+	// may vote. A member whose disk was replaced has forgotten its promises, and so has no vote.
+	// Nil means that all members have their original disks.
 	Disks []uint64
 }
 
-// configurationOf returns the configuration that command sets in the transaction with the zxid
-// version.
+// configurationOf returns the configuration that a membership change sets. The argument version is
+// the zxid of the transaction that carries command.
 func configurationOf(version Zxid, command protocols.Reconfigure) Configuration {
 	return Configuration{Version: version, Members: command.Members, Disks: command.Disks}
 }
@@ -37,20 +39,22 @@ func configurationOf(version Zxid, command protocols.Reconfigure) Configuration 
 type QuorumVerifier struct {
 	// Configuration lists the members whose votes count.
 	Configuration Configuration
-	// Voters holds, by position, the disk with which each node votes, or noDisk for a non-member.
+	// Voters holds, for each node in Node.Nodes, the ID of the disk that the node must have for its
+	// vote to count, or noDisk for a non-member.
 	Voters []DiskID
 	// Quorum is the size of a majority of the members. It is 0 if there is no configuration.
 	Quorum int
 }
 
-// DiskID identifies a node's disk. It is a protocols.Disk.Serial, or one of noDisk, damagedDisk and
-// unknownDisk.
+// DiskID identifies a node's disk, so that a node whose disk was replaced can be kept from voting.
+// It is the disk's serial number, or one of the special values noDisk, damagedDisk and unknownDisk.
 type DiskID uint64
 
 const (
-	// noDisk stands for the voting disk of a node that is not a member.
+	// noDisk marks a non-member in a table that gives the disk with which each node may vote.
 	noDisk DiskID = math.MaxUint64
-	// damagedDisk is reported by a node that cannot tell how long its log was. It never has a vote.
+	// damagedDisk is the disk ID reported by a node whose log is damaged and of unknown former
+	// length. The vote of such a node never counts.
 	damagedDisk = noDisk - 1
 	// unknownDisk stands for the disk of a node from which no message has arrived yet.
 	unknownDisk = noDisk - 2
@@ -72,8 +76,8 @@ func (d DiskID) String() string {
 	return strconv.FormatUint(uint64(d), 10)
 }
 
-// newQuorumVerifier prepares c for counting votes. It sets n.UnknownMember if c names a node that
-// is not in n.Nodes.
+// newQuorumVerifier converts the configuration c into a table for counting votes. If c names a node
+// whose address this node does not know, it sets n.UnknownMember, which makes this node halt.
 func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
 	e := QuorumVerifier{Configuration: c, Voters: slices.Repeat([]DiskID{noDisk}, len(n.Nodes)), Quorum: len(c.Members)/2 + 1}
 	for i, id := range c.Members {
@@ -90,14 +94,16 @@ func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
 	return e
 }
 
-// isVoter reports whether the node at position is a member and has the disk that the configuration
-// names. The argument disks holds each node's current disk.
+// isVoter reports whether a node is a member and still has the disk with which it was admitted; a
+// replaced disk has no vote. The argument position is the node's index in Node.Nodes, and disks
+// holds each node's current disk in the same order.
 func (e *QuorumVerifier) isVoter(disks []DiskID, position int) bool {
 	return e.Voters[position] == disks[position]
 }
 
-// containsQuorum reports whether supports is true for a majority of the members. A member counts
-// only if its current disk, given in disks, is the one that the configuration names.
+// containsQuorum reports whether supports is true for a majority of the members, each given by its
+// index in Node.Nodes. A member counts only if its current disk, given in disks, is the one with
+// which it was admitted.
 func (e *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position int) bool) bool {
 	count := 0
 	for p := range e.Voters {
@@ -108,38 +114,40 @@ func (e *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position i
 	return count >= e.Quorum
 }
 
-// hasQuorum reports whether supports is true for a quorum of the active configuration, and for a
-// quorum of the pending configuration if there is one.
+// hasQuorum reports whether supports is true for a quorum of the members, each given by its index
+// in n.Nodes. While a membership change is uncommitted, that takes a quorum of both the old and the
+// new members.
 func (n *Node) hasQuorum(supports func(position int) bool) bool {
 	return n.ActiveConfig.containsQuorum(n.Disks, supports) && (n.PendingConfig.Quorum == 0 || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
 
-// isVoter reports whether the node at position has a vote, with its current disk, in the active or
-// the pending configuration.
+// isVoter reports whether n.Nodes[position] has a vote in the committed configuration or in an
+// uncommitted later one. A member whose disk was replaced has no vote until it is readmitted.
 func (n *Node) isVoter(position int) bool {
 	return n.ActiveConfig.isVoter(n.Disks, position) || n.PendingConfig.Quorum > 0 && n.PendingConfig.isVoter(n.Disks, position)
 }
 
-// isMember reports whether the active or the pending configuration names the node at position, with
-// any disk.
+// isMember reports whether n.Nodes[position] is a member of the committed configuration or of an
+// uncommitted later one, even if it has lost its vote because its disk was replaced.
 func (n *Node) isMember(position int) bool {
 	return n.ActiveConfig.Voters[position] != noDisk || n.PendingConfig.Quorum > 0 && n.PendingConfig.Voters[position] != noDisk
 }
 
-// isEligible reports whether this node may be elected. It must be a member, with the disk that the
-// configuration names and an intact log.
+// isEligible reports whether this node may be elected. It must be a member, still have the disk
+// with which it was admitted, and have an intact log.
 func (n *Node) isEligible() bool {
 	return n.LastZxidBeforeDamage == 0 && (n.ActiveConfig.Voters[n.Position] == n.DiskSerial ||
 		n.PendingConfig.Quorum > 0 && n.PendingConfig.Voters[n.Position] == n.DiskSerial)
 }
 
-// Repaired implements protocols.Repairable.
+// Repaired reports whether the node has fully recovered from any loss of or damage to its disk: its
+// log is intact and, if it is a member, its vote counts.
 func (n *Node) Repaired() bool {
 	return !n.Halted && n.LastZxidBeforeDamage == 0 && (!n.isMember(n.Position) || n.ActiveConfig.isVoter(n.Disks, n.Position))
 }
 
-// assumeVotingDisks resets n.Disks to assume that each member has the disk that the configuration
-// names, until that member reports otherwise.
+// assumeVotingDisks resets this node's record of which disk each member has. Until a member reports
+// otherwise, it is assumed to have the disk with which it was admitted, and so to have a vote.
 func (n *Node) assumeVotingDisks() {
 	for _, e := range []*QuorumVerifier{&n.ActiveConfig, &n.PendingConfig} {
 		for p, disk := range e.Voters {
@@ -151,8 +159,8 @@ func (n *Node) assumeVotingDisks() {
 	n.updateOwnDisk()
 }
 
-// reportQuorumLoss emits a note, once, if so many members have lost their disks that no quorum can
-// form. The note names those members.
+// reportQuorumLoss reports in the trace, once, if so many members have lost their disks that no
+// quorum can form. The report names those members.
 func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	lost := !n.hasQuorum(func(int) bool { return true })
 	if lost && !n.QuorumLossReported {
@@ -167,8 +175,9 @@ func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	n.QuorumLossReported = lost
 }
 
-// updateOwnDisk sets the disk that this node reports to others: its serial, or damagedDisk if the
-// former length of its log is unknown.
+// updateOwnDisk sets the disk ID that this node reports to the others, who use it to decide whether
+// its vote counts. The ID is the disk's serial number, or damagedDisk if the log is damaged and its
+// former length is unknown.
 func (n *Node) updateOwnDisk() {
 	n.Disks[n.Position] = n.DiskSerial
 	if n.LastZxidBeforeDamage == unknownZxid {
@@ -176,7 +185,7 @@ func (n *Node) updateOwnDisk() {
 	}
 }
 
-// lastSeenVersion returns the version of the last configuration in the log, whether committed or
+// lastSeenVersion returns the zxid of the last membership change in the log, whether committed or
 // not.
 func (n *Node) lastSeenVersion() Zxid {
 	return max(n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version)
@@ -191,7 +200,7 @@ func (n *Node) learnerRole() Role {
 }
 
 // trackConfiguration must be called for each transaction that is added to the log. If the
-// transaction changes the members, its configuration becomes the pending one.
+// transaction changes the members, it is recorded as the pending (not yet committed) configuration.
 func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction) {
 	command, ok := transaction.Command.(protocols.Reconfigure)
 	if !ok || zxid <= n.ActiveConfig.Configuration.Version {
@@ -203,8 +212,8 @@ func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction) {
 	n.PendingConfig = n.newQuorumVerifier(configurationOf(zxid, command))
 }
 
-// dropPendingAfter discards the pending configuration if its transaction is later than the zxid
-// after, at which the log was truncated.
+// dropPendingAfter forgets the uncommitted membership change if a truncation of the log has removed
+// it. The argument after is the last zxid that the log keeps.
 func (n *Node) dropPendingAfter(after Zxid) {
 	if n.PendingConfig.Configuration.Version > after {
 		n.PendingConfig = QuorumVerifier{}
@@ -233,8 +242,8 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 // they can go on at once. From then on, commits need a quorum of both the old and the new
 // members. The leader announces its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
 
-// reconfigure proposes the new members in command, on behalf of the request w. It returns "" on
-// success, and otherwise the refusal to send to the client.
+// reconfigure makes the leader propose the membership change in command, which the client request w
+// asked for. It returns "" on success, and otherwise the reason for refusal to send to the client.
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	leading := &n.Leading
 	switch {
@@ -263,8 +272,8 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 	return ""
 }
 
-// sendOutstandingProposals sends the uncommitted proposals to the learner at position, which was an
-// observer and will receive proposals from now on.
+// sendOutstandingProposals sends the uncommitted proposals to n.Nodes[position], an observer that
+// is becoming a follower and will receive proposals from now on.
 func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 	leading := &n.Leading
 	for _, entry := range n.History.entriesBetween(leading.Learners[position].LastSent, n.History.Last()) {
@@ -272,8 +281,9 @@ func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 	}
 }
 
-// votingDisks returns the disk with which each of members will vote in a new configuration. That is
-// its current disk, except that an existing member that is not synchronized keeps its former one.
+// votingDisks returns, for a new configuration, the serial number of the disk that each of members
+// must have for its vote to count. That is the member's current disk, except that an existing
+// member that has not synchronized with the leader keeps its former entry.
 func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))
 	for i, id := range members {
@@ -294,8 +304,9 @@ func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 // earlier disks. The lost disk's promises still count for any node that heard them, like
 // those of a node that never comes back. If a majority of the disks is lost, the nodes wait.
 
-// readmitReplacedDisks proposes a configuration with the same members and their current disks, if a
-// member with a replaced disk has been synchronized.
+// readmitReplacedDisks gives the vote back to a member whose disk was replaced, once that member
+// has synchronized with the leader. It does so by proposing a configuration with the same members
+// and their current disks.
 func (n *Node) readmitReplacedDisks(out *protocols.Effects) {
 	if n.Phase != Broadcast || n.isHandingOver() {
 		return
@@ -308,7 +319,8 @@ func (n *Node) readmitReplacedDisks(out *protocols.Effects) {
 	}
 }
 
-// isPendingRequest reports whether the pending configuration was proposed for the request w.
+// isPendingRequest reports whether the client request w is the membership change that has been
+// proposed but not yet committed.
 func (n *Node) isPendingRequest(w Write) bool {
 	if n.PendingConfig.Quorum == 0 {
 		return false
@@ -321,7 +333,8 @@ func (n *Node) isPendingRequest(w Write) bool {
 	return transaction.Client == w.Client && transaction.Request == w.Request
 }
 
-// commitPending commits everything up to the pending configuration, which becomes active.
+// commitPending makes the leader commit all transactions up to and including the proposed
+// membership change, which thereby takes effect.
 func (n *Node) commitPending(out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Committed = n.PendingConfig.Configuration.Version

@@ -15,7 +15,8 @@ import (
 
 // Notification carries a node's vote in fast leader election.
 type Notification struct {
-	// Disk identifies the sender's disk; see Node.Disks.
+	// Disk identifies the sender's disk. The vote of a member whose disk was replaced does not
+	// count.
 	Disk DiskID
 	// State is the sender's role.
 	State Role
@@ -23,7 +24,8 @@ type Notification struct {
 	Vote Vote
 	// Configuration is the sender's active configuration, or zero if that is still the initial one.
 	Configuration Configuration
-	// LastSeenVersion is the version of the last configuration in the sender's log.
+	// LastSeenVersion is the zxid of the last membership change in the sender's log, whether
+	// committed or not.
 	LastSeenVersion Zxid
 }
 
@@ -43,13 +45,16 @@ type Vote struct {
 
 // FollowerInfo (FOLLOWERINFO) is the first message of a node's attempt to follow a leader.
 type FollowerInfo struct {
-	// Disk identifies the sender's disk; see Node.Disks.
+	// Disk identifies the sender's disk. A member whose disk was replaced does not count toward a
+	// quorum.
 	Disk DiskID
-	// Attempt is the number of this attempt, which later messages repeat.
+	// Attempt is the sequence number of this attempt to join the leader. Later messages repeat it,
+	// so that those of earlier attempts can be dropped.
 	Attempt uint64
 	// AcceptedEpoch is the highest epoch that the sender has accepted.
 	AcceptedEpoch Epoch
-	// Version is the version of the sender's active configuration.
+	// Version is the zxid of the last membership change that the sender knows to be committed, or
+	// 0.
 	Version Zxid
 	// HandoverEpoch is the epoch whose leader named the receiver as its successor, or 0.
 	HandoverEpoch Epoch
@@ -63,7 +68,8 @@ type ObserverInfo FollowerInfo
 
 // LeaderInfo (LEADERINFO) asks a follower to accept an epoch.
 type LeaderInfo struct {
-	// Attempt is the number of the follower's attempt to join.
+	// Attempt is the sequence number of the follower's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the epoch that the leader proposes.
 	Epoch Epoch
@@ -72,7 +78,8 @@ type LeaderInfo struct {
 // AckEpoch (ACKEPOCH) promises that the sender will take part in no epoch below Epoch, and reports
 // how recent its history is.
 type AckEpoch struct {
-	// Attempt is the number of the sender's attempt to join.
+	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the epoch that the sender has accepted.
 	Epoch Epoch
@@ -84,8 +91,8 @@ type AckEpoch struct {
 	CurrentEpoch Epoch
 	// LastZxid is the end of the sender's log.
 	LastZxid Zxid
-	// LastZxidBeforeDamage is the sender's Node.LastZxidBeforeDamage. The leader's history must
-	// reach that far too.
+	// LastZxidBeforeDamage is the last zxid that the sender's log may have held before it was
+	// damaged, or 0 if it is intact. The leader's history must reach that far too.
 	LastZxidBeforeDamage Zxid
 	// Diverged is true if the sender needs a snapshot because its log conflicts with the leader's.
 	Diverged bool
@@ -93,13 +100,16 @@ type AckEpoch struct {
 
 // Diff (DIFF) tells a follower to keep its whole log; proposals follow.
 type Diff struct {
-	// Attempt is the number of the follower's attempt to join.
+	// Attempt is the sequence number of the follower's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
 	// Zxid is the last transaction that the follower keeps.
 	Zxid Zxid
-	// Nonce is the nonce of that transaction in the leader's log (divergence.go).
+	// Nonce is the epoch nonce that the transaction Zxid has in the leader's log. A follower with a
+	// different nonce there holds another transaction under the same zxid, and asks for a snapshot
+	// (divergence.go).
 	Nonce protocols.Nonce
 }
 
@@ -109,13 +119,15 @@ type Trunc Diff
 // Snap (SNAP) tells a follower that a snapshot will replace its log. The snapshot follows in
 // SnapPart messages, and then come proposals.
 type Snap struct {
-	// Attempt is the number of the follower's attempt to join.
+	// Attempt is the sequence number of the follower's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
 	// Zxid is the last transaction that the snapshot includes.
 	Zxid Zxid
-	// Nonce is the nonce of that transaction.
+	// Nonce is the epoch nonce of the transaction Zxid: a number that tells apart two epochs that
+	// got the same epoch number after a disk rollback.
 	Nonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
@@ -123,7 +135,8 @@ type Snap struct {
 
 // SnapPart carries one part of the snapshot that a Snap message announced.
 type SnapPart struct {
-	// Attempt is the number of the follower's attempt to join.
+	// Attempt is the sequence number of the follower's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
@@ -131,14 +144,15 @@ type SnapPart struct {
 	Chunk kv.Chunk
 }
 
-// SnapshotChunk implements kv.ChunkCarrier.
+// SnapshotChunk returns the piece of the snapshot that the message carries.
 func (m SnapPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // SnapNext acknowledges parts of a snapshot and requests more. ZooKeeper leaves this flow control
-// to TCP and to a thread for each learner. Without SnapNext, the leader would have to queue the
-// entire snapshot at once.
+// to TCP and to a thread for each follower or observer. Without SnapNext, the leader would have to
+// queue the entire snapshot at once.
 type SnapNext struct {
-	// Attempt is the number of the sender's attempt to join.
+	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
@@ -148,7 +162,8 @@ type SnapNext struct {
 
 // NewLeader (NEWLEADER) marks the end of the history that a follower must adopt.
 type NewLeader struct {
-	// Attempt is the number of the follower's attempt to join.
+	// Attempt is the sequence number of the follower's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
@@ -159,9 +174,11 @@ type NewLeader struct {
 // AckNewLeader (ACK of NEWLEADER) reports that the sender has written the leader's history to disk,
 // and then Epoch as its current epoch.
 type AckNewLeader struct {
-	// Disk identifies the sender's disk, which is no longer damaged; see Node.Disks.
+	// Disk identifies the sender's disk. It is sent again because a disk that was reported as
+	// damaged has now been repaired by the leader's history.
 	Disk DiskID
-	// Attempt is the number of the sender's attempt to join.
+	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
@@ -171,7 +188,8 @@ type AckNewLeader struct {
 
 // UpToDate (UPTODATE) announces that the epoch is established and the follower may serve.
 type UpToDate struct {
-	// Attempt is the number of the follower's attempt to join.
+	// Attempt is the sequence number of the follower's attempt to join the leader. Messages of
+	// earlier attempts are dropped.
 	Attempt uint64
 	// Epoch is the established epoch.
 	Epoch Epoch
@@ -184,7 +202,7 @@ type Propose struct {
 	// Epoch is the leader's epoch. During synchronization the transaction's epoch may be older.
 	Epoch Epoch
 	// Transaction always holds a value of type Transaction. The field is an interface so that the
-	// log, the disk, all peers and all notes share one copy.
+	// log, the disk and the messages to all peers share one copy.
 	Transaction protocols.Record
 }
 
@@ -207,7 +225,8 @@ type CommitAndActivate Commit
 type Inform struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Transaction always holds a value of type Transaction; see Propose.
+	// Transaction always holds a value of type Transaction. The field is an interface so that the
+	// log, the disk and the messages share one copy.
 	Transaction protocols.Record
 }
 
@@ -259,7 +278,7 @@ type Request struct {
 	Command protocols.Command
 }
 
-// RequestRefused tells a learner that the leader will not propose a forwarded Request.
+// RequestRefused tells a follower or observer that the leader will not propose a forwarded Request.
 type RequestRefused struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
@@ -272,8 +291,8 @@ type RequestRefused struct {
 	Refusal string
 }
 
-// ReadIndexReply (SYNC, sent to the leader) asks up to which zxid the sender must apply transactions
-// before it answers a read.
+// ReadIndex (ZooKeeper's SYNC, sent to the leader) asks up to which zxid the sender must apply
+// transactions before it answers a read.
 type ReadIndex struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
@@ -283,59 +302,131 @@ type ReadIndex struct {
 	Number uint64
 }
 
-// ReadIndexReply (SYNC, sent to the learner) answers a ReadIndexReply and all earlier ones.
+// ReadIndexReply (ZooKeeper's SYNC, sent by the leader) answers a ReadIndex and all earlier ones.
+// The receiver may answer those reads once it has applied the transactions up to Zxid.
 type ReadIndexReply struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
 	// Number is the sequence number of the last read that may be answered.
 	Number uint64
-	// Zxid is the last zxid that was committed when the leader received the ReadIndexReply.
+	// Zxid is the last zxid that was committed when the leader received the ReadIndex.
 	Zxid Zxid
 }
 
 // Close ends an attempt to follow a leader. Either side may send it, where ZooKeeper would close
 // the connection.
 type Close struct {
-	// Attempt is the number of the attempt that ends.
+	// Attempt is the sequence number of the follower's attempt to join the leader that this message
+	// ends.
 	Attempt uint64
 }
 
-func (m Propose) epochAndAttempt() (Epoch, uint64)           { return m.Epoch, 0 }
-func (m Commit) epochAndAttempt() (Epoch, uint64)            { return m.Epoch, 0 }
-func (m Inform) epochAndAttempt() (Epoch, uint64)            { return m.Epoch, 0 }
-func (m CommitAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
-func (m InformAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
-func (m Ping) epochAndAttempt() (Epoch, uint64)              { return m.Epoch, 0 }
-func (m ReadIndexReply) epochAndAttempt() (Epoch, uint64)    { return m.Epoch, 0 }
-func (m HandOver) epochAndAttempt() (Epoch, uint64)          { return m.Epoch, 0 }
-func (m RequestRefused) epochAndAttempt() (Epoch, uint64)    { return m.Epoch, 0 }
-func (m Diff) epochAndAttempt() (Epoch, uint64)              { return m.Epoch, m.Attempt }
-func (m Trunc) epochAndAttempt() (Epoch, uint64)             { return m.Epoch, m.Attempt }
-func (m Snap) epochAndAttempt() (Epoch, uint64)              { return m.Epoch, m.Attempt }
-func (m SnapPart) epochAndAttempt() (Epoch, uint64)          { return m.Epoch, m.Attempt }
-func (m NewLeader) epochAndAttempt() (Epoch, uint64)         { return m.Epoch, m.Attempt }
-func (m UpToDate) epochAndAttempt() (Epoch, uint64)          { return m.Epoch, m.Attempt }
-func (m Ack) of() (Epoch, uint64)                            { return m.Epoch, 0 }
-func (m Request) of() (Epoch, uint64)                        { return m.Epoch, 0 }
-func (m Pong) of() (Epoch, uint64)                           { return m.Epoch, 0 }
-func (m ReadIndex) of() (Epoch, uint64)                      { return m.Epoch, 0 }
-func (m Touch) of() (Epoch, uint64)                          { return m.Epoch, 0 }
-func (m AckEpoch) of() (Epoch, uint64)                       { return m.Epoch, m.Attempt }
-func (m SnapNext) of() (Epoch, uint64)                       { return m.Epoch, m.Attempt }
-func (m AckNewLeader) of() (Epoch, uint64)                   { return m.Epoch, m.Attempt }
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m Propose) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// CheckDurable implements protocols.DurableClaim. A leader must have its epoch on disk as
-// acceptedEpoch before it asks others to accept it.
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m Commit) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m Inform) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m CommitAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m InformAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m Ping) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m ReadIndexReply) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m HandOver) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
+// the message belongs to no particular attempt to join the leader.
+func (m RequestRefused) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+
+// epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
+// leader, by which stale messages are dropped.
+func (m Diff) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
+// leader, by which stale messages are dropped.
+func (m Trunc) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
+// leader, by which stale messages are dropped.
+func (m Snap) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
+// leader, by which stale messages are dropped.
+func (m SnapPart) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
+// leader, by which stale messages are dropped.
+func (m NewLeader) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
+// leader, by which stale messages are dropped.
+func (m UpToDate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
+// belongs to no particular attempt to join the leader.
+func (m Ack) of() (Epoch, uint64) { return m.Epoch, 0 }
+
+// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
+// belongs to no particular attempt to join the leader.
+func (m Request) of() (Epoch, uint64) { return m.Epoch, 0 }
+
+// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
+// belongs to no particular attempt to join the leader.
+func (m Pong) of() (Epoch, uint64) { return m.Epoch, 0 }
+
+// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
+// belongs to no particular attempt to join the leader.
+func (m ReadIndex) of() (Epoch, uint64) { return m.Epoch, 0 }
+
+// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
+// belongs to no particular attempt to join the leader.
+func (m Touch) of() (Epoch, uint64) { return m.Epoch, 0 }
+
+// of returns the message's epoch and the number of the sender's attempt to join the leader, by
+// which stale messages are dropped.
+func (m AckEpoch) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// of returns the message's epoch and the number of the sender's attempt to join the leader, by
+// which stale messages are dropped.
+func (m SnapNext) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// of returns the message's epoch and the number of the sender's attempt to join the leader, by
+// which stale messages are dropped.
+func (m AckNewLeader) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
+
+// CheckDurable verifies that the leader had the new epoch on disk as acceptedEpoch before it sent
+// this message. It describes what is missing, or returns the zero message.
 func (m LeaderInfo) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
-// CheckDurable implements protocols.DurableClaim. The accepted epoch must be on disk.
+// CheckDurable verifies that the sender had the accepted epoch on disk before it sent this message.
+// It describes what is missing, or returns the zero message.
 func (m AckEpoch) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
-// CheckDurable implements protocols.DurableClaim. The history and currentEpoch must be on disk.
+// CheckDurable verifies that the sender had the leader's history and the new currentEpoch on disk
+// before it sent this message. It describes what is missing, or returns the zero message.
 func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !hasHistoryUpTo(durable, m.Zxid):
@@ -346,7 +437,8 @@ func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable implements protocols.DurableClaim. The acknowledged transaction must be on disk.
+// CheckDurable verifies that the sender had the acknowledged transaction on disk before it sent
+// this message. It describes what is missing, or returns the zero message.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !hasHistoryUpTo(durable, m.Zxid) {
 		return i18n.New("zab.not-durable.transaction", "Zxid", m.Zxid)
@@ -418,6 +510,7 @@ func (z Zxid) follows(last Zxid) bool {
 	return z > last && z.Counter() == 1
 }
 
-// IsAdvisory implements protocols.Advisory. Safety does not depend on notifications, because the
-// elected node must still win a quorum in discovery.
+// IsAdvisory is a marker method. It tells the model checker that election votes affect only
+// liveness, so that fewer delivery orders need exploring. The elected node must still win a quorum
+// in discovery.
 func (Notification) IsAdvisory() {}

@@ -10,13 +10,13 @@ import (
 // mutantList gives package mutant access to the known bugs that can be planted in Zab.
 type mutantList struct{}
 
-// Mutants implements mutant.List.
+// Mutants returns the known bugs that can be planted in Zab to test that the checkers find them.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists all known bugs that can be planted in Zab.
 var mutants = slices.Concat(diskMutants, learnerMutants, leaderMutants, grayFailureMutants)
 
-// diskMutants are bugs in how a Zab node uses its disk.
+// diskMutants are deliberately planted bugs in how a Zab node uses its disk.
 var diskMutants = []protocols.Mutant{
 	{
 		Name: "zab-ack-before-durable", Property: "durability",
@@ -117,7 +117,8 @@ check: {from: 10500ms}
 	},
 }
 
-// ignoreRollback makes a node treat any non-empty disk as its original one, even an older copy.
+// ignoreRollback is a planted bug. It makes a restarting node treat any non-empty disk as its
+// original one, even a disk restored from an older copy.
 func ignoreRollback(_ *Node, event protocols.Event) protocols.Event {
 	if recovered, boots := event.(protocols.Recovered); boots && !recovered.Disk.IsEmpty() {
 		recovered.Disk.Serial = 0
@@ -126,22 +127,22 @@ func ignoreRollback(_ *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// isFollowerAppend reports whether writes are only log appends by a follower. The mutant treats
-// those as durable at once. It still waits for a write of metadata or of a snapshot, and for
-// anything requested while such a write is in flight.
+// isFollowerAppend reports whether writes are only log appends by a follower. The planted bug that
+// acknowledges before fsync treats those as durable at once. It still waits for a write of metadata
+// or of a snapshot, and for anything requested while such a write is in flight.
 func isFollowerAppend(m *protocols.MutantNode, writes []protocols.Write) bool {
 	other := func(w protocols.Write) bool { return !mutant.IsAppend(w) }
 	return m.Following && len(writes) > 0 && !slices.ContainsFunc(writes, other)
 }
 
-// truncateOnlyInMemory makes a follower apply TRUNC to the log in memory but not to the log on
-// disk.
+// truncateOnlyInMemory is a planted bug that makes a follower apply TRUNC to the log in memory but
+// not to the log on disk.
 func truncateOnlyInMemory(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	mutant.RewriteWrites(*effects, mutant.OmitWrites[protocols.Truncate])
 }
 
-// writeAfterTruncating makes a follower write its last transaction to disk again after TRUNC has
-// removed it, like a log writer that keeps running from the previous role.
+// writeAfterTruncating is a planted bug that makes a follower write its last transaction to disk
+// again after TRUNC has removed it, like a log writer that keeps running from the previous role.
 func writeAfterTruncating(n *Node, s mutant.Step) {
 	trunc, truncates := mutant.ReceivedMessage[Trunc](s.Event)
 	if !truncates || n.History.Last() <= trunc.Zxid || len(n.History.Entries) == 0 {
@@ -159,15 +160,16 @@ func writeAfterTruncating(n *Node, s mutant.Step) {
 	}
 }
 
-// keepSnapInMemory makes a follower install a leader's snapshot without writing it to disk.
+// keepSnapInMemory is a planted bug that makes a follower install a leader's snapshot without
+// writing it to disk.
 func keepSnapInMemory(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	if n.Following.Stage != 0 && n.Following.Stage <= PersistingCurrentEpoch {
 		mutant.RewriteWrites(*effects, mutant.OmitWrites[protocols.SaveSnapshot])
 	}
 }
 
-// writeEpochBeforeHistory makes a follower write the leader's epoch as its currentEpoch before the
-// leader's history, instead of after it.
+// writeEpochBeforeHistory is a planted bug that makes a follower write the leader's epoch as its
+// currentEpoch before the leader's history, instead of after it.
 func writeEpochBeforeHistory(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	if n.Following.Stage < ReceivingHistory || n.Following.Stage > PersistingHistory {
 		return
@@ -185,14 +187,15 @@ func currentEpochWrite(n *Node, epoch Epoch) protocols.Write {
 	}}
 }
 
-// forgetAcceptedEpoch makes a node write its currentEpoch to disk in place of its acceptedEpoch.
+// forgetAcceptedEpoch is a planted bug that makes a node write its currentEpoch to disk in place of
+// its acceptedEpoch.
 func forgetAcceptedEpoch(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	mutant.RewriteMeta(*effects, func(meta *Meta) { meta.AcceptedEpoch = meta.CurrentEpoch })
 }
 
-// orphanScenario is a scenario in which n3, a former leader, is down with a logged transaction that
-// the next leader lacks. The user of the constant appends the number of further crashes and a
-// closing brace.
+// orphanScenario is the YAML of a scenario in which n3, a former leader, is down with a logged
+// transaction that the next leader lacks. The text is incomplete: callers append the number of
+// further crashes to explore and a closing brace.
 const orphanScenario = `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 11s, write: x, value: b}]}
@@ -208,7 +211,7 @@ timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n2}, {at: 8s, crash: n3}]
 check: {from: 9s, losses: 1, idle: 2, fires: finalize}
 `
 
-// learnerMutants are bugs in the behaviour of a Zab follower or observer.
+// learnerMutants are deliberately planted bugs in the behaviour of a Zab follower or observer.
 var learnerMutants = []protocols.Mutant{
 	{
 		Name: "zab-newleader-before-durable", Property: "force-order",
@@ -295,8 +298,8 @@ check: {from: 5050ms, breaks: 1}
 	},
 }
 
-// ackNewLeaderEarly makes a follower acknowledge NEWLEADER as soon as it has received the history,
-// before the history is on disk.
+// ackNewLeaderEarly is a planted bug that makes a follower acknowledge NEWLEADER as soon as it has
+// received the history, before the history is on disk.
 func ackNewLeaderEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != PersistingHistory {
@@ -308,7 +311,8 @@ func ackNewLeaderEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	effects.Send(f.Leader, AckNewLeader{Attempt: f.Attempt, Epoch: f.Epoch, Zxid: f.Acked})
 }
 
-// ackEpochEarly makes a follower send ACKEPOCH before acceptedEpoch is on disk.
+// ackEpochEarly is a planted bug that makes a follower send ACKEPOCH before acceptedEpoch is on
+// disk.
 func ackEpochEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != PersistingAcceptedEpoch {
@@ -321,8 +325,8 @@ func ackEpochEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	})
 }
 
-// ackProposalEarly makes a follower acknowledge the proposals of its synchronization before it
-// acknowledges NEWLEADER.
+// ackProposalEarly is a planted bug that makes a follower acknowledge the proposals of its
+// synchronization before it acknowledges NEWLEADER.
 func ackProposalEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
@@ -334,8 +338,8 @@ func ackProposalEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// serveBeforeApplying makes a follower serve clients as soon as UPTODATE arrives, and apply the
-// committed transactions only at the next COMMIT.
+// serveBeforeApplying is a planted bug that makes a follower serve clients as soon as UPTODATE
+// arrives, and apply the committed transactions only at the next COMMIT.
 func serveBeforeApplying(n *Node, s mutant.Step) {
 	committed := Zxid(0)
 	received, _ := s.Event.(protocols.Received)
@@ -346,9 +350,9 @@ func serveBeforeApplying(n *Node, s mutant.Step) {
 	}
 }
 
-// skipEarlyCommits makes a follower count transactions as committed, without applying them, if
-// their COMMIT arrives between NEWLEADER and UPTODATE. They are applied when the next COMMIT covers
-// them.
+// skipEarlyCommits is a planted bug that makes a follower count transactions as committed, without
+// applying them, if their COMMIT arrives between NEWLEADER and UPTODATE. They are applied when the
+// next COMMIT covers them.
 func skipEarlyCommits(n *Node, s mutant.Step) {
 	// lost is the zxid of the first skipped COMMIT in this attempt to follow a leader, or 0.
 	f, attempt, lost, counted := &n.Following, &s.Numbers[0], &s.Numbers[1], Zxid(0)
@@ -371,8 +375,8 @@ func skipEarlyCommits(n *Node, s mutant.Step) {
 	}
 }
 
-// treatLogAsApplied makes a node that starts an election treat the unapplied tail of its log as
-// applied.
+// treatLogAsApplied is a planted bug that makes a node that starts an election treat the unapplied
+// tail of its log as applied.
 func treatLogAsApplied(n *Node, s mutant.Step) {
 	h := &n.History
 	if trunc, ok := mutant.ReceivedMessage[Trunc](s.Event); ok {

@@ -6,7 +6,8 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// grayFailureMutants are bugs that let a gray failure of one node stop a healthy majority.
+// grayFailureMutants are deliberately planted bugs that let a gray failure of one node stop a
+// healthy majority.
 var grayFailureMutants = []protocols.Mutant{
 	{
 		Name: "zab-stalled-node-stands", Property: "termination",

@@ -8,7 +8,7 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// leaderMutants are bugs in the behaviour of a Zab leader.
+// leaderMutants are deliberately planted bugs in the behaviour of a Zab leader.
 var leaderMutants = []protocols.Mutant{
 	{
 		Name: "zab-diff-for-orphan", Property: "prefix",
@@ -122,8 +122,8 @@ check: {from: 10150ms, clients: 2}
 	},
 }
 
-// sendDiffInsteadOfTrunc makes a leader tell a follower to keep its whole log, although the log
-// ends with transactions that the leader lacks.
+// sendDiffInsteadOfTrunc is a planted bug that makes a leader tell a follower to keep its whole
+// log, although the log ends with transactions that the leader lacks.
 func sendDiffInsteadOfTrunc(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
@@ -137,8 +137,8 @@ func sendDiffInsteadOfTrunc(n *Node, _ protocols.Event, effects *protocols.Effec
 	}
 }
 
-// omitLastProposal makes a leader leave out the last proposal before NEWLEADER when it synchronizes
-// a follower.
+// omitLastProposal is a planted bug that makes a leader leave out the last proposal before
+// NEWLEADER when it synchronizes a follower.
 func omitLastProposal(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i := 2; i < len(*effects); i++ {
 		send, _ := (*effects)[i].(protocols.Send)
@@ -161,8 +161,8 @@ func omitLastProposal(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// commitTooFar makes a leader announce its last proposed zxid in COMMIT and UPTODATE, instead of
-// its last committed zxid.
+// commitTooFar is a planted bug that makes a leader announce its last proposed zxid in COMMIT and
+// UPTODATE, instead of its last committed zxid.
 func commitTooFar(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	if len(n.History.Entries) > 0 {
 		mutant.ForgeSent(*effects, func(message *UpToDate) { message.Committed = n.History.Last() })
@@ -170,8 +170,8 @@ func commitTooFar(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// snapBehindNewLeader makes a leader label a snapshot with the zxid of NEWLEADER, although its
-// state is older. The transactions in between are never sent.
+// snapBehindNewLeader is a planted bug that makes a leader label a snapshot with the zxid of
+// NEWLEADER, although its state is older. The transactions in between are never sent.
 func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i := 0; i < len(*effects); i++ {
 		send, _ := (*effects)[i].(protocols.Send)
@@ -195,8 +195,8 @@ func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects)
 	}
 }
 
-// confirmReadByOldRound makes a read wait for the round of pings that is already in flight, instead
-// of a round that begins after the read arrived.
+// confirmReadByOldRound is a planted bug that makes a read wait for the round of pings that is
+// already in flight, instead of a round that begins after the read arrived.
 func confirmReadByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
 	for i := range n.Leading.Reads {
 		read := &n.Leading.Reads[i]
@@ -204,8 +204,8 @@ func confirmReadByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
 	}
 }
 
-// overflowCounter makes a leader keep proposing when its epoch's counter is used up, so that the
-// next zxid belongs to the next epoch.
+// overflowCounter is a planted bug that makes a leader keep proposing when its epoch's counter is
+// used up, so that the next zxid belongs to the next epoch.
 func overflowCounter(n *Node, s mutant.Step) {
 	counterMax := n.Options.CounterMax
 	n.Options.CounterMax = math.MaxUint32
@@ -249,11 +249,11 @@ func overflowCounter(n *Node, s mutant.Step) {
 	}
 }
 
-// proposeEarly makes a leader send its proposals to all connected nodes, even those that
-// have not yet acknowledged the epoch, and makes a follower log them while it is still
-// accepting the epoch. The follower then acknowledges the epoch with a log whose end the
-// leader knows but whose middle is missing: the leader mistakes it for a prefix of its own
-// log and sends the rest.
+// proposeEarly is a planted bug that makes a leader send its proposals to all connected nodes, even
+// those that have not yet acknowledged the epoch, and makes a follower log them while it is still
+// accepting the epoch. The follower then acknowledges the epoch with a log whose end the leader
+// knows but whose middle is missing: the leader mistakes it for a prefix of its own log and sends
+// the rest.
 func proposeEarly(n *Node, s mutant.Step) {
 	received, _ := s.Event.(protocols.Received)
 	if propose, ok := received.Message.(Propose); ok && logEarly(n, received.From, propose) {
@@ -269,9 +269,9 @@ func proposeEarly(n *Node, s mutant.Step) {
 	}
 }
 
-// logEarly makes a follower log a proposal before it has acknowledged the epoch. It reports whether
-// the proposal was consumed, that is, logged or dropped. Dropped proposals are sent again with the
-// history.
+// logEarly is part of a planted bug. It makes a follower log a proposal before it has acknowledged
+// the epoch. It reports whether the proposal was consumed, that is, logged or dropped. Dropped
+// proposals are sent again with the history.
 func logEarly(n *Node, from protocols.NodeID, propose Propose) bool {
 	f := &n.Following
 	if f.Leader != from || f.Epoch != propose.Epoch || f.Stage < PersistingAcceptedEpoch || f.Stage > AwaitingSyncMode {

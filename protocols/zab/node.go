@@ -8,14 +8,17 @@ import (
 	"quorumlab/protocols/grayfailure"
 )
 
-// These are the kinds of note that Zab adds to those of package protocols.
+// These are the kinds of note (an event that a node reports for traces and checkers) that Zab adds
+// to those of package protocols.
 const (
-	// RoleAbandoned notes that the node stops leading, following or observing. Text gives the
-	// reason.
+	// RoleAbandoned is the kind of trace note that a node emits when it stops leading, following or
+	// observing. The note's Text gives the reason.
 	RoleAbandoned protocols.NoteKind = "left"
-	// Elected notes that an election or handover has chosen a leader. Slot is the leader's ID.
+	// Elected is the kind of trace note that a node emits when an election or a handover has chosen
+	// a leader. The note's Slot field holds the leader's ID.
 	Elected protocols.NoteKind = "elected"
-	// LogRepaired notes that the damaged records of the log were restored from peers.
+	// LogRepaired is the kind of trace note that a node emits when it has restored the damaged
+	// records of its log from peers.
 	LogRepaired protocols.NoteKind = "log-repaired"
 )
 
@@ -24,11 +27,12 @@ const (
 	timerNotification = "notification" // Resends the node's vote.
 	timerFinalize     = "finalize"     // Ends the wait for a better vote.
 	timerTick         = "tick"         // Sends heartbeats and counts timeouts.
-	timerBackoff      = "backoff"      // Lets a node that backed off vote for itself again.
+	timerBackoff      = "backoff"      // Lets a node that failed as a leader vote for itself again.
 )
 
-// Step implements protocols.Node. Zab's timeouts count timers; it uses the clock only to make a
-// nonce and to detect gray failures.
+// Step handles one event, such as a message, a timer or a completed disk write, and appends the
+// node's reactions to out. Timeouts are counted in timer ticks; now is used only to give each epoch
+// a unique nonce and to detect a stalled disk or leader.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -64,24 +68,31 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 // epochAndAttempt returns the epoch and the attempt that a message belongs to, so that stale
 // messages can be dropped. The attempt is 0 in messages of the broadcast phase.
 type (
-	// leaderMessage is a message that a leader sends to a learner.
+	// leaderMessage is a message that a leader sends to a follower or observer.
 	leaderMessage interface {
+		// epochAndAttempt returns the message's epoch and the number of the receiver's attempt to
+		// join the leader, or 0 if it names none. Messages with stale values are dropped.
 		epochAndAttempt() (epoch Epoch, attempt uint64)
+		// handleAtLearner processes the message at n, a follower or observer of its sender.
 		handleAtLearner(n *Node, out *protocols.Effects)
 	}
-	// learnerMessage is a message that a learner sends to its leader.
+	// learnerMessage is a message that a learner (follower or observer) sends to its leader.
 	learnerMessage interface {
+		// of returns the message's epoch and the number of the sender's attempt to join the leader,
+		// or 0 if it names none. Messages with stale values are dropped.
 		of() (epoch Epoch, attempt uint64)
+		// handleAtLeader processes the message at the leader n. The sender is n.Nodes[position].
 		handleAtLeader(n *Node, position int, out *protocols.Effects)
 	}
 	// peerMessage is a message that any node may receive, whatever its role and epoch.
 	peerMessage interface {
+		// handle processes the message at n. The sender is n.Nodes[position].
 		handle(n *Node, position int, out *protocols.Effects)
 	}
 )
 
-// receive dispatches a message to its handler, unless the message belongs to an earlier epoch or
-// attempt.
+// receive dispatches a message to its handler, unless the message is left over from an earlier
+// epoch or from an earlier attempt of a follower to join the leader.
 func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	position, ok := n.positionOf(from)
 	if !ok || from == n.Self {
@@ -108,7 +119,8 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 }
 
 // checkFromLeader reports whether a message from the given node and epoch comes from this node's
-// current leader. If so, it resets the leader's timeout.
+// current leader. If so, it restarts the timeout after which this node would give up on that
+// leader.
 func (n *Node) checkFromLeader(from protocols.NodeID, epoch Epoch) bool {
 	f := &n.Following
 	if !n.isLearner() || from != f.Leader || epoch != f.Epoch || epoch == 0 {
@@ -118,8 +130,9 @@ func (n *Node) checkFromLeader(from protocols.NodeID, epoch Epoch) bool {
 	return true
 }
 
-// checkFromLearner returns the connected learner at position and extends its deadline. It returns
-// nil if that learner is not connected, or if this node does not lead epoch.
+// checkFromLearner is called for a message from the follower or observer n.Nodes[position]. It
+// returns the leader's record of that node, and postpones the node's timeout. It returns nil if the
+// node is not connected, or if this node is not the leader of epoch.
 func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 	if n.Role != LeadingFollowers || epoch != n.Leading.Epoch || epoch == 0 {
 		return nil

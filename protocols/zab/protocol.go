@@ -90,10 +90,11 @@ func stableTypes() protocols.Types {
 	})
 }
 
-// milestones returns the notes that a sweep with faults should reach: the roles, the
-// synchronization modes and the reasons to start an election. Two reasons are left out because no
-// sweep has reached them yet: a follower accepted a higher epoch than its leader's, or the leader's
-// epoch is behind the accepted one. This package's tests cover both.
+// milestones returns the events that a batch of simulations with random faults should reach at
+// least once, as a measure of coverage: each role, each synchronization mode and each reason to
+// start an election. Two reasons are left out because no simulation has reached them yet: a
+// follower accepted a higher epoch than its leader's, or the leader's epoch is behind the accepted
+// one. This package's tests cover both.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(Elected, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Halted, protocols.VotesLost),
@@ -126,8 +127,10 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies implements protocols.Timeouts.Latencies. A proposal must be on a follower's disk within
-// syncLimit. Discovery and synchronization write to the disks three times, one after the other.
+// latencies returns, for each timeout parameter, how many commit latencies (a round trip plus two
+// fsyncs) it must exceed for a healthy cluster to keep its leader and its sessions. A proposal must
+// be on a follower's disk within syncLimit. Discovery and synchronization write to the disks three
+// times in a row within initLimit.
 func latencies(parameters map[string]string) map[string]int {
 	all := map[string]int{"syncLimit": 1, "initLimit": 3}
 	if parameters["sessionTimeout"] != "0" {
@@ -136,8 +139,7 @@ func latencies(parameters map[string]string) map[string]int {
 	return all
 }
 
-// newNode implements protocols.Protocol.New. It returns an error if config or a parameter is
-// invalid.
+// newNode creates a Zab node. It returns an error if config or a parameter is invalid.
 func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)

@@ -17,7 +17,8 @@ import (
 // One round serves all reads that arrived before it began. Reads that arrive while a round is in
 // flight wait for the next.
 
-// Read is a client's read that waits for its read index.
+// Read is a client's read that waits for its read index: the zxid, confirmed by the leader, up to
+// which the node must apply transactions before it answers.
 type Read struct {
 	// Number is this node's sequence number for the read.
 	Number uint64
@@ -32,9 +33,9 @@ type Read struct {
 // UnconfirmedRead is a read for which the leader must still confirm, by a round of pings, that it
 // leads.
 type UnconfirmedRead struct {
-	// From is the position of the node that received the read from its client.
+	// From is the index in Node.Nodes of the node that received the read from its client.
 	From int
-	// Number is that node's sequence number for the read.
+	// Number is the sequence number that the node which received the read gave to it.
 	Number uint64
 	// Zxid is the read index: the last committed zxid when the read reached the leader.
 	Zxid Zxid
@@ -42,8 +43,9 @@ type UnconfirmedRead struct {
 	Round uint64
 }
 
-// onRead handles a client's read. With local reads it replies at once with result, which comes from
-// the node's current state. Otherwise it requests a read index.
+// onRead handles a client's read. If the node is configured for local (possibly stale) reads, it
+// replies at once with result, which comes from its current state. Otherwise it asks the leader for
+// a read index.
 func (n *Node) onRead(e protocols.Requested, result protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
 		if n.Role == LeadingFollowers {
@@ -75,7 +77,7 @@ func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	})
 }
 
-// handleAtLeader queues a learner's read for the next round of pings.
+// handleAtLeader queues a follower or observer's read for the next round of pings.
 func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	if n.Phase == Broadcast && n.Leading.Learners[position].Stage == Serving {
 		n.touchSession(m.Client)
@@ -83,8 +85,9 @@ func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects)
 	}
 }
 
-// queueRead makes a read of the node at position wait for the next round of pings. It starts that
-// round unless one is in flight.
+// queueRead makes the leader hold a read until a quorum has answered the next round of pings, and
+// starts that round unless one is in flight. The read arrived at n.Nodes[position], and has the
+// given sequence number there.
 func (n *Node) queueRead(position int, number uint64, out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Reads = append(leading.Reads, UnconfirmedRead{
@@ -104,7 +107,8 @@ func (n *Node) ping(out *protocols.Effects) {
 	n.confirmRound(out)
 }
 
-// handleAtLearner answers the ping, and reports the clients that were active since the last one.
+// handleAtLearner answers the leader's ping. It also tells the leader which clients were active
+// here since the last ping, so that their sessions stay alive.
 func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Following.Stage < PersistingHistory {
 		n.startLooking("unexpected PING", out)
@@ -118,7 +122,7 @@ func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 	}
 }
 
-// handleAtLeader records the learner's answer to a round of pings.
+// handleAtLeader records the follower or observer's answer to a round of pings.
 func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage < NewLeaderSent || m.Round > n.Leading.Round || m.Round <= l.AnsweredRound {
@@ -151,7 +155,8 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 	}
 }
 
-// releaseRead answers a confirmed read, or sends its read index to the learner that received it.
+// releaseRead answers a confirmed read, or sends its read index to the follower or observer that
+// received it.
 func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 	if read.From == n.Position {
 		n.answerReads(read.Number, out)
@@ -167,7 +172,7 @@ func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 }
 
 // handleAtLearner answers the reads up to m.Number. The leader sent every commit up to the read
-// index earlier on the same stream, so the learner has applied them.
+// index earlier on the same stream, so the follower or observer has applied them.
 func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Phase != Broadcast || m.Zxid > n.Following.Committed {
 		n.startLooking("unexpected read index", out)

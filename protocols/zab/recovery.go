@@ -65,11 +65,12 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	return why
 }
 
-// readableRecords returns the intact records that follow the snapshot's base. If cutHead is not 0,
-// the records before that index must be removed from the disk; a crash after writing a snapshot
-// left them there. The result ok is false if a record belongs to another protocol.
+// readableRecords returns the intact log records on disk that continue the saved snapshot. If
+// cutHead is not 0, the records before that index must be removed from the disk; a crash after
+// writing a snapshot left them there. The result ok is false if a record belongs to another
+// protocol.
 //
-// Everything from a damaged record on goes into n.DamagedTail, unless the snapshot covers the
+// Everything from a damaged record on is set aside in n.DamagedTail, unless the snapshot covers the
 // damaged records. Going on with a hole would mean voting, and perhaps leading, without
 // acknowledged transactions.
 func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, cutHead uint64, ok bool) {

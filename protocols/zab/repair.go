@@ -47,7 +47,8 @@ type RepairRequest struct {
 
 // RepairReply answers a RepairRequest.
 type RepairReply struct {
-	// Before repeats RepairRequest.Before.
+	// Before is copied from the request. It is the zxid that directly follows the missing
+	// transactions.
 	Before Zxid
 	// Transactions holds the requested transactions. It is empty unless the sender has them all.
 	Transactions []protocols.Record
@@ -78,8 +79,8 @@ func (n *Node) firstGap() (from, to int, before Zxid) {
 	return from, to, before
 }
 
-// requestRepair asks all other nodes for the transactions in the first gap of the log, if the gap
-// can be identified.
+// requestRepair asks all other nodes for copies of the first run of damaged records in this node's
+// log. It does nothing if it cannot tell which transactions those records held.
 func (n *Node) requestRepair(out *protocols.Effects) {
 	if from, to, before := n.firstGap(); from != to && before != 0 {
 		out.SendOthers(n.Self, n.Nodes, RepairRequest{Before: before, Count: to - from})
@@ -122,9 +123,9 @@ func zxidOfRecord(record protocols.Record) Zxid {
 	return transaction.Zxid
 }
 
-// requestLogTail asks the node at position for the transactions that this node lacks, if that
-// node's vote shows a damaged log that went further in the same epoch. With those transactions,
-// this node can lead.
+// requestLogTail asks n.Nodes[position] for the transactions beyond the end of this node's log. It
+// does so only if that peer's vote shows that the peer's log is damaged but went further in the
+// same epoch. The peer cannot lead, but with its transactions this node can.
 func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
 	last := n.History.Last()
 	if vote.PeerEpoch != n.CurrentEpoch || vote.Zxid.Epoch() != n.CurrentEpoch || vote.Zxid <= last {
@@ -137,9 +138,9 @@ func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
 	out.Send(n.Nodes[position], RepairRequest{Before: vote.Zxid + 1, Count: int(count)})
 }
 
-// appendLogTail appends the records that requestLogTail asked for, as if the epoch's leader had
-// sent them, and starts a new round of election. It stops at the first record that is not the next
-// transaction of the current epoch.
+// appendLogTail appends records that were fetched from a peer with a longer but damaged log, as if
+// the epoch's leader had sent them, and starts a new round of election. It stops at the first
+// record that is not the next transaction of the current epoch.
 func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects) {
 	taken := false
 	for _, record := range records {
@@ -158,8 +159,8 @@ func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects)
 	}
 }
 
-// handle uses the received transactions to extend an intact log, or to fill the first gap of a
-// damaged one.
+// handle uses the transactions received from a peer to extend an intact log, or to replace the
+// first run of damaged records in a damaged one.
 func (m RepairReply) handle(n *Node, _ int, out *protocols.Effects) {
 	if n.isEligible() && n.Role == Looking && len(m.Transactions) > 0 {
 		n.appendLogTail(m.Transactions, out)
@@ -178,8 +179,8 @@ func (m RepairReply) handle(n *Node, _ int, out *protocols.Effects) {
 	n.startElectionRound(out)
 }
 
-// restoreRepairedTail appends the records of n.DamagedTail, whose gaps have all been filled, to the
-// log again.
+// restoreRepairedTail runs when peers have supplied copies of all damaged log records. It rewrites
+// the log from the first damaged record on.
 func (n *Node) restoreRepairedTail(out *protocols.Effects) {
 	records := n.DamagedTail.Records
 	n.discardDamagedTail()

@@ -6,8 +6,8 @@ import "quorumlab/protocols"
 // learn that it is over, and clients are told only about requests that certainly had no
 // effect.
 
-// startLooking abandons the node's role, closes its connections and begins an election. The reason
-// why is recorded in a note.
+// startLooking abandons the node's role, closes its connections and begins an election. The
+// argument why gives the reason, for the trace.
 func (n *Node) startLooking(why string, out *protocols.Effects) {
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
@@ -52,7 +52,8 @@ func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	n.sendFollowerInfo(out)
 }
 
-// rejectEarlyFollowers sends Close to the nodes that are waiting for this node to lead.
+// rejectEarlyFollowers turns away the nodes that asked to follow this node before it knew whether
+// it would lead.
 func (n *Node) rejectEarlyFollowers(out *protocols.Effects) {
 	for p := range n.EarlyFollowers {
 		if n.EarlyFollowers[p].Attempt != 0 {
@@ -80,7 +81,8 @@ func (n *Node) lead(out *protocols.Effects) {
 	n.chooseEpoch(out)
 }
 
-// onDisconnected ends any attempt to follow that used the broken connection to peer.
+// onDisconnected handles a broken connection to peer. A follower that has lost its leader starts an
+// election, and a leader drops the follower that it has lost.
 func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	// A possibly lost vote is resent on timeout; resending at once would be a busy loop
 	// while the peer is away.
@@ -89,14 +91,15 @@ func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// handle ends the attempt that the sender has closed.
+// handle ends the leader-follower connection that the sender has closed. A follower then starts an
+// election, and a leader drops the follower.
 func (m Close) handle(n *Node, position int, out *protocols.Effects) {
 	n.endAttempts(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
 }
 
-// endAttempts ends this node's connection with the leader or learner at position, if isOver returns
-// true for the number of the attempt. A node that loses its leader starts an election, with why as
-// the reason.
+// endAttempts ends this node's leader-follower connection with n.Nodes[position]. Each connection
+// has the number of the follower's attempt to join, and is ended only if superseded returns true
+// for that number. A node that loses its leader starts an election, with why as the reason.
 func (n *Node) endAttempts(position int, superseded func(attempt uint64) bool, why string, out *protocols.Effects) {
 	if superseded(n.EarlyFollowers[position].Attempt) {
 		n.EarlyFollowers[position] = FollowerInfo{}
@@ -114,14 +117,16 @@ func (n *Node) endAttempts(position int, superseded func(attempt uint64) bool, w
 	}
 }
 
-// rejectLearner sends Close to the learner at position and drops its connection.
+// rejectLearner makes the leader disconnect the follower or observer n.Nodes[position], and tell it
+// so.
 func (n *Node) rejectLearner(position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], Close{Attempt: n.Leading.Learners[position].Attempt})
 	n.dropLearner(position, out)
 }
 
-// dropLearner forgets the connection of the learner at position, but keeps the learner's promises.
-// The leader steps down if no quorum is left.
+// dropLearner makes the leader forget its connection to the follower or observer n.Nodes[position].
+// What that node acknowledged while the epoch was being established still counts. The leader steps
+// down if no quorum is left.
 func (n *Node) dropLearner(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	n.probeIfSyncAborted(l)
@@ -149,8 +154,8 @@ func (n *Node) stepDownUnlessQuorum(out *protocols.Effects) {
 // another, and a follower must not wait for a dead leader. Both count ticks of their own
 // clock, which matters only for liveness.
 
-// leaderOnTick runs every half tick and pings the learners. On every second call it also checks the
-// timeouts of the quorum, the learners and the sessions.
+// leaderOnTick runs every half tick and pings the followers and observers. On every second call it
+// also checks the timeouts of the quorum, the learners and the sessions.
 func (n *Node) leaderOnTick(out *protocols.Effects) {
 	leading := &n.Leading
 	half := n.Options.Tick / 2
@@ -188,9 +193,9 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	n.readmitReplacedDisks(out)
 }
 
-// learnerTimedOut reports whether the learner at position has taken too long to send any message,
-// to join, or to acknowledge its oldest proposal. It sets the next deadline for an ACK if the
-// learner has met the last one.
+// learnerTimedOut reports whether the follower or observer n.Nodes[position] has taken too long to
+// send any message, to join, or to acknowledge its oldest proposal. It sets the next deadline for
+// an ACK if the learner has met the last one.
 func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
 	switch {
@@ -277,8 +282,8 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 	n.joinSuccessor(epoch, successor, out)
 }
 
-// onTransferRequested starts a handover to the node to, as an operator has requested, and answers
-// the request. If to is 0, the most up-to-date follower is chosen.
+// onTransferRequested handles an operator's request e to transfer leadership, and answers it. The
+// argument to names the new leader; if it is 0, the most up-to-date follower is chosen.
 func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
 	if to == 0 {
 		to = n.bestSuccessor()
@@ -300,8 +305,8 @@ func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, o
 	}
 }
 
-// canTakeOver reports whether the node at position is a synchronized voter, and so can become the
-// next leader.
+// canTakeOver reports whether n.Nodes[position] is a synchronized voter, and so can become the next
+// leader.
 func (n *Node) canTakeOver(position int) bool {
 	return n.Leading.Learners[position].Stage == Serving && n.ActiveConfig.isVoter(n.Disks, position)
 }
@@ -344,10 +349,10 @@ func (n *Node) joinSuccessor(epoch Epoch, leader protocols.NodeID, out *protocol
 	n.follow(leader, out)
 }
 
-// resubmitRequests resubmits the waiting client requests once the epoch after a handover is
-// established. A write in flight may have been proposed in the old epoch; if so, it has been
-// delivered by now or never will be. Writes without a session are not repeated, since duplicates
-// could not be detected.
+// resubmitRequests resubmits the waiting client requests after a planned change of leader, once the
+// new epoch is established. A write in flight may have been proposed in the old epoch; if so, it
+// has been delivered by now or never will be. Writes without a session are not repeated, since
+// duplicates could not be detected.
 func (n *Node) resubmitRequests(out *protocols.Effects) {
 	if n.HandoverEpoch == 0 {
 		return

@@ -23,8 +23,8 @@ type Node struct {
 	// Options holds the parsed protocol parameters.
 	Options Options
 
-	// Disks holds, by position, the disk that each node last reported, including this node's own.
-	// An entry is a protocols.Disk.Serial, damagedDisk or unknownDisk.
+	// Disks holds the ID of the disk that each node in Nodes last reported, including this node's
+	// own. A member whose disk was replaced or is damaged does not count toward a quorum.
 	Disks []DiskID
 
 	// ActiveConfig is the latest configuration that is known to be committed.
@@ -32,7 +32,7 @@ type Node struct {
 	// PendingConfig is a later configuration in the log that is not known to be committed. Its
 	// Quorum is 0 if there is none.
 	PendingConfig QuorumVerifier
-	// DiskSerial identifies this node's disk.
+	// DiskSerial is the serial number of this node's disk. It changes when the disk is replaced.
 	DiskSerial DiskID
 	// LastZxidBeforeDamage is 0 if the log is intact. Otherwise it is the last zxid that the log
 	// may have held before records were damaged, or unknownZxid.
@@ -50,9 +50,10 @@ type Node struct {
 	QuorumLossReported bool
 
 	// Halted is true if the node ignores all events until it is restarted, because its disk is
-	// unusable or UnknownMember is set.
+	// unusable or a configuration names a member that it cannot reach.
 	Halted bool
-	// UnknownMember is a member of a configuration that is missing from Nodes, or 0.
+	// UnknownMember is the ID of a node that a configuration names but that is missing from Nodes,
+	// or 0. This node halts if there is one.
 	UnknownMember protocols.NodeID
 	// Role is looking, following, leading or observing. It is 0 before recovery.
 	Role Role
@@ -82,17 +83,17 @@ type Node struct {
 	Following FollowerState
 	// Leading is the zero value unless the node is leading.
 	Leading LeaderState
-	// HandoverEpoch is the epoch whose leader has handed over to a successor, until the next epoch
-	// is established. It is 0 if no handover is in progress.
+	// HandoverEpoch is the epoch whose leader has named a successor and stepped down. It is reset
+	// to 0 once the next epoch is established.
 	HandoverEpoch Epoch
-	// EarlyFollowers holds, by position, the FOLLOWERINFO messages that arrived before this node
-	// knew whether it would lead. Attempt 0 marks an empty entry.
+	// EarlyFollowers holds, for each node in Nodes, any request to follow (FOLLOWERINFO) that
+	// arrived before this node knew whether it would lead. An entry whose Attempt is 0 is empty.
 	EarlyFollowers []FollowerInfo
 
 	// Sessions is the replicated state: the state machine and the clients' sessions.
 	kv.Sessions
 	// Writes lists, in order of arrival, the unanswered writes of this node's clients. Each was
-	// proposed or forwarded to the leader, or will be when a handover ends.
+	// proposed or forwarded to the leader, or will be when a planned change of leader is complete.
 	Writes []Write
 	// Reads lists, in order of arrival, the reads that wait for their read index.
 	Reads []Read
@@ -113,8 +114,9 @@ type Node struct {
 	Starvation grayfailure.Starvation
 }
 
-// UncommittedEntries implements protocols.UncommittedLog. Between a restart and the synchronization
-// with a leader, every transaction after the snapshot counts as uncommitted.
+// UncommittedEntries returns the logged transactions that the node has not yet applied, and its
+// current epoch. Between a restart and the synchronization with a leader, that is every transaction
+// after the snapshot.
 func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	for _, entry := range n.History.Entries[n.History.Applied+1-n.History.First:] {
 		log = append(log, entry.Transaction)
@@ -122,7 +124,7 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	return append(log, n.DamagedTail.Records...), uint64(n.CurrentEpoch)
 }
 
-// CurrentLeader implements protocols.Replicator.
+// CurrentLeader returns the established leader that this node follows or is, or 0 if there is none.
 func (n *Node) CurrentLeader() protocols.NodeID {
 	switch {
 	case !n.isServing():
@@ -152,7 +154,8 @@ func (n *Node) CountSyncedLearners() (followers, observers int) {
 type Options struct {
 	// Tick is the unit of all timeouts (ZooKeeper's tickTime).
 	Tick time.Duration
-	// SyncLimit is the number of ticks without contact after which a leader or learner gives up.
+	// SyncLimit is the number of ticks without contact after which a leader or follower or observer
+	// gives up.
 	SyncLimit uint64
 	// InitLimit is the number of ticks that discovery and synchronization may each take.
 	InitLimit uint64
@@ -180,11 +183,17 @@ type Options struct {
 // ServerState).
 type Role uint8
 
-// These are the roles of a node. A node that follows or observes is called a learner.
+// These are the roles of a node. A node that follows or observes is called a follower or observer.
 const (
+	// Looking means that the node has no leader and takes part in an election.
 	Looking Role = iota + 1
+	// FollowingLeader means that the node follows a leader and votes on its proposals.
 	FollowingLeader
+	// LeadingFollowers means that the node is the leader, or was elected and is establishing its
+	// epoch.
 	LeadingFollowers
+	// ObservingLeader means that the node receives a leader's committed transactions but has no
+	// vote.
 	ObservingLeader
 )
 
@@ -193,14 +202,17 @@ func (r Role) String() string {
 	return display.Enum(uint8(r), "none", "looking", "following", "leading", "observing")
 }
 
-// Phase is the phase of Zab that a learner or leader has reached in its epoch. It is 0 for a
-// looking node.
+// Phase is the phase of Zab that a follower or observer or leader has reached in its epoch. It is 0
+// for a looking node.
 type Phase uint8
 
 // These are the three phases of the Zab paper, in order.
 const (
+	// Discovery is the phase in which a quorum accepts the new leader's epoch.
 	Discovery Phase = iota + 1
+	// Synchronization is the phase in which the followers adopt the leader's history.
 	Synchronization
+	// Broadcast is the phase in which the leader proposes and commits new transactions.
 	Broadcast
 )
 
@@ -213,7 +225,8 @@ func (p Phase) String() string {
 type FollowerState struct {
 	// Leader is the node that is being followed.
 	Leader protocols.NodeID
-	// Attempt numbers this attempt. The node never reuses a number, not even after a restart.
+	// Attempt is the sequence number of this attempt to join the leader. The node never reuses a
+	// number, not even after a restart.
 	Attempt uint64
 	// Stage is the step of discovery or synchronization that the attempt has reached.
 	Stage FollowerStage
@@ -222,13 +235,14 @@ type FollowerState struct {
 	// CountsForQuorum is true if the node first accepted Epoch in this attempt. Only one leader may
 	// count a node's ACKEPOCH for an epoch.
 	CountsForQuorum bool
-	// AwaitedWrite is the number of the disk write that must complete before the next stage.
+	// AwaitedWrite is the sequence number of the disk write that must complete before the node
+	// takes the next step in joining the leader.
 	AwaitedWrite uint64
 	// SyncMode is how the leader synchronized the log: DIFF, TRUNC, TRUNC+DIFF or SNAP.
 	SyncMode string
 	// Snap is the SNAP message whose snapshot is being received.
 	Snap Snap
-	// Parts collects the parts of that snapshot.
+	// Parts collects the parts of the snapshot that is being received from the leader.
 	Parts kv.Assembly
 	// Committed is the highest zxid that the leader has announced as committed.
 	Committed Zxid
@@ -243,7 +257,8 @@ type FollowerStage uint8
 
 // These are the stages of an attempt to join a leader, in order.
 const (
-	// PersistingIncarnation means that the node waits for its incarnation number to reach the disk.
+	// PersistingIncarnation means that the node waits for its restart count to reach the disk
+	// before it contacts the leader.
 	PersistingIncarnation FollowerStage = iota + 1
 	// AwaitingLeaderInfo means that the node has sent FOLLOWERINFO and waits for LEADERINFO.
 	AwaitingLeaderInfo
@@ -271,7 +286,8 @@ type LeaderState struct {
 	Epoch Epoch
 	// MaxAcceptedEpoch is the highest accepted epoch reported before Epoch was chosen.
 	MaxAcceptedEpoch Epoch
-	// Nonce is the clock reading at the time when Epoch was chosen (divergence.go).
+	// Nonce is the clock reading at the time when Epoch was chosen. Every transaction carries it,
+	// to tell apart two epochs that got the same number after a disk rollback (divergence.go).
 	Nonce protocols.Nonce
 	// EpochWrite is the number of the disk write that stores Epoch: first as acceptedEpoch, and
 	// later as currentEpoch.
@@ -284,7 +300,7 @@ type LeaderState struct {
 	HistoryDurable bool
 	// CurrentEpochDurable is true once Epoch is on disk as currentEpoch.
 	CurrentEpochDurable bool
-	// Learners holds the leader's view of each node by position, including the leader itself.
+	// Learners holds the leader's view of each node in Node.Nodes, including the leader itself.
 	Learners []Learner
 	// Counter is the counter in the zxid of the last proposal.
 	Counter uint32
@@ -294,12 +310,13 @@ type LeaderState struct {
 	Progress grayfailure.Watchdog
 	// Probe is the running test of whether large messages get through, or the zero value.
 	Probe Probe
-	// Successor is the node to which an operator has asked to transfer leadership, or 0.
+	// Successor is the node that an operator has asked to become the next leader, or 0.
 	Successor protocols.NodeID
 	// HalfTicks counts the half ticks since the node began to lead. The leader pings at each one.
 	HalfTicks uint64
-	// PhaseStartTick is the tick from which initLimit is counted. It is reset when a phase begins,
-	// and when a follower makes progress on a snapshot.
+	// PhaseStartTick is the tick from which the time limit for discovery or synchronization
+	// (initLimit) is counted. It is reset when a phase begins, and when a follower makes progress
+	// on a snapshot.
 	PhaseStartTick uint64
 	// Round is the number of the latest round of pings.
 	Round uint64
@@ -314,68 +331,78 @@ type LeaderState struct {
 
 // Learner is a leader's view of one follower or observer (ZooKeeper's LearnerHandler).
 type Learner struct {
-	// Stage is the step that the learner has reached. It is 0 if the learner is not connected.
+	// Stage is the step that the learner (follower or observer) has reached. It is 0 if the learner
+	// is not connected.
 	Stage LearnerStage
-	// Attempt is the number of the learner's current attempt to join.
+	// Attempt is the sequence number of the follower or observer's current attempt to join the
+	// leader. Messages of earlier attempts are dropped.
 	Attempt uint64
-	// LastZxid is the end of the learner's log, as reported in ACKEPOCH.
+	// LastZxid is the end of the follower or observer's log, as reported in ACKEPOCH.
 	LastZxid Zxid
-	// Diverged is true if the learner has asked for a snapshot because its log conflicts with the
-	// leader's.
+	// Diverged is true if the follower or observer has asked for a snapshot because its log
+	// conflicts with the leader's.
 	Diverged bool
-	// SnapshotZxid is the last zxid in the snapshot that is being sent to the learner.
+	// SnapshotZxid is the last zxid in the snapshot that is being sent to the follower or observer.
 	SnapshotZxid Zxid
-	// Chunks holds the parts of that snapshot that have not been sent yet.
+	// Chunks holds the unsent parts of the snapshot that is being sent to this follower or
+	// observer.
 	Chunks []kv.Chunk
-	// SnapshotProgressed is true once the learner has acknowledged parts of that snapshot.
+	// SnapshotProgressed is true once this follower or observer has acknowledged parts of the
+	// snapshot that is being sent to it.
 	SnapshotProgressed bool
-	// Acked is the last zxid that the learner is known to have on disk.
+	// Acked is the last zxid that the follower or observer is known to have on disk.
 	Acked Zxid
 	// LastSent is the last zxid sent to the learner. It is kept up to date only for observers.
 	LastSent Zxid
-	// AnsweredRound is the latest round of pings that the learner has answered.
+	// AnsweredRound is the latest round of pings that the follower or observer has answered.
 	AnsweredRound uint64
-	// JoinTick is the tick at which the learner connected or last made progress on a snapshot.
+	// JoinTick is the tick at which the follower or observer connected or last made progress on a
+	// snapshot.
 	JoinTick uint64
-	// Deadline is the tick by which the next message from the learner must arrive.
+	// Deadline is the tick by which the next message from the follower or observer must arrive.
 	Deadline uint64
-	// DueZxid is a zxid that the learner must acknowledge by DueTick.
+	// DueZxid is a zxid that the follower or observer must acknowledge by DueTick.
 	DueZxid Zxid
-	// DueTick is the tick after which the learner is dropped unless it has acknowledged DueZxid.
+	// DueTick is the tick after which the follower or observer is dropped unless it has
+	// acknowledged DueZxid.
 	DueTick uint64
-	// ReportedEpoch is true if the learner counts toward the quorum of FOLLOWERINFO. Like the next
-	// two fields it outlasts the connection, because a promise holds for the whole epoch.
+	// ReportedEpoch is true if this follower reported its accepted epoch (FOLLOWERINFO) before the
+	// leader chose the new one. It stays true after a disconnection, because the report counts for
+	// the whole epoch.
 	ReportedEpoch bool
-	// AckedEpoch is true if the learner counts toward the quorum of ACKEPOCH.
+	// AckedEpoch is true if this follower has accepted the leader's epoch (ACKEPOCH) and counts
+	// toward the quorum that ends discovery.
 	AckedEpoch bool
-	// AckedNewLeader is true if the learner counts toward the quorum that acknowledges NEWLEADER.
+	// AckedNewLeader is true if the follower or observer counts toward the quorum that acknowledges
+	// NEWLEADER.
 	AckedNewLeader bool
 }
 
-// LearnerStage is the step that a leader has reached with one learner. Later steps have higher
-// values.
+// LearnerStage is the step that a leader has reached with one follower or observer. Later steps
+// have higher values.
 type LearnerStage uint8
 
-// These are the stages of a learner, as its leader sees them. A learner that is not connected has
-// stage 0.
+// These are the stages of a learner (follower or observer), as its leader sees them. A learner that
+// is not connected has stage 0.
 const (
 	// FollowerInfoReceived means that the learner has connected by sending FOLLOWERINFO.
 	FollowerInfoReceived LearnerStage = iota + 1
 	// LeaderInfoSent means that the leader has sent LEADERINFO and waits for ACKEPOCH.
 	LeaderInfoSent
-	// AckEpochReceived means that the learner has sent ACKEPOCH, and the leader waits for a quorum
-	// of those.
+	// AckEpochReceived means that the follower has accepted the epoch (ACKEPOCH), and the leader
+	// waits until a quorum has done so.
 	AckEpochReceived
-	// AheadOfLeader means that the learner's ACKEPOCH showed a more recent history than the
-	// leader's. The learner waits for the quorum, but does not count toward it.
+	// AheadOfLeader means that the follower's ACKEPOCH showed a more recent history than the
+	// leader's. The follower does not count toward the quorum that ends discovery, and waits for
+	// others to form it.
 	AheadOfLeader
-	// SendingSnapshot means that the leader sends the parts of a snapshot as the learner requests
-	// them.
+	// SendingSnapshot means that the leader sends the parts of a snapshot as the follower or
+	// observer requests them.
 	SendingSnapshot
 	// NewLeaderSent means that the leader has sent its history and NEWLEADER, and now forwards new
 	// proposals.
 	NewLeaderSent
-	// Serving means that the learner has acknowledged NEWLEADER.
+	// Serving means that the follower or observer has acknowledged NEWLEADER.
 	Serving
 )
 

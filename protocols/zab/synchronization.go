@@ -30,17 +30,17 @@ import (
 //	above Base, not in the log    TRUNC to the preceding zxid, and the later transactions
 //	below Base                    SNAP and the transactions after the snapshot
 
-// These are the modes in which a leader synchronizes a learner's log.
+// These are the modes in which a leader synchronizes a follower or observer's log.
 const (
-	syncDiff      = "DIFF"
-	syncTrunc     = "TRUNC"
-	syncTruncDiff = "TRUNC+DIFF"
-	syncSnap      = "SNAP"
+	syncDiff      = "DIFF"       // Adds the transactions that the follower lacks.
+	syncTrunc     = "TRUNC"      // Removes the transactions that the leader does not have.
+	syncTruncDiff = "TRUNC+DIFF" // Removes those, and then adds the missing ones.
+	syncSnap      = "SNAP"       // Replaces the follower's state and log with a snapshot.
 )
 
-// synchronize sends DIFF, TRUNC or SNAP to the learner at position, then the transactions that the
-// learner lacks, and NEWLEADER. Later proposals follow on the same stream, so the learner misses
-// none.
+// synchronize sends DIFF, TRUNC or SNAP to the follower or observer n.Nodes[position], then the
+// transactions that the learner lacks, and NEWLEADER. Later proposals follow on the same stream, so
+// the learner misses none.
 func (n *Node) synchronize(position int, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -63,8 +63,9 @@ func (n *Node) synchronize(position int, out *protocols.Effects) {
 	n.sendHistory(position, common, out)
 }
 
-// sendHistory sends all transactions after the zxid common to the learner at position, and then
-// NEWLEADER.
+// sendHistory sends the leader's remaining transactions and then NEWLEADER to the follower or
+// observer n.Nodes[position]. The argument common is the last zxid that the receiver already shares
+// with the leader.
 func (n *Node) sendHistory(position int, common Zxid, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -78,11 +79,12 @@ func (n *Node) sendHistory(position int, common Zxid, out *protocols.Effects) {
 	l.LastSent = h.Last()
 }
 
-// defaultSnapWindow is the value of Options.SnapWindow. With parts of 64 KiB, 2 MiB are in flight.
+// defaultSnapWindow is the maximum number of unacknowledged parts of a snapshot that a leader
+// sends. With parts of 64 KiB, 2 MiB are in flight.
 const defaultSnapWindow = 32
 
 // sendSnapshot takes a snapshot of the delivered state, and sends SNAP and the first window of
-// parts to the learner at position.
+// parts to the follower or observer n.Nodes[position].
 func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	s := n.takeSnapshot()
@@ -95,8 +97,9 @@ func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	n.sendParts(position, n.Options.SnapWindow, out)
 }
 
-// sendParts sends the unsent parts of a learner's snapshot up to number countUpTo. After the last part
-// it sends the rest of the history.
+// sendParts sends more parts of a snapshot to the follower or observer n.Nodes[position], until
+// upTo parts have been sent in all. After the last part it sends the transactions that follow the
+// snapshot.
 func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	for len(l.Chunks) > 0 && l.Chunks[0].Position <= upTo {
@@ -109,12 +112,13 @@ func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 	}
 }
 
-// minPartsPerTick is the lowest rate at which a learner is assumed to write a snapshot to its disk.
-// With parts of 64 KiB and ticks of 100 ms, that is 10 MB per second.
+// minPartsPerTick is the lowest rate at which a follower or observer is assumed to write a snapshot
+// to its disk. With parts of 64 KiB and ticks of 100 ms, that is 10 MB per second.
 const minPartsPerTick = 16
 
 // handleAtLeader sends more parts of the snapshot. It also extends the learner's time to join by
-// the time needed to write the parts received, because a quorum may depend on this learner.
+// the time needed to write the parts received, because a quorum may depend on this learner
+// (follower or observer).
 func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -132,7 +136,7 @@ func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) 
 	n.sendParts(position, m.Received+n.Options.SnapWindow, out)
 }
 
-// handleAtLearner keeps the learner's log and prepares for the leader's proposals.
+// handleAtLearner keeps the follower or observer's log and prepares for the leader's proposals.
 func (m Diff) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Following.Stage != AwaitingSyncMode || m.Zxid != n.History.Last() {
 		n.startLooking("unexpected DIFF", out)
@@ -145,7 +149,7 @@ func (m Diff) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.beginHistory(syncDiff)
 }
 
-// handleAtLearner truncates the learner's log and prepares for the leader's proposals.
+// handleAtLearner truncates the follower or observer's log and prepares for the leader's proposals.
 func (m Trunc) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Following.Stage != AwaitingSyncMode {
 		n.startLooking("unexpected TRUNC", out)
@@ -159,7 +163,7 @@ func (m Trunc) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.beginHistory(syncTrunc)
 }
 
-// handleAtLearner prepares the learner to receive the parts of a snapshot.
+// handleAtLearner prepares the follower or observer to receive the parts of a snapshot.
 func (m Snap) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != AwaitingSyncMode || m.Zxid <= n.History.Last() && !n.Diverged {
@@ -196,8 +200,9 @@ func (m SnapPart) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.beginHistory(syncSnap)
 }
 
-// requestMoreParts sends SnapNext each time that half a window of parts has arrived, unless the
-// leader has already sent all parts.
+// requestMoreParts acknowledges the received parts of a snapshot, so that the leader sends more. It
+// does so each time that half of the flow-control window has arrived, unless the leader has already
+// sent all parts.
 func (n *Node) requestMoreParts(out *protocols.Effects) {
 	f := &n.Following
 	step, received := max(n.Options.SnapWindow/2, 1), f.Parts.Next()-1
@@ -206,8 +211,8 @@ func (n *Node) requestMoreParts(out *protocols.Effects) {
 	}
 }
 
-// beginHistory records the synchronization mode, and makes the learner expect proposals and
-// NEWLEADER.
+// beginHistory records the synchronization mode, and makes the follower or observer expect
+// proposals and NEWLEADER.
 func (n *Node) beginHistory(mode string) {
 	n.Phase = Synchronization
 	n.Following.Stage = ReceivingHistory
@@ -245,8 +250,8 @@ func (n *Node) advanceFollowerSync(out *protocols.Effects) {
 	}
 }
 
-// setCurrentEpoch writes epoch to disk as currentEpoch, and clears any record of damage. The
-// epoch's initial history must already be on disk.
+// setCurrentEpoch writes epoch to disk as currentEpoch, and stops treating the log as damaged if it
+// was. The epoch's initial history must already be on disk.
 func (n *Node) setCurrentEpoch(epoch Epoch) {
 	if n.CurrentEpoch < epoch || n.LastZxidBeforeDamage != 0 {
 		n.CurrentEpoch, n.LastZxidBeforeDamage = epoch, 0
@@ -274,8 +279,8 @@ func (n *Node) advanceLeaderSync(out *protocols.Effects) {
 	}
 }
 
-// handleAtLeader counts the learner as synchronized. That may establish the epoch or commit
-// proposals.
+// handleAtLeader counts the follower or observer as synchronized. That may establish the epoch or
+// commit proposals.
 func (m AckNewLeader) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage != NewLeaderSent {
@@ -320,7 +325,8 @@ func (n *Node) establishEpochIfQuorum(out *protocols.Effects) {
 	n.handOverIfDue(out)
 }
 
-// sendUpToDate sends UPTODATE to the learner at position, which may then serve clients.
+// sendUpToDate sends UPTODATE to the follower or observer n.Nodes[position], which may then serve
+// clients.
 func (n *Node) sendUpToDate(position int, out *protocols.Effects) {
 	leading := &n.Leading
 	out.Send(n.Nodes[position], UpToDate{
