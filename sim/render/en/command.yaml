@@ -100,7 +100,9 @@ command.sweep.seeds: "seeds {{.From}}..{{.To}}, with {{.Faults}}"
 command.sweep.shard: "shard {{.Index}}/{{.Of}}"
 command.sweep.failed-in: "in {{.Scenario}}/{{.Run}}, seed {{.Seed}}, with {{.Faults}}"
 command.sweep.more: "and {{.Count}} more ({{.Status}})"
-command.sweep.unchecked: "With random faults:"
+command.sweep.unchecked:
+  one: "1 expectation is not checked with random faults"
+  other: "{{.Count}} expectations are not checked with random faults"
 command.sweep.never-occurred:
   one: "1 kind of event occurred in no run"
   other: "{{.Count}} kinds of event occurred in no run"

@@ -25,7 +25,7 @@ const maxListedFailures = 20
 // addSweepOutputFlags adds --lang and --verbose to a command that prints a sweep's report.
 func (l *lab) addSweepOutputFlags(cmd *cobra.Command) {
 	l.AddLanguageFlag(cmd)
-	l.AddVerboseFlag(cmd, "the names of the events that never occurred and of the checks that were never exercised")
+	l.AddVerboseFlag(cmd, "which events never occurred, and which checks were skipped or never exercised")
 }
 
 // describeMode says which faults a sweep injects in a mode, as in "random faults".
@@ -45,7 +45,7 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	l.printFailures(verdict.Unknown, report.Undecided, nil)
 	l.printSweepGaps(report)
 	l.printLine(i18n.New("command.sweep.totals", "Seeds", count("command.count.seeds", report.Done), "Steps", count("command.count.steps", report.Steps),
-		"Hours", fmt.Sprintf("%.1f", report.VirtualSeconds/3600), "Duration", fromSeconds(report.Seconds).Round(100*time.Millisecond),
+		"Hours", fmt.Sprintf("%.1f", report.VirtualSeconds/3600), "Duration", fromSeconds(report.Seconds).Round(10*time.Millisecond),
 		"Rate", cli.GroupDigits(uint64(report.SeedsPerHour))))
 	l.printSweepOutcome(report)
 }
@@ -88,11 +88,13 @@ func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
 
 // printSweepGaps prints what a sweep says nothing about: the expectations that were not checked, the
 // events that never occurred and the checks that were never exercised. Without --verbose it only
-// counts the last two.
+// counts them.
 func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
-	if len(report.Unchecked) > 0 {
-		l.printParagraph(i18n.New("command.sweep.unchecked"))
+	if unchecked := i18n.New("command.sweep.unchecked", "Count", len(report.Unchecked)); len(report.Unchecked) > 0 && l.Verbose {
+		l.printParagraph(i18n.New("command.sweep.gap-list", "Text", unchecked))
 		l.printUnchecked(report.Unchecked, true)
+	} else if len(report.Unchecked) > 0 {
+		l.printParagraph(i18n.New("command.sweep.gap-count", "Text", unchecked))
 	}
 	printGaps := func(heading i18n.Message, names []string) {
 		switch {
