@@ -17,7 +17,8 @@ import (
 
 // typedCommand is a command that has no key of its own, and is typed after a colon.
 type typedCommand struct {
-	// name is the command's first word. "terminal.command." + name is its description in the catalogues.
+	// name is the command's first word. Its description has the message ID "terminal.command." +
+	// name.
 	name string
 	// usage names the arguments for the help, with one word for each argument.
 	usage string
@@ -74,7 +75,7 @@ func suggestName(name string, known []string) i18n.Message {
 	return i18n.New("terminal.choices", "Names", i18n.List(known...))
 }
 
-// runGo executes ":go STEP".
+// runGo executes the typed command ":go STEP", which moves to the step with that number.
 func (m *Model) runGo(args []string) (cmd tea.Cmd, problem i18n.Message) {
 	step, err := strconv.Atoi(args[0])
 	if err != nil {
@@ -83,7 +84,7 @@ func (m *Model) runGo(args []string) (cmd tea.Cmd, problem i18n.Message) {
 	return m.do(stepper.Command{Name: stepper.GoToStep, Number: step}), problem
 }
 
-// runTime executes ":time DURATION".
+// runTime executes the typed command ":time DURATION", which moves to that virtual time in the run.
 func (m *Model) runTime(args []string) (cmd tea.Cmd, problem i18n.Message) {
 	at, err := time.ParseDuration(args[0])
 	if err != nil {

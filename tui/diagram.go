@@ -12,7 +12,7 @@ import (
 )
 
 // laneLayout gives the widths of the parts of a line in the space-time diagram: the number of the
-// step, its time, a lane for each node and one for the clients.
+// step, its time, and a lane (a column with a vertical line) for each node and one for the clients.
 type laneLayout struct {
 	numberWidth, timeWidth, laneWidth int
 	// nodeLanes is the number of nodes that have a lane. On a narrow screen the other nodes share
@@ -81,8 +81,9 @@ func shortenName(name string, width int) string {
 	return truncate(strings.TrimSpace(stem), width-len(number)) + number
 }
 
-// visibleSteps returns the steps that a diagram of the given height shows, in ascending order.
-// Two thirds of them lie before the current step. Steps that do not pass the filter are left out.
+// visibleSteps returns the steps that a diagram of the given height shows, in ascending order. Two
+// thirds of them lie before the current step. Steps that do not match the user's search filter are
+// left out.
 func (m *Model) visibleSteps(height int) []int {
 	current, last := m.tree().Step(), m.tree().StepCount()
 	if query, matches := m.controller.Filter(); query != "" {
@@ -98,7 +99,8 @@ func (m *Model) visibleSteps(height int) []int {
 	return steps
 }
 
-// diagramLine draws one step of the diagram. inCausalPast says whether it happened before the current step.
+// diagramLine draws one step as a line of the space-time diagram. inCausalPast says whether it
+// happened before the current step in Lamport's sense.
 func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width int) string {
 	t := m.tree()
 	b, row := t.Branch(), t.Row(step)
@@ -139,8 +141,8 @@ func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width in
 	return line
 }
 
-// drawLanes draws the lanes for one step: the vertical line of each node, the cuts between
-// neighbouring lanes, and the step's arrow and glyph.
+// drawLanes draws the graphical part of one line of the space-time diagram: the vertical line of
+// each node, any partition between neighbouring nodes, and the step's arrow and symbol.
 func (l *laneLayout) drawLanes(row *stepper.Row, faults *stepper.FaultState) []rune {
 	cells := []rune(strings.Repeat(" ", (l.nodeLanes+1)*l.laneWidth))
 	for i := range l.nodeLanes {

@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// newExportMenu returns the menu of the formats in which the current branch can be saved: a
+// newExportMenu returns the menu of the formats in which the run being viewed can be saved: a
 // trace, and the formats of the export command.
 func newExportMenu(m *Model) *menu {
 	b := m.tree().Branch()
@@ -41,10 +41,10 @@ func newExportMenu(m *Model) *menu {
 	return formats
 }
 
-// branchWriter writes the current branch of a tree in some format.
+// branchWriter writes the run that the user is viewing in some file format.
 type branchWriter func(context.Context, *stepper.Tree, io.Writer) error
 
-// export writes the current branch to a file in the background. If that fails, no file is left.
+// export writes the run being viewed to a file, in the background. If that fails, no file is left.
 func (m *Model) export(file string, write branchWriter) tea.Cmd {
 	c := m.controller
 	switch {

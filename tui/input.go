@@ -11,7 +11,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// handleKey passes a key to the overlay if there is one, and otherwise to the key's binding.
+// handleKey passes a key press to the open menu, text or prompt if there is one, and otherwise runs
+// the action bound to the key.
 func (m *Model) handleKey(msg tea.KeyPressMsg) tea.Cmd {
 	m.controller.Notice = i18n.Message{} // The user has had a chance to read it.
 	switch key := msg.String(); {
@@ -54,7 +55,8 @@ func (m *Model) leave() tea.Cmd {
 	return nil
 }
 
-// closeTree closes the open scenario, and keeps the command line that would reopen it.
+// closeTree closes the open scenario, and remembers the shell command that would reopen it at the
+// same step.
 func (m *Model) closeTree() {
 	if m.options.ReopenCommand != nil && m.tree() != nil {
 		m.exitText = m.options.ReopenCommand(m.tree())
@@ -78,8 +80,8 @@ func (m *Model) moveInPanel(n int) tea.Cmd {
 	return nil
 }
 
-// next sends the command Next. If that leads to the last page of a run or beyond, it focuses the
-// diagram panel, which is where the last and first pages appear.
+// next moves on to the next notable step, run or lesson. If that reaches the end of a run or goes
+// beyond it, it focuses the diagram panel, where a run's summary and introduction appear.
 func (m *Model) next() tea.Cmd {
 	wasAtEnd := m.tree().Step() == m.tree().StepCount()
 	cmd := m.do(stepper.Command{Name: stepper.Next})
@@ -89,8 +91,9 @@ func (m *Model) next() tea.Cmd {
 	return cmd
 }
 
-// handleEnter delivers the selected item if the inbox has the focus, and otherwise opens or
-// closes the inspector. On the first page, where there is no step to inspect, it acts like n.
+// handleEnter handles the Enter key. If the list of pending events has the focus, it makes the
+// selected event happen. Otherwise it opens or closes the panel with the details of the last step.
+// On a run's introduction, where there is no such step, it moves on as the key n does.
 func (m *Model) handleEnter() tea.Cmd {
 	switch {
 	case m.showsFirstPage():
@@ -105,7 +108,8 @@ func (m *Model) handleEnter() tea.Cmd {
 	return nil
 }
 
-// applyToSelection sends one of the stepper.ItemCommands for the selected item of the inbox.
+// applyToSelection delivers, drops, duplicates or delays the selected pending event, as the named
+// command says.
 func (m *Model) applyToSelection(name stepper.CommandName) tea.Cmd {
 	switch item := m.selection(); {
 	case item != nil:
@@ -118,19 +122,21 @@ func (m *Model) applyToSelection(name stepper.CommandName) tea.Cmd {
 	return nil
 }
 
-// showNextInbox shows the inbox of the next node, or after the last node the inbox of all nodes.
+// showNextInbox restricts the list of pending events to those of the next node. After the last node
+// it shows the events of all nodes again.
 func (m *Model) showNextInbox() {
 	m.inboxNode, m.selectedItem = (m.inboxNode+1)%protocols.NodeID(len(m.tree().NodeNames())+1), 0
 	m.focusPanel(panelInbox)
 }
 
-// nextBaseline shows the panel of changes, compared with the next mark or branch.
+// nextBaseline shows the panel of changes, and makes it compare the current state with the next
+// bookmark or run.
 func (m *Model) nextBaseline() tea.Cmd {
 	m.focusPanel(panelChanges)
 	return m.do(stepper.Command{Name: stepper.NextBaseline})
 }
 
-// promptForPrediction lets the user type an answer to the current question.
+// promptForPrediction lets the user type an answer to the question that the lesson is asking.
 func (m *Model) promptForPrediction() tea.Cmd {
 	predict := func(text string) tea.Cmd { return m.do(stepper.Command{Name: stepper.Predict, Text: text}) }
 	if m.controller.Narration().Answer == "" {
@@ -140,7 +146,8 @@ func (m *Model) promptForPrediction() tea.Cmd {
 	return nil
 }
 
-// newFilterPrompt returns the prompt in which the user edits the filter's query.
+// newFilterPrompt returns the prompt in which the user edits the search query that selects the
+// steps to show.
 func newFilterPrompt(m *Model) *prompt {
 	current, _ := m.controller.Filter()
 	return newPrompt("/", current, func(query string) tea.Cmd {

@@ -13,12 +13,12 @@ import (
 	"quorumlab/sim/render"
 )
 
-// binding is an entry in the list of keys, from which the footer, the help screen and the table
-// of keys are generated.
+// binding associates one or more keys with an action. The footer, the help screen and the table of
+// keys are generated from the list of bindings.
 type binding struct {
 	// keys holds Bubble Tea's names of the keys, separated by spaces. The footer shows the first.
 	keys string
-	// name identifies the binding in the catalogues: "keys.help." + name is its description, and
+	// name is part of the message IDs for the binding: "keys.help." + name is its description, and
 	// "keys.footer." + name is the word for it in the footer, if it appears there.
 	name   string
 	handle keyHandler
@@ -27,7 +27,8 @@ type binding struct {
 // keyHandler reacts to a key, which it receives under Bubble Tea's name.
 type keyHandler func(m *Model, key string) tea.Cmd
 
-// sendCommand returns the handler that passes a command without arguments to the controller.
+// sendCommand returns a key handler that executes the named stepper command, which takes no
+// arguments.
 func sendCommand(name stepper.CommandName) keyHandler {
 	return func(m *Model, _ string) tea.Cmd { return m.do(stepper.Command{Name: name}) }
 }
@@ -42,12 +43,12 @@ func changeScreen(f func(*Model)) keyHandler {
 	return func(m *Model, _ string) tea.Cmd { f(m); return nil }
 }
 
-// openOverlay returns the handler that shows the overlay that newOverlay creates.
+// openOverlay returns a key handler that opens the menu, text or prompt that newOverlay creates.
 func openOverlay[O overlay](newOverlay func(*Model) O) keyHandler {
 	return changeScreen(func(m *Model) { m.overlay = newOverlay(m) })
 }
 
-// movementKeys returns the keys that change the position.
+// movementKeys returns the key bindings that move through the steps of a run.
 func movementKeys() []binding {
 	goTo := func(step int) keyHandler {
 		return runCmd(func(m *Model) tea.Cmd { return m.do(stepper.Command{Name: stepper.GoToStep, Number: step}) })
@@ -71,7 +72,8 @@ func movementKeys() []binding {
 	}
 }
 
-// interventionKeys returns the keys that change the run.
+// interventionKeys returns the key bindings that intervene in a run, for example by crashing a node
+// or dropping a message.
 func interventionKeys() []binding {
 	return []binding{
 		{"enter", "deliver", runCmd((*Model).handleEnter)},
@@ -88,7 +90,8 @@ func interventionKeys() []binding {
 	}
 }
 
-// keyOfCommand gives the key for each command that the screen mentions beside a key.
+// keyOfCommand maps a stepper command to its key, for the commands that the screen suggests
+// together with the key to press.
 var keyOfCommand = map[stepper.CommandName]string{
 	stepper.Deliver: "enter", stepper.Drop: "x", stepper.Duplicate: "D", stepper.Delay: "w",
 	stepper.PreventFault: "X", stepper.Crash: "c", stepper.CutLinks: "P", stepper.Next: "n",
@@ -139,6 +142,8 @@ func (b *binding) help() i18n.Message { return i18n.New("keys.help." + b.name) }
 // formatKeys returns the binding's keys in the short form that the help shows, such as "l →".
 func (b *binding) formatKeys() string { return keyAbbreviations.Replace(b.keys) }
 
+// keyAbbreviations shortens a list of key names for the help screen. It uses arrows, and omits
+// alternative keys such as "pgdown".
 var keyAbbreviations = strings.NewReplacer(" pgdown", "", " pgup", "", " home", "", " end", "", "right", "→", "left", "←", "down", "↓", "up", "↑", " 2 3 4 5 6 ", "–")
 
 // Keys returns Bubble Tea's names of all keys that the stepper uses.

@@ -5,6 +5,8 @@ import "quorumlab/protocols/i18n"
 // panel is one of the seven parts of the screen. Its value is the digit that gives it the focus.
 type panel int
 
+// The panels show the pending events, the space-time diagram, the details of a step or an event,
+// the changed fields, the client history, the verdicts on the properties, and the nodes' states.
 const (
 	panelInbox panel = iota + 1
 	panelDiagram
@@ -15,6 +17,7 @@ const (
 	panelNodes
 )
 
+// panelNames holds the last part of the message ID of each panel's title.
 var panelNames = map[panel]string{
 	panelInbox: "inbox", panelDiagram: "diagram", panelInspector: "inspector", panelChanges: "changes",
 	panelHistory: "history", panelVerdicts: "verdicts", panelNodes: "nodes",
@@ -23,13 +26,14 @@ var panelNames = map[panel]string{
 // title returns the name of the panel for people.
 func (p panel) title() i18n.Message { return i18n.New("terminal.panel." + panelNames[p]) }
 
-// Sizes in characters.
+// Sizes, in characters, that determine how the screen is divided into panels.
 const (
 	// A screen of at least this size shows two panels, and a smaller one only the focused panel.
 	minTwoPanelWidth, minTwoPanelHeight = 80, 24
 	// A screen of at least this size shows five panels.
 	minFivePanelWidth, minFivePanelHeight = 120, 36
-	// fixedLines counts the status line, the scrubber, the line of verdicts and the footer.
+	// fixedLines counts the lines outside the panels: the status line, the progress bar, the line
+	// of verdicts and the footer.
 	fixedLines = 4
 )
 
@@ -44,11 +48,12 @@ type layout struct {
 	fullWidth, left, right []box
 	bodyHeight             int // bodyHeight is the total height of the boxes with their titles.
 	narrationHeight        int
-	hasScrubber            bool
+	hasScrubber            bool // hasScrubber is true if the progress bar is shown.
 }
 
-// newLayout divides a screen. summaryHeight is the number of lines in the table of nodes, and
-// lower is the panel below that table. A small or maximized screen shows only the focused panel.
+// newLayout divides a screen into panels. summaryHeight is the number of lines in the table of node
+// states, and lower is the panel below that table. If the screen is small, or maximized is true,
+// only the focused panel is shown.
 func newLayout(width, height, summaryHeight int, focus, lower panel, maximized bool) layout {
 	l := layout{narrationHeight: 3, hasScrubber: true}
 	if height < minTwoPanelHeight {

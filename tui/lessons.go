@@ -191,7 +191,8 @@ func abbreviateNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// lastPageLines draws the summary of a run: the guarantees that it gave up, and what to try next.
+// lastPageLines draws the summary at the end of a run: the guarantees that the protocol gave up,
+// and what to try next.
 func (m *Model) lastPageLines(width int) []string {
 	if m.tree().Branch().Result() == nil {
 		return []string{m.checkingText()}

@@ -12,7 +12,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// newMenuItem converts an entry of the controller into an item that sends the entry's command.
+// newMenuItem converts a menu entry that the stepper offers into a line of a terminal menu.
+// Choosing the line executes the entry's command.
 func (m *Model) newMenuItem(entry stepper.MenuEntry) menuItem {
 	return menuItem{
 		text:    strings.TrimSpace(m.render(entry.Label) + "  " + m.render(entry.Detail)),
@@ -35,7 +36,8 @@ func newNodeMenu(m *Model, title i18n.Message, command stepper.CommandName) *men
 	return nodes
 }
 
-// currentNode returns the node of the selected inbox item, or else the node of the last step, or 0.
+// currentNode returns the node of the selected pending event, or else the node that took the last
+// step, or 0.
 func (m *Model) currentNode() protocols.NodeID {
 	if item := m.selection(); item != nil {
 		return item.Node
@@ -86,7 +88,8 @@ func newPartitionMenu(m *Model) *menu {
 	return partitions
 }
 
-// newBranchMenu returns the menu of the scenario's runs and the user's branches.
+// newBranchMenu returns the menu of the scenario's runs, and of the variations that the user has
+// created by intervening.
 func newBranchMenu(m *Model) *menu {
 	branches := &menu{title: i18n.New("terminal.menu.branches"), extraHint: i18n.New("terminal.hint.rename")}
 	for i, entry := range m.controller.BranchMenu() {
@@ -124,8 +127,8 @@ func newHelpMenu(m *Model) *menu {
 	return help
 }
 
-// newMarkViewer returns the overlay that lists the marks, and sends the command with the letter
-// that the user then types.
+// newMarkViewer returns a pop-up that lists the user's bookmarks, each named by a letter. When the
+// user types a letter, it executes the command, which sets that bookmark or jumps to it.
 func newMarkViewer(m *Model, title i18n.Message, command stepper.CommandName) *textViewer {
 	viewer := &textViewer{title: title, onLetter: func(letter string) tea.Cmd { return m.do(stepper.Command{Name: command, Text: letter}) }}
 	marks := m.tree().Marks
@@ -136,8 +139,8 @@ func newMarkViewer(m *Model, title i18n.Message, command stepper.CommandName) *t
 	return viewer
 }
 
-// newNarrationViewer returns the overlay with the full text for the current step, of which the
-// main screen has room for only three lines.
+// newNarrationViewer returns a pop-up with the scenario's full commentary on the current step, of
+// which the main screen has room for only three lines.
 func newNarrationViewer(m *Model) *textViewer {
 	var paragraphs []string
 	if m.tree().Step() == 0 {
@@ -149,7 +152,7 @@ func newNarrationViewer(m *Model) *textViewer {
 	return &textViewer{title: i18n.New("terminal.narration"), text: strings.Join(append(paragraphs, m.narrationText()), "\n\n")}
 }
 
-// newStateViewer returns the overlay that lists every field of every node.
+// newStateViewer returns a pop-up that lists every field of every node.
 func newStateViewer(m *Model) *textViewer {
 	var lines []string
 	for i, name := range m.tree().NodeNames() {

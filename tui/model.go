@@ -16,7 +16,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Model is the stepper's screen. It implements tea.Model.
+// Model is the terminal screen of the stepper, the interactive tool for stepping through runs. It
+// implements Bubble Tea's tea.Model.
 type Model struct {
 	ctx        context.Context
 	options    Options
@@ -32,13 +33,13 @@ type Model struct {
 	scroll        map[panel]int
 	overlay       overlay
 
-	// lastTree and lastPosition are the controller's at the previous update. When they change,
-	// the focus and the selection are reset.
+	// lastTree and lastPosition are the open runs and the viewed step at the previous update. When
+	// they change, the focus and the selection are reset.
 	lastTree     *stepper.Tree
 	lastPosition stepper.Position
 
-	selectedItem int              // selectedItem is an index into visibleInbox.
-	inboxNode    protocols.NodeID // inboxNode is the node whose inbox is shown, or 0 for all nodes.
+	selectedItem int              // the index of the selected pending event, in visibleInbox
+	inboxNode    protocols.NodeID // the node whose pending events are listed, or 0 for all nodes
 
 	playing    bool
 	speedIndex int // speedIndex is an index into playbackSpeeds.
@@ -67,13 +68,14 @@ func NewModel(ctx context.Context, options Options) *Model {
 	return m
 }
 
-// tree returns the controller's tree, which is nil while nothing is open.
+// tree returns the open runs and the step that the user is viewing. It is nil while nothing is
+// open.
 func (m *Model) tree() *stepper.Tree { return m.controller.Tree }
 
 // render returns the text of a message in the user's language.
 func (m *Model) render(message i18n.Message) string { return m.controller.Render(message) }
 
-// Init implements tea.Model.
+// Init returns the commands that Bubble Tea runs at startup. It implements tea.Model.
 func (m *Model) Init() tea.Cmd {
 	go m.glossary() // Loading the glossary takes longer than a frame, so it is done in advance.
 	if m.options.Source.Scenario == nil {
@@ -83,7 +85,8 @@ func (m *Model) Init() tea.Cmd {
 	return tea.Batch(tea.RequestBackgroundColor, m.open())
 }
 
-// open returns the command that opens the source and the position given in the options.
+// open returns the Bubble Tea command that opens the scenario or trace given in the options, at the
+// given run and step.
 func (m *Model) open() tea.Cmd { return runTasks(m.controller.Open(m.options.Run, m.options.Step)) }
 
 // do passes a command to the controller, and returns the Bubble Tea command for its tasks.
@@ -111,12 +114,15 @@ func callAfter(delay time.Duration, f callback) tea.Cmd {
 	return tea.Tick(delay, func(time.Time) tea.Msg { return f })
 }
 
-// Update implements tea.Model.
+// Update handles a Bubble Tea message, such as a key press or a finished task, and adapts the
+// screen to the result. It implements tea.Model.
 func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	cmd := m.handleMessage(msg)
 	return m, tea.Batch(cmd, m.followController(), m.hashLater())
 }
 
+// handleMessage reacts to a key press, the mouse wheel, pasted text, a change of the terminal's
+// size or background, or a finished background task.
 func (m *Model) handleMessage(msg tea.Msg) tea.Cmd {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
@@ -165,8 +171,9 @@ func (m *Model) followController() (cmd tea.Cmd) {
 	return cmd
 }
 
-// verifyTrace returns the command that calls Options.Verify and shows the result. It returns nil
-// if there is nothing to verify or if that has been done.
+// verifyTrace returns the Bubble Tea command that replays the opened trace in the background, to
+// verify its hash, and shows the result. It returns nil if there is nothing to verify or if that
+// has been done.
 func (m *Model) verifyTrace() tea.Cmd {
 	verify := m.options.Verify
 	if verify == nil {
@@ -182,11 +189,12 @@ func (m *Model) verifyTrace() tea.Cmd {
 	}
 }
 
-// hashDelay is how long the user must stay at a position before a large world is hashed.
+// hashDelay is how long the user must stay at a step before a large cluster state is hashed for the
+// status line.
 const hashDelay = 60 * time.Millisecond
 
-// hashLater returns the command that computes the hash for the status line once the user stops
-// moving. It returns nil if the hash is known or quick to compute.
+// hashLater returns the Bubble Tea command that hashes the cluster's state for the status line once
+// the user stops moving. It returns nil if the hash is known or quick to compute.
 func (m *Model) hashLater() tea.Cmd {
 	t := m.tree()
 	if t == nil || m.hashPending {
@@ -246,8 +254,8 @@ func (m *Model) focusPanel(p panel) {
 	}
 }
 
-// visibleInbox returns the items that the inbox panel lists: all of them, or those of inboxNode
-// and the planned faults.
+// visibleInbox returns the pending events that the screen lists: all of them or, if the user chose
+// a node, those of that node and the scheduled faults.
 func (m *Model) visibleInbox() []stepper.InboxItem {
 	items := m.controller.Inbox()
 	if m.inboxNode == 0 {
@@ -256,7 +264,8 @@ func (m *Model) visibleInbox() []stepper.InboxItem {
 	return slices.DeleteFunc(slices.Clone(items), func(i stepper.InboxItem) bool { return i.Node != m.inboxNode && i.Kind != stepper.ItemPlanned })
 }
 
-// selection returns the selected item of the inbox, or nil if the inbox is empty or does not have the focus.
+// selection returns the pending event that the user has selected, or nil if the list of pending
+// events is empty or does not have the focus.
 func (m *Model) selection() *stepper.InboxItem {
 	if items := m.visibleInbox(); m.focus == panelInbox && m.selectedItem < len(items) {
 		return &items[m.selectedItem]

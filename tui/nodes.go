@@ -18,17 +18,19 @@ type nodeColumn struct {
 	values     []string // Each value begins with changedPrefix or with a space.
 }
 
-// changedPrefix precedes a value that the last step has changed.
+// changedPrefix precedes a value in the table of node states if the last step has changed it.
 const changedPrefix = "~"
 
 // The limits on the width of a column in the table of nodes. If there is no room for a column of
 // minColumnWidth for every node, nodes with equal values share a column.
 const minColumnWidth, maxColumnWidth = 11, 26
 
+// isChanged reports whether a value in the table of node states is marked as changed by the last
+// step.
 func isChanged(value string) bool { return strings.HasPrefix(value, changedPrefix) }
 
-// nodeTableLines draws the table of nodes, with a column for each node and a line for each
-// summary field or key.
+// nodeTableLines draws the table of node states, with a column for each node and a line for each of
+// the main protocol fields and stored keys.
 func (m *Model) nodeTableLines(b box) []string {
 	rows := m.controller.Summary()
 	if len(rows) == 0 {
@@ -83,7 +85,8 @@ func dropUniformRows(rows []stepper.SummaryRow, maxRows int) []stepper.SummaryRo
 	return rows
 }
 
-// nodeColumns returns a column for each node. If mergeEqual is true, nodes with equal values share one.
+// nodeColumns turns the rows of the table of node states into a column for each node. If mergeEqual
+// is true, nodes with equal values share one.
 func (m *Model) nodeColumns(rows []stepper.SummaryRow, mergeEqual bool) (columns []nodeColumn) {
 	names := m.tree().NodeNames()
 	for i := range rows[0].Values {

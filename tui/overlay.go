@@ -51,6 +51,7 @@ func (u *menu) visibleItems() []menuItem {
 	})
 }
 
+// handleKey moves the cursor, edits the search query, chooses an item or closes the menu.
 func (u *menu) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	key, query := msg.String(), []rune(u.query)
 	if u.handleExtraKey != nil {
@@ -83,7 +84,8 @@ func (u *menu) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// chooseItem closes the menu and acts on an item. If the item is refused, the menu stays open.
+// chooseItem closes the menu and performs the item's action. If that action is impossible, the menu
+// stays open.
 func (m *Model) chooseItem(item menuItem) tea.Cmd {
 	if !item.refusal.IsZero() {
 		m.controller.Refuse(item.refusal)
@@ -96,6 +98,7 @@ func (m *Model) chooseItem(item menuItem) tea.Cmd {
 	return item.choose()
 }
 
+// lines draws the menu's title and as many of its items as fit into the given size.
 func (u *menu) lines(m *Model, width, height int) []string {
 	title := m.theme.strong.Render(m.render(u.title))
 	if u.searchable {
@@ -127,8 +130,9 @@ func (u *menu) lines(m *Model, width, height int) []string {
 	return append([]string{title}, lines[first:]...)
 }
 
-// itemText returns the text of the i-th visible item, with its refusal and the digit that chooses
-// it. In a searchable menu the text may be wider than width, and is wrapped by the caller.
+// itemText returns the text of the i-th visible menu item, with the digit that chooses it and, if
+// it cannot be chosen, the reason. In a searchable menu the text may be wider than width, and is
+// wrapped by the caller.
 func (u *menu) itemText(m *Model, item menuItem, i, width int) string {
 	text := item.text
 	if !item.refusal.IsZero() {
@@ -145,6 +149,7 @@ func (u *menu) itemText(m *Model, item menuItem, i, width int) string {
 	return fit("  "+text, width)
 }
 
+// footer returns the last line of the screen while the menu is open.
 func (u *menu) footer(m *Model) string {
 	hint := m.render(i18n.New("terminal.hint.menu")) + "  " + m.render(u.extraHint)
 	if u.searchable {
@@ -153,8 +158,8 @@ func (u *menu) footer(m *Model) string {
 	return m.theme.faint.Render(hint)
 }
 
-// listLine draws one line of a menu or of the inbox. The selected line has a pointer and inverted
-// colours; a line whose command is impossible has a cross.
+// listLine draws one line of a menu or of the list of pending events. The selected line has a
+// pointer and inverted colours; a line whose command is impossible has a cross.
 func (m *Model) listLine(text string, selected, impossible bool, width int) string {
 	switch {
 	case selected && impossible:
@@ -167,7 +172,7 @@ func (m *Model) listLine(text string, selected, impossible bool, width int) stri
 	return fit("  "+text, width)
 }
 
-// textViewer is an overlay with a text that the user can scroll.
+// textViewer is a pop-up with a text that the user can scroll.
 type textViewer struct {
 	title i18n.Message
 	text  string
@@ -176,6 +181,8 @@ type textViewer struct {
 	onLetter func(letter string) tea.Cmd
 }
 
+// handleKey scrolls the text or closes the viewer. If the viewer waits for a letter, it passes the
+// letter on.
 func (v *textViewer) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
 	case v.onLetter != nil && len(key) == 1:
@@ -191,12 +198,14 @@ func (v *textViewer) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
+// lines draws the title and the visible part of the text in the given size.
 func (v *textViewer) lines(m *Model, width, height int) []string {
 	lines := wrapStyled(v.text, width)
 	v.top = max(0, min(v.top, len(lines)-height+1))
 	return append([]string{m.theme.strong.Render(m.render(v.title))}, lines[v.top:]...)
 }
 
+// footer returns the last line of the screen while the text is shown.
 func (v *textViewer) footer(m *Model) string {
 	if v.onLetter != nil {
 		return m.theme.faint.Render(m.render(i18n.New("terminal.hint.letter")))
@@ -204,7 +213,8 @@ func (v *textViewer) footer(m *Model) string {
 	return m.theme.faint.Render(m.render(i18n.New("terminal.hint.scroll")))
 }
 
-// prompt is an overlay in which the user types one line. It replaces only the footer.
+// prompt lets the user type one line in place of the screen's footer. It receives all keys while it
+// is open.
 type prompt struct {
 	input  textinput.Model
 	submit func(text string) tea.Cmd
@@ -220,6 +230,7 @@ func newPrompt(label, text string, submit func(text string) tea.Cmd) *prompt {
 	return &prompt{input: input, submit: submit}
 }
 
+// handleKey edits the typed line, submits it or cancels the prompt.
 func (p *prompt) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch msg.String() {
 	case "esc":
@@ -236,8 +247,10 @@ func (p *prompt) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 // edit passes a key or pasted text to the input field.
 func (p *prompt) edit(msg tea.Msg) { p.input, _ = p.input.Update(msg) }
 
+// lines returns nil, because a prompt does not cover the panels.
 func (p *prompt) lines(*Model, int, int) []string { return nil }
 
+// footer draws the input field, as the last line of the screen.
 func (p *prompt) footer(m *Model) string {
 	p.input.SetWidth(max(1, m.width-Columns(p.input.Prompt)-1))
 	return p.input.View()

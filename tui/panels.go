@@ -51,7 +51,8 @@ func nameAndText(name i18n.Message, text string) i18n.Message {
 	return i18n.New("terminal.name-and-text", "Name", name, "Text", text)
 }
 
-// itemLabel returns the label of an inbox item, preceded by its sender and its node: "n1→n2 Ack".
+// itemLabel returns the short name of a pending event, preceded by its sender and the node at which
+// it would happen: "n1→n2 Ack".
 func (m *Model) itemLabel(item *stepper.InboxItem) string {
 	name := m.tree().World().Setup().Name
 	return strings.TrimPrefix(strings.TrimPrefix(name(item.From)+"→"+name(item.Node), "→")+" "+m.render(item.Label), " ")
@@ -65,7 +66,8 @@ func (m *Model) wrapMessages(width int, messages ...i18n.Message) (lines []strin
 	return lines
 }
 
-// inspectorLines shows the selected inbox item in full, or else the last step.
+// inspectorLines draws the panel with the full details of the selected pending event, or else of
+// the last step.
 func (m *Model) inspectorLines(b box) []string {
 	if item := m.selection(); item != nil {
 		return m.itemDetailLines(b, item)
@@ -80,7 +82,8 @@ func (m *Model) inspectorLines(b box) []string {
 	return m.wrapMessages(b.width, paragraphs...)
 }
 
-// itemDetailLines shows an inbox item: when it happens, which commands apply to it, and its content.
+// itemDetailLines draws the details of a pending event: when it happens, which commands apply to
+// it, and its content.
 func (m *Model) itemDetailLines(b box, item *stepper.InboxItem) []string {
 	when := i18n.New("terminal.inspector.not-soon")
 	if item.NextStep > 0 {
@@ -99,7 +102,7 @@ func (m *Model) itemDetailLines(b box, item *stepper.InboxItem) []string {
 	return append(lines, m.wrapMessages(b.width, i18n.Message{}, item.Detail)...)
 }
 
-// verdictLines lists all properties with their states: first the violated ones, then the open
+// verdictLines lists all properties with their states: first the violated ones, then the undecided
 // ones, then those that hold.
 func (m *Model) verdictLines(b box) (lines []string) {
 	properties := m.tree().Properties()
@@ -166,7 +169,8 @@ func operationBar(o *stepper.Operation, from, to int) []rune {
 	return bar
 }
 
-// changeLines lists the fields in which the current world differs from the controller's baseline.
+// changeLines lists the fields of the cluster's state that differ from the previous step, or from
+// the bookmark or run that the user chose for comparison.
 func (m *Model) changeLines(b box) (lines []string) {
 	if baseline, _ := m.controller.Baseline(); baseline.Step < 0 {
 		return m.wrapMessages(b.width, i18n.New("terminal.changes.start"))

@@ -31,7 +31,8 @@ type Options struct {
 	// Verify, if not nil, replays the trace that Source was read from and compares its hash. It
 	// runs in the background.
 	Verify func(context.Context) error
-	// ReopenCommand, if not nil, returns the command line that opens the current position of a tree.
+	// ReopenCommand, if not nil, returns the shell command that opens the run and the step being
+	// viewed.
 	ReopenCommand func(*stepper.Tree) string
 	// In is the terminal's input.
 	In io.Reader

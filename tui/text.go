@@ -15,8 +15,9 @@ import (
 // maxTextLength is the number of characters at which WriteText cuts off the text of a step.
 const maxTextLength = 800
 
-// WriteText prints the current branch of a tree as plain text in the given language, with one
-// line for each step, and with narration and violations at their steps. The branch must have been checked.
+// WriteText prints the current run of t as plain text in the given language, with one line for each
+// step, and with commentary and violations at their steps. The run's properties must have been
+// checked.
 func WriteText(w io.Writer, t *stepper.Tree, lang string) error {
 	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
 	title := i18n.Plain(b.Run.Title)

@@ -6,7 +6,7 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// The symbols for the states of a property.
+// The symbols for a property that holds, is violated or is still undecided.
 const (
 	glyphHolds    = verdict.SymbolHolds
 	glyphViolated = verdict.SymbolViolated

@@ -13,7 +13,7 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// View implements tea.Model.
+// View returns the whole screen for Bubble Tea to draw. It implements tea.Model.
 func (m *Model) View() tea.View {
 	v := tea.NewView(strings.Join(m.Screen(), "\n"))
 	v.AltScreen = true
@@ -43,8 +43,8 @@ func (m *Model) Screen() []string {
 	return fill(lines, m.width, m.height)
 }
 
-// statusLine returns the first line of the screen: scenario, run and branch on the left, and
-// step, time and hash on the right.
+// statusLine returns the first line of the screen. It names the scenario and the run on the left,
+// and gives the step, the time and the hash of the cluster's state on the right.
 func (m *Model) statusLine() string {
 	t := m.tree()
 	b := t.Branch()
@@ -69,7 +69,8 @@ func (m *Model) statusLine() string {
 	return fit(left, m.width-Columns(right)) + right
 }
 
-// scrubberLine draws the whole branch as one bar, with its landmarks and the current position.
+// scrubberLine draws the progress bar of the run, with the current step and symbols for notable
+// steps such as faults and violations.
 func (m *Model) scrubberLine() string {
 	t, cells := m.tree(), []rune(strings.Repeat("─", m.width))
 	columnOf := func(step int) int { return min(m.width-1, step*(m.width-1)/max(1, t.StepCount())) }
@@ -83,7 +84,7 @@ func (m *Model) scrubberLine() string {
 	return m.theme.faint.Render(string(cells[:current])) + m.theme.selected.Render("┃") + m.theme.faint.Render(string(cells[current+1:]))
 }
 
-// bodyLines draws the panels, or the overlay that covers them.
+// bodyLines draws the panels, or the menu or pop-up that covers them.
 func (m *Model) bodyLines() []string {
 	if _, isPrompt := m.overlay.(*prompt); m.overlay != nil && !isPrompt {
 		return fill(m.overlay.lines(m, m.width, m.layout.bodyHeight), m.width, m.layout.bodyHeight)
@@ -119,8 +120,8 @@ func (m *Model) panelTitle(p panel) i18n.Message {
 	return p.title()
 }
 
-// panelBorder draws the line above a panel, with the panel's digit and title. The line is doubled
-// if the panel has the focus.
+// panelBorder draws the line above a panel, with the panel's title and the digit key that focuses
+// it. The line is doubled if the panel has the focus.
 func (m *Model) panelBorder(b box) string {
 	title := fmt.Sprintf(" [%d] %s", b.panel, m.render(m.panelTitle(b.panel)))
 	title = strings.TrimRight(fit(title, min(b.width-2, Columns(title))), " ") + " "
@@ -165,8 +166,9 @@ func (m *Model) applyScroll(b box, lines []string) []string {
 	return lines[top:]
 }
 
-// narrationLines draws the text below the panels: the first violation at the current step, or
-// else the narration. A text that does not fit ends with a hint that the key t shows all of it.
+// narrationLines draws the text below the panels: the first violation at the current step, or else
+// the scenario's commentary. A text that does not fit ends with a hint that the key t shows all of
+// it.
 func (m *Model) narrationLines() []string {
 	style, text := m.theme.strong, m.narrationText()
 	if violations := m.controller.NewViolations(); violations != nil {
@@ -237,7 +239,7 @@ func (m *Model) verdictSummaryLine() string {
 	return text + linearizable
 }
 
-// footer returns the last line of the screen: a prompt, the controller's notice, or the most useful keys.
+// footer returns the last line of the screen: a prompt, a status message, or the most useful keys.
 func (m *Model) footer() string {
 	switch _, isPrompt := m.overlay.(*prompt); {
 	case !isPrompt && !m.controller.Notice.IsZero():

@@ -50,7 +50,8 @@ type ExportOptions struct {
 	From int
 	// To is the last step. If it is 0, the excerpt has MaxExportedSteps steps.
 	To int
-	// At is the step at which a page opens. If it is 0, the branch's DecisiveStep is used.
+	// At is the step at which a page opens. If it is 0, the most telling step of the run is used,
+	// such as its first violation.
 	At int
 	// Reason, if not empty, is shown as the violation at step At.
 	Reason i18n.Message
@@ -65,8 +66,9 @@ type excerpt struct {
 	rows []stepper.Row
 }
 
-// Write exports part of the tree's current branch, which must have been checked. It may change
-// the tree's position. If it returns an error other than one from w, it has written nothing.
+// Write exports part of the current run of t in this format. The run's properties must have been
+// checked. Write may move t to another step. If it returns an error other than one from w, it has
+// written nothing.
 func (f Format) Write(t *stepper.Tree, options ExportOptions, w io.Writer) error {
 	if options.To != 0 && options.From > options.To {
 		return fmt.Errorf("step %d is after step %d", options.From, options.To)
@@ -92,13 +94,13 @@ func (f Format) Write(t *stepper.Tree, options ExportOptions, w io.Writer) error
 // render returns the text of a message in the reader's language.
 func (e *excerpt) render(message i18n.Message) string { return render.In(e.Lang, message) }
 
-// title returns the names of the scenario and the branch, and the seed.
+// title returns the heading of an export: the names of the scenario and the run, and the seed.
 func (e *excerpt) title() string {
 	return e.render(i18n.List(i18n.Plain(e.tree.Scenario.Name), e.tree.Branch().Title(), e.tree.Describe()))
 }
 
-// writePage writes the stepper's page with the view of every step of the excerpt. Each view is
-// stored as a patch to the previous one.
+// writePage writes a self-contained web page for stepping through the exported steps. It stores
+// what is shown at each step as a patch to the previous step.
 func (e *excerpt) writePage(w io.Writer) error {
 	c := stepper.NewController(context.Background(), stepper.Config{Source: e.tree.Source, Render: e.render})
 	c.OpenTree(e.tree)

@@ -12,7 +12,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Labels is the text that the page needs only once, in the reader's language.
+// Labels holds the fixed texts of the stepper's web page, which do not depend on the step, in the
+// reader's language.
 type Labels struct {
 	// Text maps the ID of each message that the page's script and HTML use to its text.
 	Text map[string]string
@@ -37,7 +38,7 @@ func labelIDs() (ids []string) {
 	return ids
 }
 
-// newLabels returns the page's labels in a language; "" means English.
+// newLabels returns the fixed texts of the stepper's web page in a language; "" means English.
 func newLabels(lab *scenarios.Lab, lang string) Labels {
 	labels := Labels{Text: map[string]string{}}
 	labels.Terms, _ = course.Glossary(lab, cmp.Or(lang, course.English)) // Every language has an embedded glossary.

@@ -38,6 +38,8 @@ type Page struct {
 	Script template.JS
 }
 
+// pageTemplate is the HTML skeleton of every page. A page that loads no script files gets a content
+// security policy that forbids all external resources.
 const pageTemplate = `<!DOCTYPE html>
 <html lang="{{.Lang}}">
 <head>
@@ -62,8 +64,8 @@ func (p Page) Write(w io.Writer) error {
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 
-// StepperPage returns the stepper's page. scriptFiles names the scripts that provide the simulator;
-// an exported page needs none.
+// StepperPage returns the web page for stepping through runs. scriptFiles names the scripts that
+// provide the simulator; a page with an exported run needs none.
 func StepperPage(scriptFiles ...string) Page {
 	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), ScriptFiles: scriptFiles, Script: template.JS(stepperScript)}
 }

@@ -16,7 +16,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Link identifies a position in a run. The page keeps it in its address, so that the address can be shared.
+// Link identifies one step of a run, with all that is needed to execute the run again. The web page
+// keeps it in its URL, so that the URL can be shared.
 type Link struct {
 	// Scenario is the name of a built-in scenario.
 	Scenario string `json:"scenario"`
@@ -46,7 +47,7 @@ const (
 	ShowFullState stepper.CommandName = "full-state"
 )
 
-// Request is a message from the page's script.
+// Request is a command that the web page's JavaScript sends to the simulator in WebAssembly.
 type Request struct {
 	// Command is a command of the stepper, or names one of the requests that a Session answers itself.
 	stepper.Command
@@ -116,8 +117,9 @@ func (s *Session) respond(request *Request) (response any, err error) {
 	return view, nil
 }
 
-// openLink returns a new controller at the position that a link identifies. It executes the run
-// as planned and then each intervention in turn, so that the reader can undo them one by one.
+// openLink returns a new controller at the step that a shared URL identifies. It executes the
+// scenario's run and then each of the user's interventions in turn, so that the reader can undo
+// them one by one.
 func (s *Session) openLink(link *Link) (*stepper.Controller, error) {
 	scenario, err := s.lab.LoadBuiltin(link.Scenario)
 	if err != nil {
@@ -151,7 +153,8 @@ func (s *Session) openLink(link *Link) (*stepper.Controller, error) {
 	return c, nil
 }
 
-// encodeInterventions returns the value of Link.Branch for a branch with the given interventions.
+// encodeInterventions encodes the user's manual actions in a run for the page's URL, as JSON in
+// URL-safe base64.
 func encodeInterventions(interventions []trace.Intervention) string {
 	if len(interventions) == 0 {
 		return ""
@@ -160,7 +163,8 @@ func encodeInterventions(interventions []trace.Intervention) string {
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-// decodeInterventions is the inverse of encodeInterventions.
+// decodeInterventions decodes the user's manual actions in a run from the form that they have in
+// the page's URL, which is JSON in URL-safe base64.
 func decodeInterventions(encoded string) (interventions []trace.Intervention, err error) {
 	if encoded == "" {
 		return nil, nil

@@ -13,8 +13,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// View is the stepper's view model for one position, in the form in which the page's script
-// receives it. All messages are already in the reader's language.
+// View is everything that the stepper's web page shows at one step of a run, in the form in which
+// the page's script receives it. All texts are already in the reader's language.
 type View struct {
 	// Link identifies the position.
 	Link Link
@@ -26,18 +26,19 @@ type View struct {
 	RunTitle string
 	// Source gives the seed, or the parameters of the model.
 	Source string
-	// Branches lists the scenario's runs, followed by the user's branches.
+	// Branches lists the scenario's runs, followed by the variations that the user has created by
+	// intervening.
 	Branches []MenuEntry
 	// Notice is the status message of the last command, or "".
 	Notice string
 
-	// StepCount is the number of steps in the current branch.
+	// StepCount is the number of steps in the current run.
 	StepCount int
 	// Time is the virtual time at the position.
 	Time string
-	// Hash is a short hash of the world. An exported page omits it for large worlds.
+	// Hash is a short hash of the cluster's state. An exported page omits it for large states.
 	Hash string
-	// Landmarks lists the symbols on the scrubber.
+	// Landmarks lists the symbols that mark notable steps on the progress bar.
 	Landmarks []Symbol
 	// Targets gives the step to which each of the commands Next, Previous, NextViolation and
 	// PreviousViolation leads. An exported page, which has no controller, moves by these.
@@ -62,7 +63,7 @@ type View struct {
 
 	// Nodes lists the nodes in the order of their IDs.
 	Nodes []Node
-	// Summary is the table of nodes.
+	// Summary is the table that shows the main fields of all nodes side by side.
 	Summary []SummaryRow
 	// Cut lists the directed links that are cut.
 	Cut []network.Pair
@@ -86,13 +87,13 @@ type MenuEntry struct {
 	Label string
 	// Command is what the page sends when the user chooses the entry.
 	Command stepper.Command
-	// IsCurrent is true for the entry of the current branch.
+	// IsCurrent is true for the entry of the run being viewed.
 	IsCurrent bool
 }
 
-// Symbol is a glyph with its meaning, on the scrubber or in the legend.
+// Symbol is a glyph with its meaning, on the run's progress bar or in the diagram's legend.
 type Symbol struct {
-	// Step is the position on the scrubber, or 0 in the legend.
+	// Step is the step that the symbol marks on the progress bar, or 0 in the legend.
 	Step int
 	// Glyph is the symbol itself.
 	Glyph string
@@ -112,7 +113,8 @@ type Node struct {
 	Fields []string
 }
 
-// SummaryRow is a row in the table of nodes.
+// SummaryRow is a row in the table that shows the nodes side by side. It holds one field or stored
+// key, with its value on every node.
 type SummaryRow struct {
 	// Name is the name of the field or key.
 	Name string
@@ -122,7 +124,8 @@ type SummaryRow struct {
 	Changed []bool
 }
 
-// InboxItem is a pending event. Commands refer to it by its index in View.Inbox.
+// InboxItem is a pending event, such as a message in flight or a timer, as the web page shows it.
+// Commands refer to it by its index in View.Inbox.
 type InboxItem struct {
 	// Kind says what kind of event is pending.
 	Kind stepper.ItemKind
@@ -142,13 +145,13 @@ type InboxItem struct {
 	Commands []stepper.CommandName
 }
 
-// Property is the state of one property at the position.
+// Property says whether one checked property holds at the step being viewed.
 type Property struct {
 	// State says whether the property holds so far, is violated or is open.
 	State stepper.PropertyState
 	// Text describes the state.
 	Text string
-	// ViolatedAt is the step at which the branch violates the property, or 0.
+	// ViolatedAt is the step at which the run violates the property, or 0.
 	ViolatedAt int
 }
 
@@ -190,7 +193,7 @@ const (
 	maxInboxItems         = 40
 )
 
-// viewBuilder converts the view model of a controller into a View.
+// viewBuilder converts the state of the stepper into the data that the web page shows.
 type viewBuilder struct {
 	controller    *stepper.Controller
 	lang          string
@@ -212,7 +215,8 @@ func (b *viewBuilder) renderAll(messages []i18n.Message) (texts []string) {
 	return texts
 }
 
-// view returns the view of the controller's current position, without Rows.
+// view returns what the web page shows at the current step, except for the rows of the space-time
+// diagram.
 func (b *viewBuilder) view() *View {
 	c, t := b.controller, b.controller.Tree
 	branch, step := t.Branch(), t.Step()
@@ -257,7 +261,7 @@ func (b *viewBuilder) view() *View {
 	return v
 }
 
-// menu converts the controller's menu entries.
+// menu converts the stepper's menu entries to the web page's form, in the reader's language.
 func (b *viewBuilder) menu(entries []stepper.MenuEntry) (menu []MenuEntry) {
 	for _, entry := range entries {
 		menu = append(menu, MenuEntry{b.render(entry.Label), entry.Command, entry.IsCurrent})
@@ -265,7 +269,8 @@ func (b *viewBuilder) menu(entries []stepper.MenuEntry) (menu []MenuEntry) {
 	return menu
 }
 
-// nodes returns the value of View.Nodes.
+// nodes returns the name and the status of each node at the current step, and its fields if the
+// page has asked for them.
 func (b *viewBuilder) nodes() (nodes []Node) {
 	t := b.controller.Tree
 	for i, name := range t.NodeNames() {
@@ -281,7 +286,8 @@ func (b *viewBuilder) nodes() (nodes []Node) {
 	return nodes
 }
 
-// inbox returns the value of View.Inbox.
+// inbox returns the first of the events that are pending at the current step, in the web page's
+// form.
 func (b *viewBuilder) inbox() (inbox []InboxItem) {
 	t, items := b.controller.Tree, b.controller.Inbox()
 	for _, item := range items[:min(len(items), maxInboxItems)] {
@@ -299,7 +305,8 @@ func (b *viewBuilder) inbox() (inbox []InboxItem) {
 	return inbox
 }
 
-// rows returns the rows of the diagram from step first to step last, as far as they exist.
+// rows returns the space-time diagram's rows for the steps numbered first through last, as far as
+// these exist.
 func (b *viewBuilder) rows(first, last int) (rows []Row) {
 	t := b.controller.Tree
 	for _, r := range t.Rows(first, last) {

@@ -12,8 +12,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Row links a well-known system or claim to a run of the library that demonstrates it.
-// `quorumlab list rows` prints these rows.
+// Row is one line of the index that links well-known systems and claims to the built-in runs that
+// demonstrate them. `quorumlab list rows` prints this index.
 type Row struct {
 	// Topic is the name of the system or claim, one of spec.TopicNames.
 	Topic string `json:"row"`
@@ -23,15 +23,18 @@ type Row struct {
 	Run string `json:"run"`
 	// Lesson says what the run teaches about the system or claim.
 	Lesson string `json:"lesson"`
-	// Expected maps each property, bound and condition of the run to "holds" or "violated".
+	// Expected maps everything that the run checks (properties, limits on measurements and required
+	// events) to "holds" or "violated".
 	Expected map[string]string `json:"expected"`
-	// Conditions lists the keys of Expected that are conditions, in the order in which the scenario has them.
+	// Conditions lists the keys of Expected that are required events, in the order in which the
+	// scenario has them.
 	Conditions []string `json:"-"`
 	// Labels explains those keys of Expected whose names are not self-explanatory.
 	Labels map[string]i18n.Message `json:"-"`
 }
 
-// Rows returns the rows of all scenarios in the library, in the order of spec.TopicNames.
+// Rows returns the index that links well-known systems and claims to the built-in runs that
+// demonstrate them, in the order of spec.TopicNames.
 func Rows(lab *scenarios.Lab) ([]Row, error) {
 	var rows []Row
 	for _, name := range lab.BuiltinNames() {
@@ -52,7 +55,8 @@ func Rows(lab *scenarios.Lab) ([]Row, error) {
 	return rows, nil
 }
 
-// rowOf returns a row with the name and the expectations of a run.
+// rowOf returns a line for the index of demonstrations, filled in with the name and the
+// expectations of a run.
 func rowOf(run *spec.Run) Row {
 	e := runner.Expectations(run)
 	row := Row{Run: run.Name, Expected: map[string]string{}, Conditions: e.ConditionSubjects()[:len(e.Happens)], Labels: map[string]i18n.Message{}}

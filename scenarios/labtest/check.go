@@ -19,7 +19,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Space is the set of runs from which a property test draws. Only Protocol is required.
+// Space describes the random runs that a property-based test generates: the protocol, its
+// parameters, the cluster sizes and the faults. Only Protocol is required.
 type Space struct {
 	// Protocol is the protocol under test.
 	Protocol protocols.Protocol
@@ -41,16 +42,16 @@ type Space struct {
 	// Bank makes the clients transfer money between keys, and extends the run so that every
 	// transaction gets decided. Such histories are slow to check, so a few verdicts may be unknown.
 	Bank bool
-	// Shape, if not nil, modifies each run before its faults and operations are drawn. Entries that
-	// it adds to the timeline are kept.
+	// Shape, if not nil, modifies each run before its random faults and operations are generated.
+	// Faults that it schedules are kept.
 	Shape func(t *rapid.T, run *spec.Run)
 }
 
-// Check draws runs from the space, executes them, and fails the test if one does not meet its
-// expectations. The flag -rapid.checks sets the number of runs. The smallest failing scenario and
-// its trace are saved next to rapid's own failure file, in testdata/rapid/TEST.
-//
-// Check also fails if the runs showed nothing, because no operation succeeded or no fault took effect.
+// Check is a property-based test that uses the library rapid. It generates random runs as space
+// describes, executes them, and fails the test if one does not meet its expectations. The flag
+// -rapid.checks sets the number of runs. The smallest failing scenario and its trace are saved next
+// to rapid's own failure file, in testdata/rapid/TEST. Check also fails if the runs showed nothing,
+// because no operation succeeded or no fault took effect.
 func Check(t rapid.TB, space Space) {
 	t.Helper()
 	if len(space.Nodes) == 0 {
@@ -77,7 +78,8 @@ func Check(t rapid.TB, space Space) {
 	}
 }
 
-// propertyTest holds the state of one call of Check.
+// propertyTest holds the state of one property-based test of a protocol, across all of its random
+// runs.
 type propertyTest struct {
 	lab   *scenarios.Lab
 	space *Space
@@ -91,8 +93,8 @@ type propertyTest struct {
 	succeeded, faults int
 }
 
-// isVacuous reports whether no operation has succeeded, or no fault has taken effect although the
-// space allows faults.
+// isVacuous reports whether the runs so far prove nothing, because no operation has succeeded, or
+// no fault has taken effect although faults were requested.
 func (p *propertyTest) isVacuous() bool {
 	return p.succeeded == 0 || p.faults == 0 && len(p.space.Faults) > 0
 }
@@ -109,9 +111,9 @@ func requestedChecks() int {
 	return checks
 }
 
-// bankLimits returns the bound on the search for a linearization of a bank's history, and how many
-// runs may remain undecided. The full search takes a minute for one or two histories in a hundred,
-// so it is used only if at least 100 checks are requested.
+// bankLimits returns the step limit of the linearizability checker for the bank-transfer workload,
+// and how many runs may remain undecided. The full search takes a minute for one or two histories
+// in a hundred, so it is used only if at least 100 random runs are requested.
 func bankLimits() (maxSearchSteps, maxUndecided int) {
 	checks := requestedChecks()
 	if checks >= 100 {

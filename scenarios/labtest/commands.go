@@ -25,8 +25,8 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// newLab returns a lab that knows the built-in protocols and the given one, which replaces a built-
-// in protocol of the same name.
+// newLab returns a lab that knows the built-in protocols and the given one. The given protocol
+// replaces a built-in one of the same name.
 func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	t.Helper()
 	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })
@@ -75,9 +75,9 @@ func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore
 	return result
 }
 
-// Mutants does mutation testing, like `sweep --mutants`. It fails the test unless each mutant of
-// the protocol violates its property within its budget of seeds, and the same seeds pass without
-// it.
+// Mutants does mutation testing, like `sweep --mutants`. It fails the test unless each bug that the
+// protocol declares for planting (each mutant) violates the intended property within its allowed
+// number of seeds, and the same seeds pass without the bug.
 func Mutants(t rapid.TB, protocol protocols.Protocol) {
 	t.Helper()
 	if len(protocol.Lab.Mutants) == 0 {

@@ -13,8 +13,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// In a drawn run the cluster starts, then faults are injected, and finally everything is repaired
-// while the clients continue.
+// The schedule of a randomly generated run. The cluster starts, then faults are injected, and
+// finally everything is repaired while the clients continue.
 const (
 	faultsStart = 3 * time.Second
 	faultsEnd   = 12 * time.Second
@@ -22,8 +22,8 @@ const (
 	minRecovery = 4 * time.Second
 )
 
-// drawScenario draws a scenario with one run. Its faults and operations are those that a sweep
-// would draw with the given seed.
+// drawScenario generates a random scenario with one run. Its faults and operations are those that
+// the command `sweep` would generate for the given seed.
 func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, error) {
 	scenario, err := p.lab.Parse("drawn.yaml", strings.NewReader(p.space.drawDocument(t)))
 	if err != nil {
@@ -91,7 +91,8 @@ func (s *Space) drawDocument(t *rapid.T) string {
 	return b.String()
 }
 
-// drawBankWorkload draws the rate, keys and mix of operations for the clients of a bank, as YAML.
+// drawBankWorkload generates, as YAML, a random rate, set of accounts and mix of operations for
+// clients that transfer money.
 func drawBankWorkload(t *rapid.T) string {
 	keys, look := rapid.IntRange(2, 8).Draw(t, "keys"), 0
 	if keys > 2 {

@@ -16,8 +16,9 @@ import (
 // This file presents a run of an abstract model (explore.StateDescriber), such as the translation of a
 // TLA+ specification, as a run in a simulated world.
 
-// abstractState is the state of an abstract model, disguised as a node. It is stored as the
-// first node of the world, where it represents all of the model's processes.
+// abstractState holds the state of an abstract model, which is a specification without real
+// protocol nodes. It poses as the first node of a simulated cluster, so that the stepper can show
+// it like any other run.
 type abstractState struct {
 	// State maps the name of each variable or process to its value, formatted by the model.
 	State map[string]string
@@ -26,7 +27,7 @@ type abstractState struct {
 // Step implements protocols.Node. It does nothing, because the model computes the next state.
 func (*abstractState) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
-// initialWorld returns a new world in the first state of the run.
+// initialWorld returns a new simulated cluster in the first state of the model checker's run.
 func (c *ModelRun) initialWorld() (*sim.World, error) {
 	if c.nodes != nil {
 		return c.nodes.StartWorld()
@@ -49,7 +50,8 @@ func (c *ModelRun) initialWorld() (*sim.World, error) {
 	return w, nil
 }
 
-// setAbstractState stores the model's description of a state as the first node of w.
+// setAbstractState stores a readable form of the model checker's state, which words encodes, as the
+// first node of w. It serves for models that have no real protocol nodes.
 func (c *ModelRun) setAbstractState(w *sim.World, words []uint32) {
 	all := map[string]string{}
 	for _, line := range c.model.(explain.StateDescriber).DescribeState(words) {
@@ -59,7 +61,8 @@ func (c *ModelRun) setAbstractState(w *sim.World, words []uint32) {
 	w.Nodes[0].Node = &abstractState{all}
 }
 
-// abstractReplayer returns the function that replays the steps of path, for Branch.customReplay.
+// abstractReplayer returns a function that replays one step of a path, for a model that has no real
+// protocol nodes and so cannot be replayed by the simulator.
 func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *sim.Step) {
 	return func(w *sim.World, number int, result *sim.Step) {
 		label := path.Steps[number-1]
@@ -71,12 +74,12 @@ func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *s
 	}
 }
 
-// abstractChoice returns the choice that represents the i-th of the steps that are enabled in a
-// state of an abstract model.
+// abstractChoice returns a dummy simulator event that stands for the i-th enabled step of a model
+// without real protocol nodes, so that the user can select that step like a pending message.
 func abstractChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
-// abstractInbox returns an inbox item for each step that the model enables after the given step of
-// b.
+// abstractInbox lists, as pending events for the user to choose from, the steps that the model
+// enables after step number at of run b. It serves for models without real protocol nodes.
 func (c *ModelRun) abstractInbox(b *Branch, at int) (items []InboxItem) {
 	states, labels := explore.NewStepper(c.model).Successors(b.path.States[at])
 	for i, label := range labels {

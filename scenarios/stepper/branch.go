@@ -17,14 +17,15 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Branch is one complete run, from its first step to its last. It is either a run of the
-// scenario as planned, or a run in which the user has intervened.
+// Branch is one complete run, from its first step to its last. It is either a run as the scenario
+// defines it, or a variation that branches off another run where the user has intervened, for
+// example by crashing a node.
 type Branch struct {
 	// Name is the name of the scenario's run, or for a branch with a parent "branch N" or a name
 	// that the user chose.
 	Name string
-	// Parent is the branch on which the user made the last of the Interventions. It is nil for a
-	// run as planned.
+	// Parent is the run from which this one branches off, through the last of the Interventions. It
+	// is nil for a run as the scenario defines it.
 	Parent *Branch
 	// Fork is the number of steps that this branch shares with Parent.
 	Fork int
@@ -34,31 +35,32 @@ type Branch struct {
 	Run *spec.Run
 
 	source   *Source
-	runIndex int // root is the index of the run in the scenario.
-	number   int // number is N while the branch has its default name "branch N", and otherwise 0.
+	runIndex int // the index of the run in the scenario
+	number   int // N while the branch has its default name "branch N", and otherwise 0
 	// replaced is true if the user intervened again right after this branch's intervention. The
 	// resulting branch then replaces this one, under the same name.
 	replaced bool
 
-	path     *explore.Path // path is nil unless the run comes from the model checker.
-	simSteps []int         // ends[i] is the number of simulator steps in the first i steps of path.
+	path     *explore.Path // nil unless the run comes from the model checker
+	simSteps []int         // simSteps[i] is the number of simulator steps in the first i steps of path.
 	// customReplay replays one step of a run that the simulator did not produce. It is nil otherwise.
 	customReplay func(w *sim.World, step int, result *sim.Step)
 	steps        stepRecords
-	unseen       []sim.ExternalChange
+	unseen       []sim.ExternalChange // changes to the cluster between steps, which a replay must repeat
 	snapshots    snapshots
-	faultStates  []FaultState  // bands has an element for each step that injects or repairs a fault.
-	endTime      time.Duration // until is the virtual time at which the run ended.
+	faultStates  []FaultState  // one element for each step that injects or repairs a fault
+	endTime      time.Duration // the virtual time at which the run ended
 
-	resumeStep     int // frontier is the step just after the last intervention.
-	maxVisitedStep int // seen is the highest step that the user has visited.
+	resumeStep     int // the step just after the last intervention
+	maxVisitedStep int // the highest step that the user has visited
 
-	execution           *runner.Execution // running is nil once the branch has been checked.
-	result              *runner.Result    // result is nil until the branch has been checked.
-	linearizationPoints map[int]int64     // points holds the linearization point of each operation, by its ID.
+	execution           *runner.Execution // nil once the branch has been checked
+	result              *runner.Result    // nil until the branch has been checked
+	linearizationPoints map[int]int64     // the linearization point of each operation, by its ID
 }
 
-// Title returns the name of the branch for people, which is translated if it is a default name.
+// Title returns the name under which this run is shown to the user. A default name such as "branch
+// 2" is translated.
 func (b *Branch) Title() i18n.Message {
 	if b.number > 0 {
 		return i18n.New("stepper.branch.default-name", "Number", b.number)
@@ -66,7 +68,7 @@ func (b *Branch) Title() i18n.Message {
 	return i18n.Plain(b.Name)
 }
 
-// Len returns the number of steps in the branch.
+// Len returns the number of steps in this run.
 func (b *Branch) Len() int { return len(b.steps) }
 
 // Time returns the virtual time of a step. Steps are numbered from 1; the time of step 0 is 0.
@@ -85,8 +87,8 @@ func (b *Branch) StepAt(at time.Duration) int {
 	return b.steps.search(func(e *stepRecord) bool { return e.at >= at }) - 1
 }
 
-// Check computes the verdicts of the branch, unless that has been done. It returns an error only if
-// ctx is cancelled.
+// Check checks the properties of this run and stores the verdicts, unless that has been done. It
+// returns an error only if ctx is cancelled.
 func (b *Branch) Check(ctx context.Context) error {
 	if b.result != nil {
 		return nil
@@ -98,9 +100,9 @@ func (b *Branch) Check(ctx context.Context) error {
 	return err
 }
 
-// prepareCheck returns a function that checks the branch and may run on another goroutine. That
-// function returns record, which stores the verdicts and must be called by the goroutine that owns
-// the branch.
+// prepareCheck returns a function that checks the properties of this run, and may be called on
+// another goroutine. That function returns a second one, record, which stores the verdicts and must
+// be called by the goroutine that owns b.
 func (b *Branch) prepareCheck() func(context.Context) (record func(), err error) {
 	running, initial := b.execution, record.InitialWrites(b.Run.Initial)
 	return func(ctx context.Context) (func(), error) {
@@ -121,17 +123,19 @@ const (
 	maxLinearizationSteps   = 200_000
 )
 
-// Result returns the verdicts and the history of the run, or nil if the branch has not been
-// checked.
+// Result returns the verdicts and the client history of this run, or nil if its properties have not
+// been checked yet.
 func (b *Branch) Result() *runner.Result { return b.result }
 
-// branchRecorder is a sim.Observer that appends each step of a run to a Branch.
+// branchRecorder observes a run while it executes, and stores its steps in a Branch so that the
+// user can step through them later.
 type branchRecorder struct {
 	branch  *Branch
 	leaders record.LeaderTracker
 }
 
-// Observe implements sim.Observer.
+// Observe stores a step of the run in compact form. It also records any change to the active faults
+// and, at intervals, a snapshot of the cluster.
 func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 	e := stepRecord{
 		choice: step.Choice, at: step.Time, node: cmp.Or(step.Stopped, step.Node),
@@ -159,14 +163,14 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 	r.branch.snapshots.keepIfDue(int(step.Number), w)
 }
 
-// worldAt returns a new copy of the world as it is after the given number of steps.
+// worldAt returns a new copy of the cluster's state after the given number of steps of this run.
 func (b *Branch) worldAt(step int) *sim.World {
 	w, from := b.snapshots.latestUpTo(step)
 	return b.advance(w, from, step)
 }
 
-// advance takes the world w after step from, and returns a copy of it advanced to step to. On the
-// way it restores any snapshots that were discarded.
+// advance returns the cluster's state after step number to, by replaying steps on a copy of w, the
+// state after step number from. On the way it restores any snapshots that were discarded.
 func (b *Branch) advance(w *sim.World, from, to int) *sim.World {
 	w = w.Clone()
 	var result sim.Step
@@ -177,8 +181,8 @@ func (b *Branch) advance(w *sim.World, from, to int) *sim.World {
 	return w
 }
 
-// replayStep executes the given step in w, which must be the world just before that step, and
-// describes the step in result.
+// replayStep executes the step with the given number in w, which must be the cluster's state just
+// before that step. It stores the step's event and effects in result.
 func (b *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
 	if b.customReplay != nil {
 		b.customReplay(w, step, result)
@@ -194,8 +198,8 @@ func (b *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
 	w.Redo(e.at, e.choice, e.fault, result)
 }
 
-// stepRecord is the compact form in which a branch stores a step. It is enough to replay the
-// step and to find the step that caused it.
+// stepRecord is the compact form in which the stepper stores one step of a run. It is enough to
+// replay the step and to find the step that caused it.
 type stepRecord struct {
 	choice       sim.Choice
 	at           time.Duration
@@ -203,13 +207,13 @@ type stepRecord struct {
 	packets      uint32           // packets counts the packets sent up to and including this step.
 	calls        uint32           // calls counts the client calls made up to and including this step.
 	node         protocols.NodeID // node is the node that handled an event or crashed, or 0.
-	responder    protocols.NodeID // asked is the node whose response reaches a client in this step, or 0.
+	responder    protocols.NodeID // responder is the node whose response reaches a client in this step, or 0.
 	leader       protocols.NodeID // leader is the leader after the step, or 0.
-	handledEvent bool             // handled is true if a node handled an event.
-	replied      bool             // replies is true if the node replied to a client.
+	handledEvent bool             // handledEvent is true if a node handled an event.
+	replied      bool             // replied is true if the node replied to a client.
 }
 
-// stepRecords holds the steps of a branch in order.
+// stepRecords holds the steps of a run in order.
 type stepRecords []stepRecord
 
 // at returns the record of a step. Steps are numbered from 1.
@@ -230,7 +234,8 @@ func (s stepRecords) stepThatSent(packet uint64) int {
 	return s.search(func(e *stepRecord) bool { return uint64(e.packets) >= packet })
 }
 
-// stepThatCalled returns the number of the step in which a client made the call with the given ID.
+// stepThatCalled returns the number of the step in which a client sent the request with the given
+// ID.
 func (s stepRecords) stepThatCalled(call uint64) int {
 	return s.search(func(e *stepRecord) bool { return uint64(e.calls) >= call })
 }

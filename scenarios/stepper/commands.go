@@ -12,10 +12,12 @@ import (
 	"quorumlab/scenarios/course"
 )
 
-// CommandName says what a Command does.
+// CommandName identifies a kind of user command in the stepper, such as moving to a step or
+// crashing a node.
 type CommandName string
 
-// The commands that move through the runs.
+// The commands that move through the runs. Number, Time and Text refer to the fields of Command. A
+// key step is one with narration, a fault or a violation.
 const (
 	GoToStep          CommandName = "go"                 // GoToStep moves to step Number.
 	GoToTime          CommandName = "time"               // GoToTime moves to the last step before Time.
@@ -27,22 +29,23 @@ const (
 	ShowRun           CommandName = "run"                // ShowRun moves to the start of the scenario's run with index Number.
 	NextRun           CommandName = "next-run"           // NextRun moves to the start of the next run, or else of the first.
 	ShowBranch        CommandName = "branch"             // ShowBranch moves to the same step of Tree.Branches()[Number].
-	JumpToMark        CommandName = "jump"               // JumpToMark moves to the mark named Text.
+	JumpToMark        CommandName = "jump"               // JumpToMark moves to the bookmark named Text.
 	Undo              CommandName = "undo"               // Undo returns to the position before the last intervention.
 	Redo              CommandName = "redo"               // Redo reverses Undo.
 )
 
-// The commands that change what is shown.
+// The commands that change what is shown. Text refers to the field of Command.
 const (
 	Predict      CommandName = "predict"       // Predict answers the current question with Text.
 	SetMark      CommandName = "mark"          // SetMark bookmarks the current position under the name Text.
 	RenameBranch CommandName = "rename"        // RenameBranch gives the current branch the name Text.
 	SetFilter    CommandName = "filter"        // SetFilter shows only the steps that match the query Text.
-	NextBaseline CommandName = "next-baseline" // NextBaseline compares with the next mark or branch.
+	NextBaseline CommandName = "next-baseline" // NextBaseline compares the current state with the next bookmark or run.
 	Cancel       CommandName = "cancel"        // Cancel stops the task in progress, or else clears the filter.
 )
 
-// The commands that intervene in the run, and thereby create a branch.
+// The commands that intervene in the run, and thereby create a branch, a variation of the run. The
+// inbox is the list of pending events. Number, Node, Peer and Links refer to the fields of Command.
 const (
 	Deliver      CommandName = "deliver"    // Deliver makes inbox item Number happen now.
 	Drop         CommandName = "drop"       // Drop keeps inbox item Number from ever happening.
@@ -64,11 +67,11 @@ const (
 type Command struct {
 	// Name says what to do.
 	Name CommandName `json:"do"`
-	// Number is a step, a number of steps, or the index of a run, a branch or an inbox item.
+	// Number is a step, a number of steps, or the index of a run or of a pending event.
 	Number int `json:"number,omitempty"`
 	// Time is a virtual time.
 	Time time.Duration `json:"time,omitempty"`
-	// Text is a name, a query or a prediction.
+	// Text is a name, a search query, or the user's answer to a lesson's question.
 	Text string `json:"text,omitempty"`
 	// Node is the node to act on.
 	Node protocols.NodeID `json:"node,omitempty"`
@@ -78,8 +81,9 @@ type Command struct {
 	Links []network.Pair `json:"links,omitempty"`
 }
 
-// Do executes a command, and returns the tasks that finish it. If the command is impossible, Do
-// changes nothing and gives the reason in c.Notice. c.Tree must not be nil.
+// Do executes a command of the user, and returns any slow work that remains, for the caller to run.
+// If the command is impossible, Do changes nothing and gives the reason in c.Notice. A run must be
+// open.
 func (c *Controller) Do(command Command) []Task {
 	c.Notice, c.Err = i18n.Message{}, nil
 	defer c.recordProgress()
@@ -136,14 +140,15 @@ func (c *Controller) Do(command Command) []Task {
 	return nil
 }
 
-// Refuse sets the notice that says why something is not possible.
+// Refuse shows the user a status message that says why a command is not possible.
 func (c *Controller) Refuse(reason i18n.Message) {
 	c.Notice = i18n.New("stepper.notice.refused", "Reason", reason)
 }
 
-// Target returns the step of the current branch to which Next, Previous, NextViolation or
-// PreviousViolation leads. For the last two it returns 0 if the branch has no violation. An
-// exported page, which has no controller, stores these targets with every step.
+// Target returns the step of the current run to which a navigation command would move. The command
+// must be Next, Previous, NextViolation or PreviousViolation; for the last two the result is 0 if
+// the run has no violation. An exported web page stores these results with every step, because it
+// cannot compute them.
 func (c *Controller) Target(command CommandName) int {
 	t := c.Tree
 	switch command {
@@ -181,8 +186,8 @@ func lastBelow(sorted []int, n, fallback int) int {
 	return fallback
 }
 
-// move moves forward by n steps, or backward if n is negative. If there is a filter, only the
-// steps that pass it count.
+// move moves forward by n steps, or backward if n is negative. If the user has set a search filter,
+// only the matching steps count.
 func (c *Controller) move(n int) {
 	t := c.Tree
 	if c.filter == "" {
@@ -197,8 +202,9 @@ func (c *Controller) move(n int) {
 	}
 }
 
-// next executes the command Next. It reveals the answer to an open question; otherwise it moves
-// to the next key step, at the end of a run to the next run, and after the last run to the next lesson.
+// next executes the command Next, which leads the user through a lesson. It reveals the answer to
+// an open question. Otherwise it moves to the next step with narration, a fault or a violation; at
+// the end of a run to the next run; and after the last run to the next lesson.
 func (c *Controller) next() []Task {
 	t := c.Tree
 	switch lesson := c.nextLesson(); {
@@ -250,8 +256,9 @@ func (c *Controller) showRun(run int) []Task {
 	return StartTask(c, i18n.New("stepper.activity.executing", "Name", t.Scenario.Runs[run].Name), execute, c.enterBranch)
 }
 
-// switchBranch executes a command that may move to another existing branch. It returns the
-// reason if there is nowhere to go, and otherwise the zero Message.
+// switchBranch executes a command that may move to another of the runs already executed, such as
+// Undo or a jump to a bookmark. It returns the reason if there is nowhere to go, and otherwise the
+// zero Message.
 func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
 	t := c.Tree
 	switch command.Name {
@@ -279,8 +286,8 @@ func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
 	return failure
 }
 
-// predict stores the user's answer to the current question, which reveals the correct answer.
-// An empty prediction only reveals it.
+// predict stores the user's answer to the question that the lesson is asking, and reveals the
+// correct answer. If prediction is empty, it only reveals the answer.
 func (c *Controller) predict(prediction string) {
 	if cue, _ := c.Tree.Branch().CueAt(c.Tree.Step()); cue.Answer != "" {
 		c.predictions[c.questionKey(cue)] = prediction
@@ -289,11 +296,12 @@ func (c *Controller) predict(prediction string) {
 	}
 }
 
-// questionKey identifies a question. It includes the run, because several runs may ask the same.
+// questionKey returns the key under which the user's answer to a lesson's question is stored. It
+// includes the name of the run, because several runs may ask the same question.
 func (c *Controller) questionKey(cue Cue) string { return c.Tree.Branch().Run.Name + cue.Text }
 
-// applyFilter returns the task that searches the current branch for the steps that pass the
-// filter, and moves to the next of them. It returns nil if there is no filter.
+// applyFilter returns the background task that finds the steps of the current run which match the
+// user's search filter, and moves to the next of them. It returns nil if there is no filter.
 func (c *Controller) applyFilter() []Task {
 	c.filteredSteps = nil // They may belong to another branch.
 	if c.filter == "" {
@@ -311,7 +319,8 @@ func (c *Controller) applyFilter() []Task {
 	})
 }
 
-// nextBaseline cycles the baseline of Changes through the previous step, the marks and the other branches.
+// nextBaseline changes what the current state is compared with in the list of changes. It cycles
+// through the previous step, the user's bookmarks and the other runs.
 func (c *Controller) nextBaseline() {
 	names := append([]string{""}, slices.Sorted(maps.Keys(c.Tree.Marks))...)
 	for _, b := range c.Tree.Branches() {

@@ -12,10 +12,10 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Config is the configuration of a Controller.
+// Config says what the stepper opens first, which lessons it offers, and in which language.
 type Config struct {
-	// Source is what the controller opens first. The lessons that follow use its Lab, Seed and
-	// Mutant. Its Scenario is nil if the user has yet to choose one.
+	// Source is the scenario or trace to open first. Lessons that are opened later use the same
+	// protocols, seed and planted bug. Its Scenario is nil if the user has yet to choose one.
 	Source *Source
 	// Course lists the lessons, already translated. If it is empty, there is no next lesson.
 	Course []course.Chapter
@@ -29,9 +29,10 @@ type Config struct {
 	Render func(i18n.Message) string
 }
 
-// Controller is the state of one user's stepper, and the only code that changes that state. A
-// front end passes each of the user's commands to Do, runs the tasks that Do returns, and draws
-// what the controller and its Tree report. A Controller is not safe for concurrent use.
+// Controller holds the state of the stepper, the interactive tool for stepping through runs, and is
+// the only code that changes that state. A front end passes each of the user's commands to Do, runs
+// the tasks that Do returns, and draws what the controller and its Tree report. A Controller is not
+// safe for concurrent use.
 type Controller struct {
 	// Config is the configuration. Its Source and CompletedLessons follow the user's progress.
 	Config
@@ -47,11 +48,11 @@ type Controller struct {
 	activity   i18n.Message // activity describes the cancellable task in progress, if there is one.
 	cancelTask context.CancelFunc
 
-	openAtViolation bool              // The controller moves to the first violation once it is known.
-	predictions     map[string]string // predictions holds the user's answers, by questionKey.
-	filter          string
-	filteredSteps   []int
-	baseline        string // baseline names the mark or branch that Changes compares with.
+	openAtViolation bool              // Move to the first violation once it is known.
+	predictions     map[string]string // the user's answers to the lesson's questions, by questionKey
+	filter          string            // the search query that steps must match to be shown, or ""
+	filteredSteps   []int             // the steps that match filter
+	baseline        string            // the name of the bookmark or run to compare with, or "" for the previous step
 
 	inbox   cached[Position, []InboxItem]
 	summary cached[Position, []SummaryRow]
@@ -63,9 +64,9 @@ func NewController(ctx context.Context, config Config) *Controller {
 	return &Controller{Config: config, ctx: ctx, cancelTask: func() {}, predictions: map[string]string{}}
 }
 
-// Task is slow work, such as executing or checking a branch. It does not touch the controller,
-// so it may run on any goroutine. The Completion that it returns must then be called on the
-// controller's goroutine.
+// Task is slow work of the stepper, such as executing a run or checking its properties. It does not
+// touch the controller, so it may run on any goroutine. The Completion that it returns must then be
+// called on the controller's goroutine.
 type Task func() Completion
 
 // Completion applies the result of a Task to the controller, and returns any tasks that follow from it.
@@ -79,9 +80,10 @@ func RunTasks(tasks []Task) {
 	}
 }
 
-// StartTask returns a task that calls work, and whose completion calls apply with the result.
-// The activity is shown in the meantime. Only one such task is active: starting another one, or
-// the command Cancel, cancels its context and discards its result.
+// StartTask returns a background task that calls work. When that has finished, apply is called with
+// the result on the controller's goroutine. The text activity is shown to the user in the meantime.
+// Only one such task is active: starting another one, or the command Cancel, cancels its context
+// and discards its result.
 func StartTask[T any](c *Controller, activity i18n.Message, work func(context.Context) (T, error), apply func(T, error) []Task) []Task {
 	c.CancelTask()
 	ctx, cancel := context.WithCancel(c.ctx)
@@ -99,7 +101,7 @@ func StartTask[T any](c *Controller, activity i18n.Message, work func(context.Co
 	}}
 }
 
-// CancelTask cancels the task from StartTask that is in progress, if there is one.
+// CancelTask cancels the background work that StartTask began, if it is still in progress.
 func (c *Controller) CancelTask() {
 	c.cancelTask()
 	c.activity = i18n.Message{}
@@ -108,11 +110,13 @@ func (c *Controller) CancelTask() {
 // Activity describes the task in progress. It returns the zero Message if there is none.
 func (c *Controller) Activity() i18n.Message { return c.activity }
 
-// AtViolation is a value for the step of Controller.Open. It stands for the first violation.
+// AtViolation can be passed to Controller.Open in place of a step number, to open a run at the
+// first step that violates a property.
 const AtViolation = -1
 
-// Open returns the tasks that execute the run of c.Source with the given index and move to a
-// step of it, or to AtViolation. If they fail, c.Err is set and c.Tree stays nil.
+// Open returns the background tasks that execute the scenario's run with the given index and move
+// to the given step, or to the first violation if step is AtViolation. If they fail, c.Err is set
+// and c.Tree stays nil.
 func (c *Controller) Open(run, step int) []Task {
 	source := c.Source
 	c.Close()
@@ -127,13 +131,15 @@ func (c *Controller) Open(run, step int) []Task {
 	})
 }
 
-// OpenTree makes an existing tree the controller's, at the tree's current position.
+// OpenTree makes the controller show a set of runs that have already been executed, at the position
+// that t has.
 func (c *Controller) OpenTree(t *Tree) {
 	c.Close()
 	c.Tree, c.Source = t, t.Source
 }
 
-// OpenScenario is like Open for the start of another scenario, with the same seed and mutant.
+// OpenScenario returns the background tasks that open another scenario at its start, with the same
+// seed and planted bug as before.
 func (c *Controller) OpenScenario(scenario *spec.Scenario) []Task {
 	source := *c.Source
 	source.Scenario, source.Interventions = scenario, nil
@@ -141,7 +147,8 @@ func (c *Controller) OpenScenario(scenario *spec.Scenario) []Task {
 	return c.Open(0, 0)
 }
 
-// OpenFromLibrary is like OpenScenario for a scenario of the library, which it loads and translates.
+// OpenFromLibrary returns the background tasks that load the named built-in scenario, translate it
+// into the user's language, and open it at its start.
 func (c *Controller) OpenFromLibrary(name string) []Task {
 	lab, language := c.Source.Lab, c.Language
 	c.Close()
@@ -160,13 +167,15 @@ func (c *Controller) OpenFromLibrary(name string) []Task {
 	})
 }
 
-// Close discards the tree and everything that the user chose in it, and cancels the task in progress.
+// Close discards the open runs, with the user's bookmarks, answers and search filter, and cancels
+// the task in progress.
 func (c *Controller) Close() {
 	c.CancelTask()
 	*c = *NewController(c.ctx, c.Config)
 }
 
-// setError stores the error of a task and shows it as the notice. It reports whether err is not nil.
+// setError stores the error of a background task and shows it as the status message. It reports
+// whether err is not nil.
 func (c *Controller) setError(err error) bool {
 	c.Err = err
 	switch {
@@ -182,14 +191,15 @@ func (c *Controller) setError(err error) bool {
 	return err != nil
 }
 
-// Intervene returns the tasks that execute and enter the branch that leaves a position with an
-// intervention. If they fail, c.Err is set and the position stays the same.
+// Intervene returns the background tasks that execute the run again with a manual action of the
+// user, such as a crash, at the given position, and then switch to the new run. If they fail, c.Err
+// is set and the position stays the same.
 func (c *Controller) Intervene(at Position, intervention trace.Intervention) []Task {
 	return StartTask(c, i18n.New("stepper.activity.branching"), c.Tree.NewBranch(at, intervention).Execute, c.enterBranch)
 }
 
-// enterBranch moves to a branch that a task has executed, and returns the tasks that check it
-// and apply the filter to it.
+// enterBranch switches to a run that a background task has just executed, or reports that task's
+// error. It returns the tasks that check the run's properties and apply the search filter to it.
 func (c *Controller) enterBranch(b *Branch, err error) []Task {
 	if c.setError(err) {
 		return nil
@@ -201,8 +211,9 @@ func (c *Controller) enterBranch(b *Branch, err error) []Task {
 	return append(c.checkBranch(b), c.applyFilter()...)
 }
 
-// checkBranch returns the task that computes the verdicts of a branch. The task runs beside any
-// other work and is not cancelled by it, so the user can go on stepping until the verdicts arrive.
+// checkBranch returns the background task that checks the properties of a run. The task runs beside
+// any other work and is not cancelled by it, so the user can go on stepping until the verdicts
+// arrive.
 func (c *Controller) checkBranch(b *Branch) []Task {
 	if b.Result() != nil {
 		c.onChecked(b)
@@ -221,8 +232,9 @@ func (c *Controller) checkBranch(b *Branch) []Task {
 	}}
 }
 
-// onChecked reacts to the verdicts of a branch if the user is still on it. It moves to the first
-// violation if Open was asked to, and otherwise reports how the verdicts differ from the parent's.
+// onChecked is called when the verdicts of run b are known, and acts only if the user is still
+// viewing b. It moves to the first violation if the run was opened with that request. Otherwise it
+// reports how the user's intervention changed the verdicts.
 func (c *Controller) onChecked(b *Branch) {
 	switch {
 	case c.Tree == nil || c.Tree.Branch() != b:

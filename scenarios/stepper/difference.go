@@ -9,8 +9,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Difference returns the fields in which the current world differs from the world at position from.
-// The path of a field begins with the name of its node or client.
+// Difference returns the fields in which the cluster's current state differs from its state at
+// another position. The path of a field begins with the name of its node or client.
 func (t *Tree) Difference(from Position) []codec.Change {
 	before, after, oneStep := t.PreviousWorld(), t.World(), from == Position{t.at.Branch, t.at.Step - 1}
 	if !oneStep {

@@ -20,13 +20,13 @@ type FaultState struct {
 	// Paused lists the nodes that are paused.
 	Paused []protocols.NodeID
 
-	cutByPartition map[string][]network.Pair // named holds the links in Cut by the name of their partition.
+	cutByPartition map[string][]network.Pair // the links in Cut, by the name of their partition
 }
 
 // HasFaults reports whether any link is cut or any node is down or paused.
 func (b *FaultState) HasFaults() bool { return len(b.Cut)+len(b.Down)+len(b.Paused) > 0 }
 
-// recordFaults appends a FaultState to the branch if the step injects or repairs a fault.
+// recordFaults stores the new set of active faults if the step injects or repairs a fault.
 func (r *branchRecorder) recordFaults(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
 	if step.Fault == nil && step.Stopped == 0 && kind != sim.Restart && kind != sim.Pause && kind != sim.Resume {

@@ -16,10 +16,11 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// ItemKind classifies the items of the inbox.
+// ItemKind says what kind of event is pending in a run, such as a message in flight or a timer.
 type ItemKind string
 
-// The kinds of inbox item. The catalogues name each under "stepper.item." and its value.
+// The kinds of pending event. The text that is shown for each has the message ID "stepper.item."
+// followed by the constant's value.
 const (
 	ItemMessage    ItemKind = "message"    // A message is in flight between two nodes.
 	ItemDisconnect ItemKind = "disconnect" // A node is about to learn that a connection broke.
@@ -29,23 +30,24 @@ const (
 	ItemResponse   ItemKind = "response"   // A response is in flight to a client.
 	ItemOperation  ItemKind = "operation"  // A client is about to begin its next operation.
 	ItemTimeout    ItemKind = "timeout"    // A waiting client may time out.
-	ItemPlanned    ItemKind = "planned"    // The scenario's timeline has a future entry.
-	ItemModelStep  ItemKind = "model-step" // A step of an abstract model is enabled.
+	ItemPlanned    ItemKind = "planned"    // The scenario has scheduled a fault for a later time.
+	ItemModelStep  ItemKind = "model-step" // A step is enabled in a model without real protocol nodes.
 )
 
+// itemGlyphs holds the symbol that is shown for each kind of pending event.
 var itemGlyphs = map[ItemKind]string{
 	ItemMessage: "✉", ItemDisconnect: "╫", ItemTimer: "◷", ItemFsync: "■", ItemRequest: "◆",
 	ItemResponse: "◇", ItemModelStep: "▸", ItemOperation: "?", ItemTimeout: "…", ItemPlanned: "!",
 }
 
-// Glyph returns the symbol for this kind of item.
+// Glyph returns the symbol that is shown for this kind of pending event.
 func (k ItemKind) Glyph() string { return itemGlyphs[k] }
 
-// Describe returns the name of this kind of item for people.
+// Describe returns the name that is shown for this kind of pending event.
 func (k ItemKind) Describe() i18n.Message { return i18n.New("stepper.item." + string(k)) }
 
-// InboxItem is an event that is pending at the current position. The user can make it happen
-// now, drop it, duplicate it or delay it.
+// InboxItem is an event that is pending at the current step of a run, such as a message in flight
+// or a timer. The user can make it happen now, drop it, duplicate it or delay it.
 type InboxItem struct {
 	// Index is the item's index in the result of Tree.Inbox, by which a Command refers to it.
 	Index int
@@ -66,22 +68,24 @@ type InboxItem struct {
 	At time.Duration
 
 	choice sim.Choice // choice makes the event happen.
-	entry  int        // entry numbers a planned item's entry in the scenario's timeline, from 1.
+	entry  int        // entry is the number, from 1, of a scheduled fault in the scenario's timeline.
 	// refusals gives the reason for each command that is impossible with this item.
 	refusals map[CommandName]i18n.Message
 }
 
-// ItemCommands returns the commands that act on an inbox item.
+// ItemCommands returns the commands that the user can apply to a pending event, such as a message
+// in flight.
 func ItemCommands() []CommandName { return []CommandName{Deliver, Drop, Duplicate, Delay} }
 
 // itemDelay is the time by which the command Delay postpones an event.
 const itemDelay = 500 * time.Millisecond
 
-// lossOf maps the choice that makes an event happen to the choice that drops the event.
+// lossOf maps each kind of simulator event that can fail to its failure: a delivery to a drop, an
+// fsync to a failed fsync, and the arrival of a client's request or response to its loss.
 var lossOf = map[sim.Kind]sim.Kind{sim.Deliver: sim.Drop, sim.Sync: sim.FailSync, sim.Arrive: sim.Lose}
 
-// Intervention returns the intervention that applies one of the ItemCommands to the item. If the
-// command is impossible, refusal gives the reason.
+// Intervention returns the change to the run that delivers, drops, duplicates or delays this
+// pending event, as the command says. If the command is impossible, refusal gives the reason.
 func (i *InboxItem) Intervention(command CommandName) (intervention trace.Intervention, refusal i18n.Message) {
 	c := i.choice
 	switch {
@@ -101,7 +105,7 @@ func (i *InboxItem) Intervention(command CommandName) (intervention trace.Interv
 	return trace.Intervention{Choose: &c}, refusal
 }
 
-// refuse records why the given commands are impossible with the item.
+// refuse records that the given commands cannot be applied to this pending event, and why.
 func (i *InboxItem) refuse(reason i18n.Message, commands ...CommandName) {
 	if i.refusals == nil {
 		i.refusals = map[CommandName]i18n.Message{}
@@ -126,7 +130,8 @@ func (i *InboxItem) DescribeWait(now time.Duration) i18n.Message {
 	}
 }
 
-// maxLookahead is the number of future steps that are searched for the step of an inbox item.
+// maxLookahead is how many future steps of a run are searched to find out when a pending event will
+// happen.
 const maxLookahead = 5000
 
 // Inbox returns the events that are pending at the current position, in the order in which they
@@ -148,7 +153,8 @@ func (t *Tree) Inbox() (items []InboxItem) {
 	return items
 }
 
-// sortGroup returns 0 for an item whose step is known, and 1 for an item that is listed after those.
+// sortGroup returns 0 if it is known at which step this pending event will happen, and otherwise 1,
+// so that such events are listed last.
 func (i *InboxItem) sortGroup() int {
 	if i.At == 0 && i.NextStep == 0 {
 		return 1
@@ -156,7 +162,8 @@ func (i *InboxItem) sortGroup() int {
 	return 0
 }
 
-// findNextSteps sets NextStep and At of each item by searching the future of the current branch.
+// findNextSteps looks ahead in the current run for the step and the time at which each pending
+// event will happen, and stores them in the items.
 func (t *Tree) findNextSteps(items []InboxItem) {
 	b := t.at.Branch
 	pending := make(map[sim.Choice]*InboxItem, len(items))
@@ -172,8 +179,9 @@ func (t *Tree) findNextSteps(items []InboxItem) {
 	}
 }
 
-// eventKey normalizes a choice, so that all choices that consume the same pending event are
-// equal: the loss of a packet equals its delivery, and an fsync has no ID in advance.
+// eventKey normalizes a simulator event, so that all the ways to consume one pending event compare
+// equal. The loss of a packet equals its delivery, and the ID of an fsync, which is not known in
+// advance, is ignored.
 func eventKey(c sim.Choice) sim.Choice {
 	switch c.Kind {
 	case sim.Sync:
@@ -186,7 +194,8 @@ func eventKey(c sim.Choice) sim.Choice {
 	return c
 }
 
-// pendingEvents returns an item for each packet, timer, fsync, client and call in a world.
+// pendingEvents lists what can happen next in a simulated cluster: the packets, requests and
+// responses in flight, the timers and fsyncs, and the clients' timeouts and next operations.
 func pendingEvents(w *sim.World) (items []InboxItem) {
 	narrator := narrate.Of(w.Setup())
 	for i := range w.Network.Links {
@@ -210,7 +219,7 @@ func pendingEvents(w *sim.World) (items []InboxItem) {
 	return items
 }
 
-// packetItem returns the inbox item for the packet with the given index in a link's queue.
+// packetItem describes, as a pending event, the packet with the given index in a link's queue.
 func packetItem(w *sim.World, narrator *narrate.Narrator, link *network.Link, index int) InboxItem {
 	p := &link.Queue[index]
 	item := InboxItem{Kind: ItemDisconnect, Label: ItemDisconnect.Describe(), Node: link.To, From: link.From}
@@ -230,7 +239,7 @@ func packetItem(w *sim.World, narrator *narrate.Narrator, link *network.Link, in
 	return item
 }
 
-// nodeItems returns the inbox items for a node's timers and for the fsync that it waits for.
+// nodeItems describes, as pending events, a node's timers and the fsync that it waits for.
 func nodeItems(cell *sim.Machine) (items []InboxItem) {
 	for _, armed := range cell.Timers {
 		item := InboxItem{Kind: ItemTimer, Node: cell.ID, Label: timerName(armed.Timer), choice: sim.Choice{Kind: sim.Fire, Node: cell.ID, ID: armed.ID}}
@@ -251,7 +260,7 @@ func nodeItems(cell *sim.Machine) (items []InboxItem) {
 	return append(items, item)
 }
 
-// clientItems returns an inbox item for the timeout of each waiting client, and for the next
+// clientItems describes, as pending events, the timeout of each waiting client and the next
 // operation of each idle client.
 func clientItems(w *sim.World, narrator *narrate.Narrator) (items []InboxItem) {
 	for i := range w.Clients {
@@ -273,7 +282,7 @@ func clientItems(w *sim.World, narrator *narrate.Narrator) (items []InboxItem) {
 	return items
 }
 
-// callItem returns the inbox item for a client's request, or for the response to it.
+// callItem describes, as a pending event, a client's request or the response to it.
 func callItem(narrator *narrate.Narrator, call *sim.Call) InboxItem {
 	client := narrator.ClientName(call.Client)
 	item := InboxItem{Kind: ItemRequest, Node: call.Node, choice: sim.Choice{Kind: sim.Arrive, ID: call.ID}}
@@ -289,8 +298,8 @@ func callItem(narrator *narrate.Narrator, call *sim.Call) InboxItem {
 	return item
 }
 
-// plannedItems returns an inbox item for each future entry of the scenario's timeline, except
-// for narration and for entries that the user has cancelled.
+// plannedItems describes, as pending events, the faults and repairs that the scenario has scheduled
+// for later, except those that the user has cancelled.
 func (t *Tree) plannedItems() (items []InboxItem) {
 	b := t.at.Branch
 	for i, entry := range b.Run.Timeline {
@@ -304,8 +313,8 @@ func (t *Tree) plannedItems() (items []InboxItem) {
 	return items
 }
 
-// describeEntry describes an entry of the timeline in the notation of scenario files, as in
-// "partition: N1 | N2". Only the leading YAML key is translated.
+// describeEntry describes a scheduled fault in the notation of scenario files, as in "partition: N1
+// | N2". Only the leading YAML key is translated.
 func (b *Branch) describeEntry(entry *spec.Entry) i18n.Message {
 	key, value, _ := strings.Cut(entry.Notation(b.Run), ":")
 	return i18n.New("stepper.inbox.planned", "Action", i18n.Lookup("stepper.action."+key, key), "Target", strings.TrimSpace(value))

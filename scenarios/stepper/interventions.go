@@ -12,8 +12,9 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Intervention returns the intervention that a command asks for, and the position at which it
-// applies. If the command is impossible here, or is not an intervention, refusal gives the reason.
+// Intervention converts a user's command, such as a crash, to the change that it makes to the run,
+// and returns the position at which that change applies. If the command is impossible here, or does
+// not change the run, refusal gives the reason.
 func (t *Tree) Intervention(command Command) (at Position, intervention trace.Intervention, refusal i18n.Message) {
 	switch command.Name {
 	case Deliver, Drop, Duplicate, Delay:
@@ -46,10 +47,11 @@ func (t *Tree) Intervention(command Command) (at Position, intervention trace.In
 	return t.at, intervention, refusal
 }
 
+// injectFault returns the manual action of the user that injects the given fault.
 func injectFault(f sim.Fault) trace.Intervention { return trace.Intervention{InjectFault: &f} }
 
-// validateNodes returns a refusal if one of the IDs is not a node of the run, and otherwise the
-// zero Message. Commands from a web page can contain any number.
+// validateNodes returns an error message if one of the IDs is not a node of the run, and otherwise
+// the zero Message. Commands from a web page can contain any number.
 func (t *Tree) validateNodes(nodes ...protocols.NodeID) i18n.Message {
 	for _, node := range nodes {
 		if node == 0 || int(node) > len(t.NodeNames()) {
@@ -59,7 +61,8 @@ func (t *Tree) validateNodes(nodes ...protocols.NodeID) i18n.Message {
 	return i18n.Message{}
 }
 
-// validateLinks applies validateNodes to both ends of each link.
+// validateLinks returns an error message if an end of one of the links is not a node of the run,
+// and otherwise the zero Message.
 func (t *Tree) validateLinks(links []network.Pair) (refusal i18n.Message) {
 	for _, link := range links {
 		refusal = i18n.First(refusal, t.validateNodes(link.From, link.To))
@@ -111,8 +114,8 @@ func PartitionCommand(groups []int) Command {
 	return Command{Name: CutLinks, Links: network.Split(sides...)}
 }
 
-// PartitionPresets returns partitions of common shapes, such as "majority" and "bridge", that
-// are centred on the given node.
+// PartitionPresets returns menu entries for network partitions of common shapes around the given
+// node, such as one in which it is the only bridge between two groups.
 func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 	n, name := len(t.NodeNames()), t.World().Setup().Name
 	add := func(label i18n.Message, minNodes int, links func(int, protocols.NodeID) []network.Pair) {
@@ -139,9 +142,9 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 	return presets
 }
 
-// PreventLastFault finds the last fault of the scenario's timeline that happened at or before
-// the given step. It returns the position just before that fault, the intervention that cancels
-// it, and the step of the fault, which is 0 if there is no such fault.
+// PreventLastFault prepares the experiment of undoing the scenario's last fault at or before step
+// upTo. It returns the position just before that fault, the user action that cancels it, and the
+// step of the fault, which is 0 if there is no such fault.
 func (b *Branch) PreventLastFault(upTo int) (at Position, intervention trace.Intervention, faultStep int) {
 	for _, state := range slices.Backward(b.faultStates) {
 		for i, entry := range b.Run.Timeline {
@@ -156,13 +159,14 @@ func (b *Branch) PreventLastFault(upTo int) (at Position, intervention trace.Int
 	return at, intervention, 0
 }
 
-// isCancelled reports whether the user has cancelled an entry of the scenario's timeline.
-// Entries are numbered from 1.
+// isCancelled reports whether, in this run, the user has cancelled a fault that the scenario
+// schedules. entry is the fault's number in the scenario's timeline, from 1.
 func (b *Branch) isCancelled(entry int) bool {
 	return slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Cancel == entry })
 }
 
-// isRepair reports whether an action of a scenario's timeline ends a fault.
+// isRepair reports whether a scheduled action of a scenario ends a fault, as a restart or the
+// healing of a partition does.
 func isRepair(action spec.Action) bool {
 	switch action.(type) {
 	case spec.Heal, spec.Restart:

@@ -27,13 +27,13 @@ import (
 // and no time passes.
 type ModelRun struct {
 	model explore.Model
-	nodes *nodes.Model // nodes is model if that consists of real nodes, and nil if it is abstract.
+	nodes *nodes.Model // the same as model if that consists of real protocol nodes, and otherwise nil
 	trace tracefile.Trace
 	path  *explore.Path
 }
 
-// NewModelSource returns the Source for a trace of the model checker. It returns an error if the
-// trace is not a run of the model, or if the simulator executes it differently.
+// NewModelSource prepares a trace of the model checker for viewing in the stepper. It returns an
+// error if the trace is not a run of the model, or if the simulator executes it differently.
 func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace) (*Source, error) {
 	c := &ModelRun{model: model, trace: *t}
 	var err error
@@ -57,9 +57,9 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace)
 	return &Source{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Model: c}, nil
 }
 
-// execute fills in the steps and verdicts of branch b. A branch without a parent gets the whole
-// trace. Any other branch gets its parent's steps up to the fork, and then the model's step that
-// matches the last intervention.
+// execute fills in the steps and verdicts of run b from the model checker's trace. If the user has
+// not intervened, b gets the whole trace. Otherwise it gets the steps up to the last intervention,
+// followed by the model's step that matches that intervention.
 func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	w, err := c.initialWorld()
 	if err != nil {
@@ -94,7 +94,7 @@ func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	return b, nil
 }
 
-// check gives branch b its result, with the verdicts of checker.CheckPath.
+// check checks the model's properties on the steps of run b, and stores the verdicts in b.
 func (c *ModelRun) check(b *Branch) {
 	b.result = &runner.Result{}
 	b.result.Steps = uint64(b.Len())
@@ -129,8 +129,8 @@ func (c *ModelRun) recordHistory(b *Branch) history.History {
 	return all
 }
 
-// executeStep executes step i of the branch's path in world w, which may take several simulator
-// steps. It returns the number of the last simulator step.
+// executeStep executes step i of the model checker's path for run b in the simulated cluster w,
+// which may take several simulator steps. It returns the number of the last simulator step.
 func (c *ModelRun) executeStep(b *Branch, w *sim.World, i int, recorder *branchRecorder) (number int, err error) {
 	var step sim.Step
 	label, number := b.path.Steps[i], b.simSteps[i]
@@ -151,9 +151,9 @@ func (c *ModelRun) executeStep(b *Branch, w *sim.World, i int, recorder *branchR
 	return number, err
 }
 
-// extendPath returns the first upTo steps of path, which lead to world w, followed by the model's
-// step that matches the intervention. It returns errOutsideModel if the model has no such step in
-// that state.
+// extendPath returns the first upTo steps of path, followed by the model's step that matches the
+// user's manual action. w is the cluster's state after those first steps. It returns
+// errOutsideModel if the model has no such step in that state.
 func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
 	states, labels := explore.NewStepper(c.model).Successors(path.States[upTo])
 	for i, label := range labels {
@@ -171,8 +171,8 @@ func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, interv
 	return nil, errOutsideModel
 }
 
-// matchesIntervention reports whether a step of the model, given as a choice or a fault, is the
-// step that the intervention asks for.
+// matchesIntervention reports whether a step of the model is the one that the user asked for by
+// hand. The step is given in the simulator's terms, as an event (choice) or a fault.
 func matchesIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
 	want := intervention.InjectFault
 	switch {
@@ -195,7 +195,7 @@ func samePairs(a, b []network.Pair) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(p network.Pair) bool { return !slices.Contains(b, p) })
 }
 
-// save writes branch b as a trace of the model checker.
+// save writes run b in the model checker's trace format.
 func (c *ModelRun) save(b *Branch, w io.Writer) error {
 	t := &c.trace
 	return tracefile.New(t.Model, c.model, t.Parameters, t.Mutant, t.Property, b.path).Write(w)

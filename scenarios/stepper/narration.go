@@ -10,8 +10,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Cue is a piece of the scenario's narration, attached to a step. Its text is in the language
-// that the scenario was translated into.
+// Cue is a piece of the commentary that a scenario gives on its run, or a question to the reader,
+// with the step from which it is shown. Its text is already translated.
 type Cue struct {
 	// Step is the step from which the cue is shown.
 	Step int
@@ -23,9 +23,9 @@ type Cue struct {
 	Answer string
 }
 
-// Cues returns the narration of the branch, with entries that fall on the same step joined into
-// one cue. On a branch with interventions it omits all questions and everything from the first
-// intervention on, because the scenario's statements may no longer be true.
+// Cues returns the scenario's commentary and questions for this run, joining those that fall on the
+// same step. If the user has intervened in the run, it omits all questions, and everything from the
+// first intervention on, because the scenario's statements may no longer be true.
 func (b *Branch) Cues() []Cue {
 	var cues []Cue
 	for _, entry := range b.Run.Timeline {
@@ -52,13 +52,15 @@ func (b *Branch) Cues() []Cue {
 	return cues
 }
 
-// isAfterIntervention reports whether a step lies at or after the branch's first intervention.
+// isAfterIntervention reports whether a step lies at or after the user's first manual action in
+// this run.
 func (b *Branch) isAfterIntervention(step int) bool {
 	return len(b.Interventions) > 0 && step >= int(b.Interventions[0].After)
 }
 
-// CueAt returns the cue that is shown after a step. ok is false before the first cue and after
-// an intervention. A question and its answer are shown only until the next of the KeySteps.
+// CueAt returns the scenario's commentary or question that is shown after a step. ok is false
+// before the first commentary, and after the user has intervened in the run. A question and its
+// answer are shown only until the next step with commentary, a fault or a violation.
 func (b *Branch) CueAt(step int) (cue Cue, ok bool) {
 	for _, c := range b.Cues() {
 		if c.Step <= step && !b.isAfterIntervention(step) {
@@ -72,7 +74,8 @@ func (b *Branch) CueAt(step int) (cue Cue, ok bool) {
 }
 
 // DescribeLastStep describes the step that led to the current position. Where the user has
-// cancelled a planned fault, it says so instead. At the start it returns the zero Message.
+// cancelled one of the scenario's faults, it says so instead. At the start of the run it returns
+// the zero Message.
 func (t *Tree) DescribeLastStep() i18n.Message {
 	b := t.at.Branch
 	for _, intervention := range slices.Backward(b.Interventions) {
@@ -90,13 +93,13 @@ func (t *Tree) DescribeLastStep() i18n.Message {
 	return t.Row(t.at.Step).Text
 }
 
-// maxKeyResponses is the size of the largest workload in which every response after an
-// intervention is one of the KeySteps.
+// maxKeyResponses is the most operations that a run may have for the command Next to stop at every
+// response to a client after the user has intervened.
 const maxKeyResponses = 40
 
-// KeySteps returns the steps at which the commands Next and Previous stop, in ascending order:
-// the start, narration, faults, violations and the end. On a branch with interventions, the
-// responses to clients after the first intervention are included too.
+// KeySteps returns the notable steps of this run, at which the commands Next and Previous stop, in
+// ascending order. They are the start, the steps with commentary, faults or violations, and the
+// end. If the user has intervened, the later responses to clients are included too.
 func (b *Branch) KeySteps() []int {
 	steps := []int{0, b.Len()}
 	for _, cue := range b.Cues() {
@@ -121,9 +124,9 @@ func (b *Branch) KeySteps() []int {
 	return slices.Compact(steps)
 }
 
-// DecisiveStep returns the step at which a checked branch is best shown in a single picture. That
-// is its first violation if it has one, or else the narration that follows its last question, or
-// else the last step of its last outage.
+// DecisiveStep returns the step that best represents this run in a single picture. That is its
+// first violation if it has one, or else the commentary that follows its last question, or else the
+// last step at which a link is cut or a node is down. The run's properties must have been checked.
 func (b *Branch) DecisiveStep() int {
 	if violations := b.Violations(); len(violations) > 0 {
 		return violations[0].ViolatedAt
@@ -138,7 +141,7 @@ func (b *Branch) DecisiveStep() int {
 }
 
 // lastStepOfOutage returns the last step at which a link is cut or a node is down or paused. It
-// returns the last step of the branch if that never happens after the nodes have started.
+// returns the last step of the run if that never happens after the nodes have started.
 func (b *Branch) lastStepOfOutage() int {
 	states := b.faultStates
 	for i := len(states) - 1; i > 0 && !states[i].HasFaults() && b.Time(states[i].Step) > 0; i-- {
@@ -149,8 +152,9 @@ func (b *Branch) lastStepOfOutage() int {
 	return b.Len()
 }
 
-// describeConsequence compares the violations of a checked branch with those of its parent. It
-// returns the zero Message if the branch has no parent, or if neither violates anything.
+// describeConsequence says how the user's last intervention changed the violated properties,
+// compared with the run without it. It returns the zero Message if the user has not intervened, or
+// if neither run violates anything.
 func (b *Branch) describeConsequence() i18n.Message {
 	if b.Parent == nil {
 		return i18n.Message{}

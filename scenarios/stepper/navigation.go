@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Position is a point between two steps of a branch.
+// Position is a point between two steps of one run in the stepper.
 type Position struct {
 	// Branch is the branch that the position lies on.
 	Branch *Branch
@@ -15,36 +15,38 @@ type Position struct {
 	Step int
 }
 
-// Position returns the current position.
+// Position returns the run and the step that the user is viewing.
 func (t *Tree) Position() Position { return t.at }
 
-// Branch returns the current branch.
+// Branch returns the run that the user is viewing.
 func (t *Tree) Branch() *Branch { return t.at.Branch }
 
-// Step returns the number of steps before the current position.
+// Step returns the number of the step that the user is viewing, which is 0 at the start of the run.
 func (t *Tree) Step() int { return t.at.Step }
 
-// StepCount returns the number of steps in the current branch.
+// StepCount returns the number of steps in the run that the user is viewing.
 func (t *Tree) StepCount() int { return t.at.Branch.Len() }
 
-// RunIndex returns the index in the scenario of the run that the current branch belongs to.
+// RunIndex returns the index, among the scenario's runs, of the one that the user is viewing or has
+// varied by intervening.
 func (t *Tree) RunIndex() int { return t.at.Branch.runIndex }
 
-// Properties returns the state of every property at the current position.
+// Properties returns, for each checked property, whether it holds, is violated or is undecided at
+// the step that the user is viewing.
 func (t *Tree) Properties() []PropertyProgress { return t.at.Branch.Properties(t.at.Step) }
 
-// Violations returns the properties that the current branch violates, the earliest first.
+// Violations returns the properties that are violated in the run that the user is viewing, the
+// earliest first.
 func (t *Tree) Violations() []PropertyProgress { return t.at.Branch.Violations() }
 
-// GoToStep moves to a step of the current branch, or to its start or end if the step is out of
-// range.
+// GoToStep moves to a step of the current run, or to its start or end if the step is out of range.
 func (t *Tree) GoToStep(step int) {
 	t.at.Step = max(0, min(step, t.at.Branch.Len()))
 	t.at.Branch.maxVisitedStep = max(t.at.Branch.maxVisitedStep, t.at.Step)
 }
 
-// GoTo moves to a position on any branch. Only the most recently viewed branches keep their
-// snapshots.
+// GoTo moves to a step of any executed run. To save memory, it discards the snapshots of all but
+// the most recently viewed runs.
 func (t *Tree) GoTo(p Position) {
 	t.at.Branch = p.Branch
 	t.recentBranches = append(slices.DeleteFunc(t.recentBranches, func(b *Branch) bool { return b == p.Branch }), p.Branch)
@@ -55,14 +57,15 @@ func (t *Tree) GoTo(p Position) {
 	t.GoToStep(p.Step)
 }
 
-// IsFinished reports whether the current position is the end of the scenario's last run, or of a
-// branch of that run.
+// IsFinished reports whether the user is at the end of the scenario's last run, or of a variation
+// of it that an intervention has created.
 func (t *Tree) IsFinished() bool {
 	return t.Step() == t.StepCount() && t.at.Branch.runIndex == len(t.plannedRuns)-1
 }
 
-// Origin returns the current position if it lies on a run as planned, and otherwise the position
-// at which the current branch leaves that run.
+// Origin returns the last position up to the current one that lies on the scenario's unmodified
+// run. That is the current position, unless the user has intervened; then it is the position at
+// which the run first deviates.
 func (t *Tree) Origin() Position {
 	p := t.at
 	for b := p.Branch; b.Parent != nil; b = p.Branch {
@@ -71,13 +74,14 @@ func (t *Tree) Origin() Position {
 	return p
 }
 
-// Branches returns the branches that the user can choose from, in the order of their creation. It
-// omits a branch that was replaced by a further intervention, unless that is the current branch.
+// Branches returns the executed runs that the user can switch between, in the order of their
+// creation. It omits a run that a further intervention has superseded, unless the user is viewing
+// it.
 func (t *Tree) Branches() []*Branch {
 	return slices.DeleteFunc(slices.Clone(t.branches), func(b *Branch) bool { return b.replaced && b != t.at.Branch })
 }
 
-// BranchByName returns the branch with the given name, or nil if there is none.
+// BranchByName returns the executed run with the given name, or nil if there is none.
 func (t *Tree) BranchByName(name string) *Branch {
 	for _, b := range t.branches {
 		if b.Name == name && !b.replaced {
@@ -87,8 +91,8 @@ func (t *Tree) BranchByName(name string) *Branch {
 	return nil
 }
 
-// Rename gives the current branch a new name. It reports false, and changes nothing, if the name
-// is empty or another branch has it.
+// Rename gives the run that the user is viewing a new name. It reports false, and changes nothing,
+// if the name is empty or another run has it.
 func (t *Tree) Rename(name string) bool {
 	if other := t.BranchByName(name); other != nil && other != t.at.Branch || name == "" {
 		return false
@@ -97,15 +101,16 @@ func (t *Tree) Rename(name string) bool {
 	return true
 }
 
-// Undo returns to the position before the last intervention or change of run, and reports whether
-// there was one. The branch that it leaves stays in the tree.
+// Undo returns to the position before the user's last intervention or change of run, and reports
+// whether there was one. The run that it leaves remains available.
 func (t *Tree) Undo() bool { return t.popPosition(&t.undoStack, &t.redoStack) }
 
 // Redo reverses the last Undo, and reports whether there was one.
 func (t *Tree) Redo() bool { return t.popPosition(&t.redoStack, &t.undoStack) }
 
-// popPosition moves to the position on top of the stack from, and pushes the current position onto
-// the stack to. It reports false if from is empty.
+// popPosition is the common part of undo and redo. It pops a position off the first stack and moves
+// there, after pushing the current position onto the second stack. It reports false if the first
+// stack is empty.
 func (t *Tree) popPosition(from, to *[]Position) bool {
 	n := len(*from)
 	if n == 0 {
@@ -117,18 +122,20 @@ func (t *Tree) popPosition(from, to *[]Position) bool {
 	return true
 }
 
-// Landmark is a symbol on the scrubber, the bar that represents the whole branch.
+// Landmark is a symbol that marks a notable step, such as a fault or a violation, on the progress
+// bar of a run.
 type Landmark struct {
 	// Step is the step that the symbol stands at.
 	Step int
 	// Glyph is the symbol.
 	Glyph rune
-	// Meaning names the kind of landmark, such as "fault".
+	// Meaning says what the symbol stands for, such as "fault".
 	Meaning i18n.Message
 }
 
-// Landmarks returns the faults, questions, marks, fork and violations of the current branch, in
-// that order. Where two fall on the same spot of a screen, the later one should be shown.
+// Landmarks returns the symbols for the progress bar of the current run. They mark its faults, the
+// lesson's questions, the user's bookmarks, the last intervention and the violations, in that
+// order. Where two fall on the same spot of a screen, the later one should be shown.
 func (t *Tree) Landmarks() (landmarks []Landmark) {
 	b := t.at.Branch
 	for _, faults := range b.faultStates {

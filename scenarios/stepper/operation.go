@@ -32,8 +32,9 @@ type Operation struct {
 	Violates string
 }
 
-// Operations returns the last limit operations that were invoked at or before a step, oldest
-// first, in the state that they have at that step. It returns nil until the branch is checked.
+// Operations returns the latest client operations that were invoked at or before a step, at most
+// limit of them and oldest first, in the state that they have at that step. It returns nil until
+// the run's properties have been checked.
 func (b *Branch) Operations(step, limit int) []Operation {
 	if b.result == nil {
 		return nil

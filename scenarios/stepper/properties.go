@@ -48,8 +48,8 @@ func (p PropertyProgress) Line() i18n.Message {
 	return i18n.New("stepper.property.holds", "Property", name)
 }
 
-// Properties returns the state of every property after a step, in the checker's order. It returns
-// nil until the branch has been checked.
+// Properties returns, for each property, whether it holds, is violated or is undecided after a
+// step, in the checker's order. It returns nil until the run has been checked.
 func (b *Branch) Properties(step int) []PropertyProgress {
 	if b.result == nil {
 		return nil
@@ -64,8 +64,9 @@ func (b *Branch) Properties(step int) []PropertyProgress {
 }
 
 // violationStep returns the step at which a verdict's violation is shown, or 0 if the property is
-// not violated. Unanswered requests, long waits and locks in doubt are shown at the end of the
-// outage that caused them. Other properties of the whole run are shown at its last step.
+// not violated. Violations of availability, latency or time in doubt have no step of their own, and
+// are shown at the end of the outage that caused them. Other properties of the whole run are shown
+// at its last step.
 func (b *Branch) violationStep(v *verdict.Verdict) int {
 	switch {
 	case v.Status != verdict.Violated:
@@ -78,8 +79,9 @@ func (b *Branch) violationStep(v *verdict.Verdict) int {
 	return b.Len()
 }
 
-// stateOf returns the state of a property at a step, in a run with the given last step that
-// violates the property at step first if it violates it at all.
+// stateOf returns whether a property holds, is violated or is undecided at the given step, given
+// the verdict v on the whole run. The parameter first is the step of the violation, if there is
+// one, and last is the run's final step.
 func stateOf(v *verdict.Verdict, first, step, last int) PropertyState {
 	switch {
 	case v.Status == verdict.Violated && step >= first:
@@ -92,7 +94,7 @@ func stateOf(v *verdict.Verdict, first, step, last int) PropertyState {
 	return Open // The property depends on the whole run.
 }
 
-// Violations returns the properties that the branch violates, the earliest first.
+// Violations returns the properties that this run violates, the earliest first.
 func (b *Branch) Violations() []PropertyProgress {
 	all := slices.DeleteFunc(b.Properties(b.Len()), func(p PropertyProgress) bool { return p.State != Violated })
 	slices.SortStableFunc(all, func(a, b PropertyProgress) int { return cmp.Compare(a.ViolatedAt, b.ViolatedAt) })

@@ -37,11 +37,11 @@ type RecordedRun struct {
 // recordedStep is one step of a RecordedRun, without its effects, which replaying recomputes.
 type recordedStep struct {
 	sim.Step
-	initialNode protocols.Node // fresh is the new node if the step starts one, and otherwise nil.
+	initialNode protocols.Node // the new node if the step starts one, and otherwise nil
 }
 
-// NewRecordedSource returns the Source for the traces of one cluster's nodes. An error wraps the
-// trace reader's error with the name of the file.
+// NewRecordedSource prepares the traces of one real cluster's nodes for viewing in the stepper. An
+// error wraps the trace reader's error with the name of the file.
 func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 	header, err := trace.NewReader(bytes.NewReader(files[0].Data)).Next()
 	if err != nil {
@@ -59,8 +59,8 @@ func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 	return &Source{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Recorded: &RecordedRun{files: files}, title: title}, nil
 }
 
-// execute replays and checks the nodes' traces, and fills in the steps and verdicts of branch b. It
-// returns errRecorded if b has an intervention.
+// execute replays and checks the nodes' traces, and fills in the steps and verdicts of run b. It
+// returns errRecorded if the user has intervened in b, because a recording cannot be changed.
 func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	if b.Parent != nil {
 		return nil, errRecorded
@@ -99,8 +99,9 @@ func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	return b, nil
 }
 
-// newRecordedStep converts a step of the merged traces. A step of a client of the service is
-// attributed to no node, because the world has no node for that client.
+// newRecordedStep converts a step from the merged traces of real nodes to the form that the stepper
+// stores. A step from the trace of a client program is attributed to no node, because that client
+// is not part of the displayed cluster.
 func (v *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recordedStep {
 	converted := recordedStep{Step: *step}
 	converted.Effects = nil
@@ -113,8 +114,8 @@ func (v *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recorde
 	return converted
 }
 
-// replayStep executes a recorded step in w. The world's network and disks are not used: the
-// recorded event goes directly to the node.
+// replayStep executes the recorded step with the given number in w. It bypasses the simulated
+// network and disks, and gives the recorded event directly to the node.
 func (v *RecordedRun) replayStep(w *sim.World, number int, result *sim.Step) {
 	stored := &v.steps[number-1]
 	*result = stored.Step

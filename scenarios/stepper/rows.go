@@ -35,14 +35,16 @@ func FormatTime(d time.Duration) string {
 	return fmt.Sprintf("%d.%03ds", d/time.Second, d%time.Second/time.Millisecond)
 }
 
+// The sizes for caching the rows of the space-time diagram, each of which describes one step.
 const (
-	// maxCachedRows is the number of rows at which a Tree clears its cache of rows.
+	// maxCachedRows is the number of cached diagram rows at which the cache is cleared.
 	maxCachedRows = 4096
-	// rowsPerBlock is the number of consecutive rows that a Tree computes in one replay.
+	// rowsPerBlock is the number of consecutive diagram rows that are computed in one replay.
 	rowsPerBlock = 64
 )
 
-// Rows returns the rows of the current branch from step first to step last, as far as they exist.
+// Rows returns the space-time diagram's rows for the steps of the current run numbered first
+// through last, as far as these exist.
 func (t *Tree) Rows(first, last int) (rows []Row) {
 	for step := max(first, 1); step <= min(last, t.StepCount()); step++ {
 		rows = append(rows, t.Row(step))
@@ -50,7 +52,7 @@ func (t *Tree) Rows(first, last int) (rows []Row) {
 	return rows
 }
 
-// Row returns the row of a step of the current branch.
+// Row returns the description of one step of the current run, as a row of the space-time diagram.
 func (t *Tree) Row(step int) Row {
 	b := t.at.Branch
 	if _, cached := t.rowCache[Position{b, step}]; !cached {
@@ -65,11 +67,12 @@ func (t *Tree) Row(step int) Row {
 	return t.rowCache[Position{b, step}]
 }
 
-// AllRows replays the branch and yields the row of every step.
+// AllRows replays this run and yields a description of every step, as a row of the space-time
+// diagram.
 func (b *Branch) AllRows() iter.Seq[Row] { return b.replayRows(b.worldAt(0), 1, b.Len()) }
 
-// replayRows executes the steps from first to last in w, which must be the world just before
-// step first, and yields their rows.
+// replayRows executes the steps numbered first through last in w, and yields a diagram row that
+// describes each. w must be the cluster's state just before these steps.
 func (b *Branch) replayRows(w *sim.World, first, last int) iter.Seq[Row] {
 	return func(yield func(Row) bool) {
 		narrator := narrate.Of(w.Setup())
@@ -83,7 +86,7 @@ func (b *Branch) replayRows(w *sim.World, first, last int) iter.Seq[Row] {
 	}
 }
 
-// newRow describes a step that has just been replayed.
+// newRow returns the diagram row that describes a step which has just been replayed.
 func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) Row {
 	if f := step.Fault; f != nil && f.Kind == sim.HealLinks && f.Cut != "" {
 		// The name of a partition means nothing to readers, so list its links instead.
@@ -96,8 +99,9 @@ func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) 
 	return row
 }
 
-// CausalPast returns the set of steps between first and last that happened before the given step
-// in Lamport's sense, together with that step itself.
+// CausalPast returns the set of steps that happened before a given step in Lamport's sense,
+// together with that step itself. The parameter of is that step's number. Only the steps numbered
+// first through last are considered.
 func (b *Branch) CausalPast(of, first, last int) map[int]bool {
 	past := map[int]bool{}
 	if of < 1 || of > b.Len() {
@@ -123,14 +127,15 @@ func (b *Branch) CausalPast(of, first, last int) map[int]bool {
 	return past
 }
 
-// clone returns a copy of the branch that another goroutine can replay without a data race.
+// clone returns a copy of this run that another goroutine can replay without a data race.
 func (b *Branch) clone() *Branch {
 	clone := *b
 	clone.snapshots.worlds = slices.Clone(b.snapshots.worlds)
 	return &clone
 }
 
-// CloneCurrent returns a tree with only the current branch and position, for use by another goroutine.
+// CloneCurrent returns a copy of t that has only the run and the position that the user is viewing,
+// for use by another goroutine.
 func (t *Tree) CloneCurrent() *Tree {
 	b := t.at.Branch.clone()
 	if b.Parent != nil {
@@ -143,10 +148,10 @@ func (t *Tree) CloneCurrent() *Tree {
 	return clone
 }
 
-// Search returns the steps of the current branch that match every word of a query, in ascending
-// order and ignoring case. The word node:NAME matches the steps of a node, type:NAME a type of
-// message, a timer or a kind of step, and key:NAME a key. Any other word must occur in the text
-// that the user sees, which render produces. Search returns an error only if ctx is cancelled.
+// Search returns the steps of the current run that match every word of a query, in ascending order
+// and ignoring case. The word node:NAME matches the steps of a node, type:NAME a type of message, a
+// timer or a kind of step, and key:NAME a key. Any other word must occur in the text that the user
+// sees, which the function render produces. Search returns an error only if ctx is cancelled.
 func (t *Tree) Search(ctx context.Context, query string, render func(i18n.Message) string) (steps []int, err error) {
 	words, setup := strings.Fields(strings.ToLower(query)), t.World().Setup()
 	for row := range t.at.Branch.AllRows() {
@@ -160,7 +165,8 @@ func (t *Tree) Search(ctx context.Context, query string, render func(i18n.Messag
 	return steps, ctx.Err()
 }
 
-// matches reports whether the row matches one lower-case word of a query for Tree.Search.
+// matches reports whether the step that this row describes matches one lower-case word of a search
+// query.
 func (r *Row) matches(word string, setup *sim.Setup, render func(i18n.Message) string) bool {
 	if node, ok := strings.CutPrefix(word, "node:"); ok {
 		return strings.EqualFold(setup.Name(r.Node), node) || strings.EqualFold(setup.Name(r.From), node)

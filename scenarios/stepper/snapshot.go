@@ -6,31 +6,33 @@ import (
 	"quorumlab/sim"
 )
 
-// Limits on the memory for snapshots.
+// Limits on the memory for snapshots, the copies of a cluster's state from which the steps of a run
+// are replayed.
 const (
-	// maxSnapshots is the number of worlds that one branch keeps at most.
+	// maxSnapshots is the most copies of the cluster's state that are kept for one run.
 	maxSnapshots = 64
-	// maxBranchesWithSnapshots is the number of recently viewed branches that keep their snapshots.
+	// maxBranchesWithSnapshots is the number of recently viewed runs that keep their snapshots.
 	maxBranchesWithSnapshots = 3
 	// minSnapshotSpacing is the smallest number of steps between two snapshots.
 	minSnapshotSpacing = 256
 )
 
-// snapshots holds copies of a run's world at regular intervals. worlds[i] is the world after
-// i*spacing steps, or nil if it was discarded. worlds[0] is never discarded.
+// snapshots holds copies of the cluster's state at regular intervals of a run, so that any step can
+// be reached by a short replay. worlds[i] is the state after i*spacing steps, or nil if it was
+// discarded. worlds[0] is never discarded.
 type snapshots struct {
 	worlds  []*sim.World
 	spacing int
 }
 
-// newSnapshots returns the snapshots of a run that has only its initial world so far.
+// newSnapshots returns a list of snapshots that so far holds only the cluster's initial state.
 func newSnapshots(start *sim.World) snapshots {
 	return snapshots{[]*sim.World{start}, minSnapshotSpacing}
 }
 
-// keepIfDue stores a copy of w, the world after the given step, if a snapshot belongs at that step
-// and is missing. If there are then more than maxSnapshots, it drops every second one and doubles
-// the spacing.
+// keepIfDue stores a copy of w, the cluster's state after the given step, if a snapshot belongs at
+// that step and is missing. If there are then more than maxSnapshots, it drops every second one and
+// doubles the spacing.
 func (s *snapshots) keepIfDue(step int, w *sim.World) {
 	switch i := step / s.spacing; {
 	case step%s.spacing != 0:

@@ -16,8 +16,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Source is where the runs of a Tree come from: a scenario with a seed, a trace of the model
-// checker, or the traces of real nodes.
+// Source is where the runs that the stepper shows come from: a scenario with a seed, a trace of the
+// model checker, or the traces of real nodes.
 type Source struct {
 	// Lab provides the protocols and the library of scenarios.
 	Lab *scenarios.Lab
@@ -29,7 +29,8 @@ type Source struct {
 	Mutant string
 	// Refine enables the check of each step against the protocol's specification.
 	Refine bool
-	// Interventions holds, by the name of a run, the interventions that a trace recorded for it.
+	// Interventions holds, by the name of a run, the user's manual actions that a trace recorded
+	// for it.
 	Interventions map[string][]trace.Intervention
 	// Model is the model checker's run, or nil.
 	Model *ModelRun
@@ -51,7 +52,8 @@ func (s *Source) Title() i18n.Message {
 	return i18n.First(s.title, i18n.Plain(s.Scenario.Title), i18n.Plain(s.Scenario.Name))
 }
 
-// Describe returns what determines the runs: the seed, the model's parameters, or "real nodes".
+// Describe returns a short text that says where the runs come from: the simulator's seed, the model
+// checker's parameters, or "real nodes".
 func (s *Source) Describe() i18n.Message {
 	switch {
 	case s.Recorded != nil:
@@ -62,8 +64,8 @@ func (s *Source) Describe() i18n.Message {
 	return i18n.New("stepper.source.seed", "Seed", s.Seed)
 }
 
-// ErrImpossible is returned for an intervention that cannot be made at its position, such as
-// the delivery of a message that is not in flight.
+// ErrImpossible is returned for a manual action of the user that is not possible at the chosen
+// step, such as the delivery of a message that is not in flight.
 var ErrImpossible = errors.New("the intervention is not possible at this step")
 
 // The errors that give a more specific reason for ErrImpossible.
@@ -76,9 +78,9 @@ var (
 // with the square of the number of nodes.
 const maxNodes = 500
 
-// Execute runs a branch from Tree.NewBranch from its first step, and returns it. It may be called
-// on another goroutine than the Tree's. The error is ErrImpossible if the last intervention had no
-// effect; other errors come from the scenario or from ctx.
+// Execute executes a run that Tree.NewBranch has created, from its first step to its last, and
+// returns b. It may be called on a background goroutine. The error is ErrImpossible if the user's
+// last intervention had no effect; other errors come from the scenario or from ctx.
 func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
 	s := b.source
 	switch {
@@ -105,14 +107,15 @@ func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
 	return b, b.locateFork(execution.Interventions())
 }
 
-// runOptions returns the options for executing one of the source's runs with the given
-// interventions.
+// runOptions returns the options for simulating one of the scenario's runs with the given manual
+// actions of the user.
 func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// locateFork sets the fork of a new branch to the step at which its last intervention was actually
-// applied. It returns ErrImpossible if that intervention was not applied.
+// locateFork records the step at which a newly executed run departs from its parent, which is where
+// the user's last intervention was actually applied. done holds the results of all interventions.
+// It returns ErrImpossible if the last one was not applied.
 func (b *Branch) locateFork(done []nemesis.InterventionResult) error {
 	switch {
 	case b.Parent == nil: // A trace may contain interventions that had no effect.
@@ -127,8 +130,8 @@ func (b *Branch) locateFork(done []nemesis.InterventionResult) error {
 	return nil
 }
 
-// minStepsOf returns the number of steps that an intervention takes at least: 0 if it only cancels
-// or delays a future event, and otherwise 1.
+// minStepsOf returns the least number of steps that a manual action of the user adds to a run: 0 if
+// it only cancels or delays a future event, and otherwise 1.
 func minStepsOf(d *trace.Intervention) int {
 	if d.Cancel != 0 || d.Delay != nil {
 		return 0
@@ -136,14 +139,14 @@ func minStepsOf(d *trace.Intervention) int {
 	return 1
 }
 
-// interventionsUpTo returns those of the branch's interventions that have taken effect after the
-// given step.
+// interventionsUpTo returns those of the user's manual actions in this run that have taken effect
+// by the end of the given step.
 func (b *Branch) interventionsUpTo(step int) []trace.Intervention {
 	return slices.DeleteFunc(slices.Clone(b.Interventions), func(d trace.Intervention) bool { return int(d.After)+minStepsOf(&d) > step })
 }
 
-// Save writes branch b as a trace that the replay command accepts. It may be called on another
-// goroutine than the Tree's.
+// Save writes run b as a trace that the replay command accepts. It may be called on a background
+// goroutine.
 func (s *Source) Save(ctx context.Context, b *Branch, w io.Writer) error {
 	switch {
 	case s.Model != nil:
@@ -157,9 +160,9 @@ func (s *Source) Save(ctx context.Context, b *Branch, w io.Writer) error {
 	return err
 }
 
-// NewTraceSource returns the Source for a trace of the simulator, and the names of the runs in the
-// trace. It returns an error unless the sections of the trace are different runs of one scenario
-// with one seed.
+// NewTraceSource prepares a trace of the simulator for viewing in the stepper, and also returns the
+// names of the runs in the trace. It returns an error unless these are different runs of one
+// scenario with one seed.
 func NewTraceSource(lab *scenarios.Lab, r io.Reader) (*Source, []string, error) {
 	var headers []trace.Header
 	reader := trace.NewReader(r)

@@ -11,7 +11,8 @@ import (
 // StepKind classifies steps for diagrams, in which each kind has its own glyph.
 type StepKind string
 
-// The kinds of step. The catalogues explain each under "stepper.legend." and its value.
+// The kinds of step. The legend's text for each has the message ID "stepper.legend." followed by
+// the constant's value.
 const (
 	StepReceive    StepKind = "receive"    // A node receives a message, or learns of a broken connection.
 	StepTimer      StepKind = "timer"      // A timer fires.
@@ -38,6 +39,7 @@ func StepKinds() []StepKind {
 	}
 }
 
+// stepGlyphs holds the symbol for each kind of step in the space-time diagram.
 var stepGlyphs = map[StepKind]rune{
 	StepReceive: '●', StepLoss: '○', StepDuplicate: '⧉', StepCorrupt: '≁', StepDisconnect: '╫',
 	StepInvoke: '?', StepRequest: '◆', StepResponse: '◇', StepTimer: '◷', StepFsync: '■',
@@ -50,7 +52,8 @@ func (k StepKind) Glyph() rune { return stepGlyphs[k] }
 // Describe returns the legend's explanation of this kind of step.
 func (k StepKind) Describe() i18n.Message { return i18n.New("stepper.legend." + string(k)) }
 
-// stepKindOfChoice maps the simulator's choices to kinds of step. Branch.outline refines the result.
+// stepKindOfChoice maps each kind of simulator event to the kind of step that a diagram shows for
+// it. Branch.outline corrects the cases that depend on more than the event's kind.
 var stepKindOfChoice = map[sim.Kind]StepKind{
 	sim.Deliver: StepReceive, sim.Drop: StepLoss, sim.Duplicate: StepDuplicate, sim.Corrupt: StepCorrupt, sim.Break: StepDisconnect,
 	sim.Fire: StepTimer, sim.Sync: StepFsync, sim.FailSync: StepCrash, sim.Crash: StepCrash, sim.Restart: StepStart,
@@ -69,7 +72,8 @@ type Outline struct {
 	Cause int
 }
 
-// outline computes the Outline of a step from its record.
+// outline returns the kind of a step, the nodes that take part and the step that caused it, without
+// replaying the step.
 func (b *Branch) outline(step int) Outline {
 	record := b.steps.at(step)
 	if record.fault != nil {
@@ -103,8 +107,9 @@ func (b *Branch) outline(step int) Outline {
 	return o
 }
 
-// lastReplyBetween returns the last step between the steps request and response in which the
-// node replied to a client. If there is none, it returns request.
+// lastReplyBetween finds the step that produced a response. It returns the last step, between those
+// numbered request and response, in which the node replied to a client. If there is none, it
+// returns request.
 func (b *Branch) lastReplyBetween(request, response int, node protocols.NodeID) int {
 	for step := response - 1; step > request; step-- {
 		if record := b.steps.at(step); record.node == node && record.replied {

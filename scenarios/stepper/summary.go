@@ -12,28 +12,32 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// SummaryRow is one row of the table of nodes: one field or key, with its value on every node.
+// SummaryRow is one row of the table that shows the nodes side by side. It holds one field, such as
+// the term, or one key of the store, with its value on every node.
 type SummaryRow struct {
 	// Name is the name of the field or key.
 	Name i18n.Message
-	// Values holds the value on each node, which is empty if the node is down. For an abstract
-	// model it has a single element.
+	// Values holds the value on each node, which is empty if the node is down. For a model without
+	// real protocol nodes it has a single element.
 	Values []i18n.Message
 	// Changed[i] is true if the last step changed Values[i].
 	Changed []bool
 }
 
+// The layout of the table that shows the nodes side by side. Its rows are fields that the protocol
+// selects, such as the role, and keys of the store.
 const (
-	// maxSummaryKeys is the number of keys that get a row in the table of nodes. It is doubled
-	// if the protocol has no summary fields.
+	// maxSummaryKeys is the number of the store's keys that get a row in the table of node states.
+	// It is doubled if the protocol selects no fields to show.
 	maxSummaryKeys = 4
-	// fieldsBeforeKeys is the number of the protocol's summary fields that precede the keys, so
-	// that the keys are still visible on a small screen.
+	// fieldsBeforeKeys is the number of protocol fields that precede the store's keys in the table
+	// of node states, so that the keys are still visible on a small screen.
 	fieldsBeforeKeys = 3
 )
 
-// Summary returns the table of nodes at the current position: the protocol's summary fields, the
-// values of the first keys that clients use, and what each node is waiting for.
+// Summary returns the table that shows the nodes side by side at the current step. Its rows are the
+// fields that the protocol selects, such as the role, the values of the first keys that clients
+// use, and what each node is waiting for.
 func (t *Tree) Summary() []SummaryRow {
 	w := t.World()
 	if state, ok := w.Nodes[0].Node.(*abstractState); ok {
@@ -56,8 +60,8 @@ func (t *Tree) Summary() []SummaryRow {
 	return append(slices.Insert(fieldRows, min(len(fieldRows), fieldsBeforeKeys), keyRows...), t.waitingRow())
 }
 
-// summaryTerm returns the message for the name or value of a summary field, such as "role" or
-// "follower". A term that the catalogues lack is shown as it is.
+// summaryTerm returns the translatable form of a word in the table of node states, such as "role"
+// or "follower". A word without a translation is shown as it is.
 func summaryTerm(english string) i18n.Message {
 	if english == "" || english == narrate.None {
 		return i18n.Plain(english)
@@ -65,12 +69,13 @@ func summaryTerm(english string) i18n.Message {
 	return i18n.Lookup("stepper.term."+strings.ReplaceAll(english, " ", "-"), english)
 }
 
-// timerName returns the message for the name of a timer.
+// timerName returns the name of a timer as translatable text.
 func timerName(timer protocols.Timer) i18n.Message {
 	return i18n.Lookup("stepper.timer."+strings.ReplaceAll(timer.Name, " ", "-"), timer.Name)
 }
 
-// abstractSummary returns a row for each variable or process of an abstract model.
+// abstractSummary returns the table of the current state for a model without real protocol nodes.
+// It has a row for each of the model's variables or processes.
 func (t *Tree) abstractSummary(state *abstractState) (rows []SummaryRow) {
 	previous := t.PreviousWorld()
 	for _, name := range slices.Sorted(maps.Keys(state.State)) {
@@ -81,7 +86,8 @@ func (t *Tree) abstractSummary(state *abstractState) (rows []SummaryRow) {
 	return rows
 }
 
-// summaryRow returns the row that shows valueOf for every node that is up.
+// summaryRow returns a row for the table of node states, with the result of valueOf for every node
+// that is up.
 func (t *Tree) summaryRow(name i18n.Message, valueOf func(protocols.Node) i18n.Message) SummaryRow {
 	valueIn := func(w *sim.World, i int) i18n.Message {
 		if i >= len(w.Nodes) || w.Nodes[i].Node == nil {
@@ -101,8 +107,8 @@ func (t *Tree) summaryRow(name i18n.Message, valueOf func(protocols.Node) i18n.M
 	return row
 }
 
-// waitingRow returns the row that shows what each node is waiting for. Only a crash counts as a
-// change of this row.
+// waitingRow returns the row, in the table of node states, that shows what each node is waiting
+// for. A value in it is highlighted as changed only when the node crashes.
 func (t *Tree) waitingRow() SummaryRow {
 	w, previous := t.World(), t.PreviousWorld()
 	row := SummaryRow{Name: i18n.New("stepper.waiting.title"), Changed: make([]bool, len(w.Nodes))}
@@ -129,7 +135,8 @@ func (t *Tree) describeWaiting(cell *sim.Machine) i18n.Message {
 	return i18n.New("stepper.waiting.timer", "Timer", timerName(next.Timer))
 }
 
-// summaryKeys returns the keys that get a row: the first, in sorted order, that the clients use.
+// summaryKeys returns the keys of the store that the table of node states shows: the first few, in
+// sorted order, that the clients use.
 func summaryKeys(w *sim.World) []string {
 	var commands []protocols.Command
 	for i := range w.Clients {
@@ -192,7 +199,8 @@ func (t *Tree) NodeStatus(node protocols.NodeID) NodeStatus {
 	return ""
 }
 
-// maxFieldLength is the number of characters that NodeState shows of one field.
+// maxFieldLength is the most characters of one field's value that are shown in the full listing of
+// a node's state.
 const maxFieldLength = 1000
 
 // NodeState returns a line "path: value" for each non-zero field of a node at the current

@@ -10,8 +10,9 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Tree holds all branches that have been executed from one Source, and the user's position on
-// one of them.
+// Tree holds the runs that the stepper has executed for one scenario or trace, and the step that
+// the user is viewing. They form a tree because each intervention of the user, such as a crash,
+// makes a new run branch off an existing one.
 type Tree struct {
 	// Source is where the runs come from.
 	*Source
@@ -20,16 +21,16 @@ type Tree struct {
 
 	branches       []*Branch
 	at             Position
-	undoStack      []Position // back holds the positions that Undo returns to.
-	redoStack      []Position // forth holds the positions that Redo returns to.
-	plannedRuns    []*Branch  // roots has each run of the scenario as planned, or nil if it has not been executed.
-	recentBranches []*Branch  // viewed lists the branches that keep their snapshots, the current one last.
+	undoStack      []Position // the positions that Undo returns to
+	redoStack      []Position // the positions that Redo returns to
+	plannedRuns    []*Branch  // each of the scenario's runs without interventions, or nil if not yet executed
+	recentBranches []*Branch  // the runs that keep their snapshots, the current one last
 	worlds         worldCache
 	rowCache       map[Position]Row
 }
 
-// NewTree executes the source's run with the given index, and returns a Tree that is positioned at
-// the start of that run.
+// NewTree executes the source's run with the given index, and returns a Tree that holds it,
+// positioned at its start.
 func NewTree(ctx context.Context, source *Source, run int) (*Tree, error) {
 	t := &Tree{Source: source, Marks: map[string]Position{}, plannedRuns: make([]*Branch, len(source.Scenario.Runs))}
 	root, err := t.ExecuteRun(ctx, run)
@@ -49,9 +50,9 @@ func NewCheckedTree(ctx context.Context, source *Source, run int) (*Tree, error)
 	return t, t.Branch().Check(ctx)
 }
 
-// ExecuteRun executes the scenario's run with the given index, with the interventions that the
-// source has for it. It does not change the tree; pass the result to Enter. If the run is already
-// in the tree, ExecuteRun returns the existing branch.
+// ExecuteRun executes the scenario's run with the given index, including any user interventions
+// that a loaded trace recorded for it. It does not change t; pass the result to Enter. If the run
+// has been executed before, ExecuteRun returns that result.
 func (t *Tree) ExecuteRun(ctx context.Context, run int) (*Branch, error) {
 	if t.plannedRuns[run] != nil {
 		return t.plannedRuns[run], nil
@@ -60,15 +61,16 @@ func (t *Tree) ExecuteRun(ctx context.Context, run int) (*Branch, error) {
 	return (&Branch{source: t.Source, runIndex: run, Name: name, Interventions: slices.Clone(t.Interventions[name])}).Execute(ctx)
 }
 
-// NewBranch returns a branch that leaves position p with an intervention. The branch has no steps
-// until Branch.Execute is called, and is not part of the tree until it is passed to Enter.
+// NewBranch returns a new run that follows an existing one up to position p, and then applies a
+// manual action of the user. The run has no steps until Branch.Execute is called, and is not part
+// of t until it is passed to Enter.
 func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
 	intervention.After = uint64(p.Step)
 	return &Branch{source: t.Source, runIndex: p.Branch.runIndex, Parent: p.Branch, Fork: p.Step, Interventions: append(p.Branch.interventionsUpTo(p.Step), intervention)}
 }
 
-// Enter adds an executed branch to the tree if it is new, and moves to it: to the start of a run as
-// planned, or to just after the last intervention.
+// Enter switches to an executed run, and adds it to t if it is new. It moves to just after the
+// user's last intervention in that run, or to the start if there is none.
 func (t *Tree) Enter(b *Branch) {
 	if t.at.Branch != nil {
 		t.undoStack, t.redoStack = append(t.undoStack, t.at), nil
@@ -79,9 +81,9 @@ func (t *Tree) Enter(b *Branch) {
 	t.GoTo(Position{b, b.resumeStep})
 }
 
-// addBranch names a new branch and adds it to the tree. If the user intervenes again without having
-// looked beyond the previous intervention, the new branch replaces its parent and keeps the name.
-// Otherwise it gets the first free name "branch N".
+// addBranch names a run that an intervention of the user has created, and adds it to t. If the user
+// intervenes again without having looked beyond the previous intervention, the new run replaces its
+// parent and keeps the name. Otherwise it gets the first free name "branch N".
 func (t *Tree) addBranch(b *Branch) {
 	switch p := b.Parent; {
 	case p == nil:
@@ -97,11 +99,12 @@ func (t *Tree) addBranch(b *Branch) {
 	t.branches = append(t.branches, b)
 }
 
-// Runs returns the branch of each of the scenario's runs as planned, or nil for a run that has not
-// been executed.
+// Runs returns each of the scenario's runs without the user's variations. An element is nil if that
+// run has not been executed yet.
 func (t *Tree) Runs() []*Branch { return t.plannedRuns }
 
-// Hash returns the FNV-1a hash of the canonical encoding of the world at the current position.
+// Hash returns the FNV-1a hash of the canonical encoding of the cluster's state at the current
+// step.
 func (t *Tree) Hash() uint64 {
 	if v := &t.worlds; v.hashAt != t.at {
 		hash, state := fnv.New64a(), t.World().Setup().Codec.Canonical(t.World().State)
@@ -111,8 +114,8 @@ func (t *Tree) Hash() uint64 {
 	return t.worlds.hash
 }
 
-// CachedHash returns the result of Hash if it is already known or the world is small. Otherwise ok
-// is false, because hashing a large world takes a few milliseconds.
+// CachedHash returns the hash of the cluster's current state if it is already known or the state is
+// small. Otherwise ok is false, because hashing a large state takes a few milliseconds.
 func (t *Tree) CachedHash() (hash uint64, ok bool) {
 	if t.worlds.hashAt != t.at && t.worlds.encodedSize > maxQuickHashBytes {
 		return 0, false
@@ -123,10 +126,12 @@ func (t *Tree) CachedHash() (hash uint64, ok bool) {
 // NodeNames returns the names of the nodes, in the order of their IDs.
 func (t *Tree) NodeNames() []string { return t.World().Setup().Names }
 
-// World returns the world at the current position. The caller must not modify it.
+// World returns the state of the cluster at the step that the user is viewing. The caller must not
+// modify it.
 func (t *Tree) World() *sim.World { return t.worlds.moveTo(t.at).after }
 
-// PreviousWorld returns the world one step before the current position, or nil at the start.
+// PreviousWorld returns the state of the cluster one step before the one that the user is viewing,
+// or nil at the start of the run.
 func (t *Tree) PreviousWorld() *sim.World { return t.worlds.moveTo(t.at).before }
 
 // LastStep returns the step that led to the current position, or nil at the start.

@@ -28,20 +28,20 @@ func (c *cached[K, V]) get(key K, compute func() V) V {
 	return c.value
 }
 
-// Inbox returns the result of Tree.Inbox, which is cached until the position changes. The caller
-// must not modify it.
+// Inbox returns the events that are pending at the current step, such as messages in flight and
+// timers. The result is cached until the position changes, and the caller must not modify it.
 func (c *Controller) Inbox() []InboxItem { return c.inbox.get(c.Tree.Position(), c.Tree.Inbox) }
 
-// Summary returns the result of Tree.Summary, which is cached until the position changes. The
-// caller must not modify it.
+// Summary returns the table that shows the main fields of all nodes at the current step. The result
+// is cached until the position changes, and the caller must not modify it.
 func (c *Controller) Summary() []SummaryRow { return c.summary.get(c.Tree.Position(), c.Tree.Summary) }
 
 // Filter returns the current query, which is "" if all steps are shown, and the steps that match it.
 func (c *Controller) Filter() (query string, steps []int) { return c.filter, c.filteredSteps }
 
-// Baseline returns the position that Changes compares with, and a heading that names it. It is
-// the previous step, which is -1 at the start, unless the user chose a mark or another branch.
-// A branch is compared at the same virtual time.
+// Baseline returns the position with which the current state is compared in the list of changes,
+// and a heading that names it. That is the previous step (-1 at the start), unless the user chose a
+// bookmark or another run. Another run is compared at the same virtual time.
 func (c *Controller) Baseline() (Position, i18n.Message) {
 	here := c.Tree.Position()
 	if mark, ok := c.Tree.Marks[c.baseline]; ok {
@@ -53,7 +53,8 @@ func (c *Controller) Baseline() (Position, i18n.Message) {
 	return Position{here.Branch, here.Step - 1}, i18n.New("stepper.baseline.previous-step")
 }
 
-// Changes returns the fields in which the current world differs from the one at the Baseline.
+// Changes returns the fields of the cluster's state that differ from the previous step, or from the
+// bookmark or run that the user chose for comparison.
 func (c *Controller) Changes() []codec.Change {
 	baseline, _ := c.Baseline()
 	if baseline.Step < 0 {
@@ -62,7 +63,8 @@ func (c *Controller) Changes() []codec.Change {
 	return c.changes.get([2]Position{baseline, c.Tree.Position()}, func() []codec.Change { return c.Tree.Difference(baseline) })
 }
 
-// Narration is the scenario's text for the current position.
+// Narration is the commentary or the question that the scenario shows to the reader at the current
+// step.
 type Narration struct {
 	// Text is the narration or question that is shown, or "" if there is none.
 	Text string
@@ -75,7 +77,8 @@ type Narration struct {
 	Prediction string
 }
 
-// Narration returns the scenario's text for the current position.
+// Narration returns the commentary or the question that the scenario shows to the reader at the
+// current step.
 func (c *Controller) Narration() Narration {
 	cue, _ := c.Tree.Branch().CueAt(c.Tree.Step())
 	prediction, answered := c.predictions[c.questionKey(cue)]
@@ -101,7 +104,8 @@ func (c *Controller) StopsPlayback() bool {
 	return c.Tree.Step() == c.Tree.StepCount() || c.NewViolations() != nil || c.Narration().AwaitsPrediction
 }
 
-// CanPreventFault reports whether the command PreventFault is possible at the current position.
+// CanPreventFault reports whether one of the scenario's faults has happened by the current step, so
+// that the user can ask to see the run without it.
 func (c *Controller) CanPreventFault() bool {
 	_, _, faultStep := c.Tree.Branch().PreventLastFault(c.Tree.Step())
 	return faultStep > 0
@@ -117,7 +121,7 @@ type MenuEntry struct {
 	Command Command
 	// Refusal is the reason why the command is impossible, or empty if it is possible.
 	Refusal i18n.Message
-	// IsCurrent is true for the entry that stands for the current branch.
+	// IsCurrent is true for the entry that stands for the run being viewed.
 	IsCurrent bool
 }
 
@@ -134,8 +138,8 @@ func (c *Controller) NodeMenu(command CommandName) (menu []MenuEntry) {
 	return menu
 }
 
-// BranchMenu returns an entry for each run of the scenario, followed by one for each branch that
-// the user has created. The command of a run that has been executed, like that of a branch, keeps
+// BranchMenu returns a menu entry for each run of the scenario, followed by one for each variation
+// that the user has created by intervening. Switching to a run that has already been executed keeps
 // the current step number, so that the user can compare the two.
 func (c *Controller) BranchMenu() []MenuEntry {
 	t := c.Tree
@@ -154,7 +158,8 @@ func (c *Controller) BranchMenu() []MenuEntry {
 	return menu
 }
 
-// describeOutcome returns where the branch forks, how many steps it has and what it violates.
+// describeOutcome summarizes this run for a menu: the step at which the user last intervened, how
+// many steps it has and what it violates.
 func (b *Branch) describeOutcome() i18n.Message {
 	var parts, violated []i18n.Message
 	if b.Parent != nil {
@@ -172,13 +177,14 @@ func (b *Branch) describeOutcome() i18n.Message {
 	return i18n.List(parts...)
 }
 
-// maxExperiments is the number of interventions that the last page of a run suggests.
+// maxExperiments is the number of further experiments, such as crashing a node, that are suggested
+// to the user at the end of a run.
 const maxExperiments = 2
 
-// Ending returns the last page of a simulated run: a sentence that says which guarantees the run
-// gave up, and suggestions for what to do next. A suggestion to crash a node or to cut links has
-// no arguments, which the user has to choose. Both results are empty unless the current position
-// is the end of a simulated run that has been checked.
+// Ending returns what is shown at the end of a simulated run: a sentence that says which guarantees
+// the protocol gave up, and suggestions for what to do next. A suggestion to crash a node or to cut
+// links leaves the nodes for the user to choose. Both results are empty unless the user is at the
+// end of a simulated run that has been checked.
 func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	t := c.Tree
 	if !t.IsSimulated() || t.Step() < t.StepCount() || t.Branch().Result() == nil {

@@ -2,26 +2,27 @@ package stepper
 
 import "quorumlab/sim"
 
-// worldCache holds the worlds before and after the step that led to the current position, so
-// that they are not rebuilt from a snapshot for every frame.
+// worldCache holds the cluster's states before and after the step that the user is viewing, so that
+// they are not rebuilt from a snapshot for every frame.
 type worldCache struct {
 	at            Position
 	before, after *sim.World
 	step          sim.Step // step led from before to after.
-	// checkpoint is the world at checkpointAt, shortly before the recently visited positions. It is kept
-	// because a user who steps back usually keeps stepping back.
+	// checkpoint is the cluster's state at checkpointAt, shortly before the recently visited steps.
+	// It is kept because a user who steps back usually keeps stepping back.
 	checkpoint   *sim.World
 	checkpointAt Position
-	hashAt       Position // hashed is the position that sum and size belong to.
+	hashAt       Position // the position that hash and encodedSize belong to
 	hash         uint64
-	encodedSize  int // size is the length in bytes of the world's canonical encoding.
+	encodedSize  int // the length in bytes of the state's canonical encoding
 }
 
-// maxIncrementalSteps is the longest move forward for which worldCache advances its two worlds in
-// place. For a longer move it rebuilds them from a snapshot.
+// maxIncrementalSteps is the longest move forward for which the cached cluster states are advanced
+// in place. For a longer move they are rebuilt from a snapshot.
 const maxIncrementalSteps = 100
 
-// moveTo updates the cache to position p and returns the cache.
+// moveTo makes the cache hold the cluster's states before and after the step at position p, and
+// returns the cache.
 func (v *worldCache) moveTo(p Position) *worldCache {
 	switch {
 	case v.at == p:
@@ -43,11 +44,12 @@ func (v *worldCache) moveTo(p Position) *worldCache {
 	return v
 }
 
-// checkpointDistance is the number of steps by which worldCache's checkpoint lies before the
-// position for which it was made.
+// checkpointDistance is how many steps before the viewed one an extra copy of the cluster's state
+// is kept, which makes stepping back fast.
 const checkpointDistance = 128
 
-// worldAt returns the same world as Branch.worldAt, but is faster near recently visited positions.
+// worldAt returns a copy of the cluster's state after the given step of run b. It is faster than
+// Branch.worldAt near recently visited steps.
 func (v *worldCache) worldAt(b *Branch, step int) *sim.World {
 	if v.checkpointAt.Branch != b || step < v.checkpointAt.Step || step > v.checkpointAt.Step+2*checkpointDistance {
 		_, kept := b.snapshots.latestUpTo(step)
@@ -57,6 +59,6 @@ func (v *worldCache) worldAt(b *Branch, step int) *sim.World {
 	return b.advance(v.checkpoint, v.checkpointAt.Step, step)
 }
 
-// maxQuickHashBytes is the size of the largest encoded world that can be hashed without delaying a
-// frame.
+// maxQuickHashBytes is the size of the largest encoded cluster state that can be hashed without
+// delaying a frame.
 const maxQuickHashBytes = 64 << 10

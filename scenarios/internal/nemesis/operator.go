@@ -178,7 +178,7 @@ func (o *operator) logRequest(text i18n.Message) {
 	o.nemesis.config.Log(Event{Time: o.nemesis.world.Now, IsRequest: true, Text: text})
 }
 
-// logReply adds the outcome of a membership change or leadership transfer, from the given step, to the
+// logReply adds the outcome of a membership change or a leadership transfer to the
 // run's event log.
 func (o *operator) logReply(step *sim.Step, text i18n.Message) {
 	o.nemesis.config.Log(Event{Time: step.Time, Step: step.Number, Text: text})

@@ -28,8 +28,9 @@ func parse(t testing.TB, document string, overrides []string) (*scenarios.Lab, *
 	return lab, scenario
 }
 
-// Run executes the scenario in a YAML document with seed 1 and measures its cost. It fails the test
-// if a verdict is unexpected. Each override has the form path=value.
+// Run executes the scenario in a YAML document with seed 1, and measures the messages and fsyncs
+// that its operations cost. It fails the test if a verdict is unexpected. Each override has the
+// form path=value.
 func Run(t testing.TB, document string, overrides ...string) *runner.Report {
 	t.Helper()
 	lab, scenario := parse(t, document, overrides)
@@ -43,7 +44,8 @@ func Run(t testing.TB, document string, overrides ...string) *runner.Report {
 	return report
 }
 
-// Cost is like Run for a scenario with one run, and returns the cost of its operations.
+// Cost executes a YAML scenario that has one run, with seed 1, and returns the messages and fsyncs
+// that its operations cost. It fails the test if a verdict is unexpected.
 func Cost(t testing.TB, document string, overrides ...string) cost.Cost {
 	t.Helper()
 	report := Run(t, document, overrides...)
@@ -53,10 +55,11 @@ func Cost(t testing.TB, document string, overrides ...string) cost.Cost {
 	return report.Cost[0].Cost
 }
 
-// Transactions is the number of operations in a scenario from Banking.
+// Transactions is the number of operations in the scenarios that the function Banking returns.
 const Transactions = 10
 
-// Banking returns a YAML scenario without faults, in which a client at the given node repeats one
+// Banking returns a YAML scenario without faults, in which one client repeats one operation on bank
+// accounts. The parameter client names the node at which the client sits, and work is the
 // operation, such as "read: ann". The accounts ann and bob are on n1, kim is on n2, and zoe is on
 // n3.
 func Banking(protocol, client, work string) string {
@@ -80,8 +83,8 @@ type Price struct {
 	Delays int
 }
 
-// Check fails the test unless o is the given number of operations at the price p each. It does not
-// compare message delays if no operation was answered.
+// Check fails the test unless the measurement o covers the given number of operations, each of
+// which cost p. It does not compare message delays if no operation was answered.
 func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	t.Helper()
 	if sent := o.MessageCount(); sent != p.Messages*operations {
@@ -104,9 +107,10 @@ func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	}
 }
 
-// Bench sends up to Transactions commands, which YAML need not be able to express, to the cluster
-// of Banking. The run ends one second after the last. Bench returns their cost, and a line for each
-// message and each fsync in order, such as "1.002s n1→n2" and "1.003s n2".
+// Bench sends commands to the three-node cluster of the function Banking and measures their cost.
+// It is for commands that YAML cannot express, and takes at most Transactions of them. The run ends
+// one second after the last. Bench also returns a line for each message and each fsync in order,
+// such as "1.002s n1→n2" and "1.003s n2".
 func Bench(t testing.TB, protocol, client string, commands []protocols.Command, overrides ...string) (cost.Cost, []string) {
 	t.Helper()
 	lab, scenario := parse(t, Banking(protocol, client, "read: ann"), overrides)
@@ -132,7 +136,8 @@ type ioLog struct {
 	steps   []string
 }
 
-// Observe implements sim.Observer.
+// Observe adds a line for each message and fsync in the step, once the first client request has
+// been made.
 func (f *ioLog) Observe(w *sim.World, step *sim.Step) {
 	f.started = f.started || step.Client.Invoked
 	if !f.started {
