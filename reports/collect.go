@@ -1,154 +1,161 @@
 package reports
 
-import (
-	"context"
-	"fmt"
-	"math"
-	"runtime"
-	"slices"
-	"sync"
-	"time"
-
-	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
-	"quorumlab/scenarios"
-	"quorumlab/scenarios/runner"
-)
-
-// Measurements holds the measurements for the rows of a report.
+// Measurements holds the measurements of every run of a report, before they are aggregated.
 type Measurements struct {
-	rows    []Row
-	models  []Model
-	seeds   []uint64
-	history bool // it is recorded: there are no seeds
+	rows   []Row
+	models []Model
+	seeds  []uint64
+	// isRecorded is true if the rows are recorded histories, which have no seeds.
+	isRecorded bool
 }
 
-// Collect runs all rows with all seeds, on all cores. If the context ends early, the first
-// complete seeds are returned with its error. progress, if not nil, is told how many runs
-// are done, by one goroutine at a time. Equal rows and seeds give equal results, whatever
-// the number of cores.
-func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, of int)) (*Measurements, error) {
-	c := &Measurements{rows: slices.Clone(rows), models: ladderOf(slices.ContainsFunc(rows, Row.transacts))}
+// Seeds returns the seeds for which all runs were completed.
+func (m *Measurements) Seeds() []uint64 { return m.seeds }
+
+// Collect runs each phase of each row with each seed, on all cores. The result does not depend on
+// the number of cores. If ctx ends early, Collect returns the seeds completed so far together with
+// the error. If progress is not nil, it is called after each run, never concurrently.
+func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, total int)) (*Measurements, error) {
+	m := &Measurements{rows: slices.Clone(rows), models: modelHierarchy(slices.ContainsFunc(rows, Row.hasTransactions))}
 	type job struct {
 		row   *Row
 		phase int
 	}
-	var jobs []job // of one seed
-	for r := range c.rows {
-		c.rows[r].samples = make([][]sample, len(rows[r].Phases))
+	var jobs []job // These are repeated for each seed.
+	for r := range m.rows {
+		m.rows[r].samples = make([][]sample, len(rows[r].Phases))
 		for p := range rows[r].Phases {
-			jobs = append(jobs, job{&c.rows[r], p})
+			jobs = append(jobs, job{&m.rows[r], p})
 		}
 	}
-	all := make([]*sample, len(seeds)*len(jobs)) // seed by seed, so that an interrupted report has all rows
-	var lock sync.Mutex
+	samples := make([]*sample, len(seeds)*len(jobs)) // Ordered by seed, so that an interrupted report has all rows.
+	var mu sync.Mutex
 	done := 0
-	err := runner.Parallel(ctx, runtime.GOMAXPROCS(0), uint64(len(all)), func(ctx context.Context, i uint64) error {
+	err := runner.Parallel(ctx, runtime.GOMAXPROCS(0), uint64(len(samples)), func(ctx context.Context, i uint64) error {
 		j, seed := jobs[int(i)%len(jobs)], seeds[int(i)/len(jobs)]
 		phase := j.row.Phases[j.phase]
-		result, err := lab.Execute(ctx, j.row.Scenario, j.row.run(phase), runner.Options{Seed: seed, SkipHash: true, GroundTruth: true, Cost: j.row.costs(phase)})
+		options := runner.Options{Seed: seed, SkipHash: true, GroundTruth: true, Cost: j.row.countsCostIn(phase)}
+		result, err := lab.Execute(ctx, j.row.Scenario, j.row.findRun(phase), options)
 		if err != nil {
 			return fmt.Errorf("%s, %s, seed %d: %w", j.row.ID, phase, seed, err)
 		}
-		s := measured(ctx, result, seed, c.models)
-		if seed != seeds[0] { // the plots show one run
-			s.ops, s.levels = nil, nil
+		s := measureRun(ctx, result, seed, m.models)
+		if seed != seeds[0] { // Only the plots need these, and they show the first seed.
+			s.ops, s.divergence = nil, nil
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		lock.Lock()
-		defer lock.Unlock()
-		if all[i], done = &s, done+1; progress != nil {
-			progress(done, len(all))
+		mu.Lock()
+		defer mu.Unlock()
+		if samples[i], done = &s, done+1; progress != nil {
+			progress(done, len(samples))
 		}
 		return nil
 	})
 	for _, seed := range seeds {
-		if slices.Contains(all[:len(jobs)], nil) {
+		if slices.Contains(samples[:len(jobs)], nil) {
 			break
 		}
 		for i, j := range jobs {
-			j.row.samples[j.phase] = append(j.row.samples[j.phase], *all[i])
+			j.row.samples[j.phase] = append(j.row.samples[j.phase], *samples[i])
 		}
-		c.seeds, all = append(c.seeds, seed), all[len(jobs):]
+		m.seeds, samples = append(m.seeds, seed), samples[len(jobs):]
 	}
-	return c, err
+	return m, err
 }
 
-// Seeds returns the seeds with which everything was run.
-func (c *Measurements) Seeds() []uint64 { return c.seeds }
+// countsCostIn reports whether messages and fsyncs are counted in the named phase of the row.
+func (r *Row) countsCostIn(phase string) bool { return phase == phaseCost || len(r.Phases) == 1 }
 
-// costs reports whether a row's costs are counted in a phase.
-func (r *Row) costs(phase string) bool { return phase == costAt || len(r.Phases) == 1 }
+// hasTransactions reports whether clients run list-append transactions in any phase of the row.
+func (r Row) hasTransactions() bool {
+	return slices.ContainsFunc(r.Phases, func(phase string) bool { return runner.HasTransactions(r.findRun(phase)) })
+}
 
-// Recording is a history from elsewhere.
+// Recording is a history that was read from a file, such as one that Jepsen wrote.
 type Recording struct {
-	Name    string // of its file
+	// Name is the name of the file.
+	Name string
+	// History holds the operations other than transactions.
 	History history.History
-	// Transactions on lists are judged by the levels of isolation instead.
-	Transactions    history.History
-	HasRegisterTxns bool // they write registers, and append to no lists
-	// Initial holds the keys' initial values, Faults the faults that struck.
+	// Transactions holds the transactions, which are checked against the isolation levels.
+	Transactions history.History
+	// HasRegisterTxns is true if the transactions write registers instead of appending to lists.
+	HasRegisterTxns bool
+	// Initial holds the values that the keys had before the first operation.
 	Initial map[string]history.Value
-	Faults  []history.Fault
-	Clock   history.Clock
+	// Faults lists the faults that the file records.
+	Faults []history.Fault
+	// Clock is the unit of the times in the history.
+	Clock history.Clock
 }
 
-// MeasureRecordings measures histories, one row each. Anything only an observer could know stays
-// unknown, as do all timings if a history has no times.
+// recordedSettleTime is how long after the last fault the reads of a recorded history may still
+// disagree under eventual consistency.
+const recordedSettleTime = 2 * time.Second
+
+// MeasureRecordings measures recorded histories, each of which becomes one row. Figures that need
+// the state of the nodes stay unknown, and so do all durations if a history has no times.
 func MeasureRecordings(ctx context.Context, recordings []Recording) (*Measurements, error) {
-	transact := slices.ContainsFunc(recordings, func(r Recording) bool { return r.Transactions != nil })
-	c := &Measurements{models: ladderOf(transact), history: true}
-	for _, recording := range recordings {
-		c.rows = append(c.rows, Row{
-			Configuration: Configuration{ID: recording.Name, Title: recording.Name}, Phases: []string{"recorded"},
-			samples: [][]sample{{recordedSample(ctx, &recording, c.models)}},
+	hasTransactions := slices.ContainsFunc(recordings, func(r Recording) bool { return r.Transactions != nil })
+	m := &Measurements{models: modelHierarchy(hasTransactions), isRecorded: true}
+	for _, r := range recordings {
+		s := r.measure()
+		s.modelResults = r.check(ctx, m.models)
+		m.rows = append(m.rows, Row{
+			Configuration: Configuration{ID: r.Name, Title: i18n.Plain(r.Name)}, Phases: []string{"recorded"}, samples: [][]sample{{s}},
 		})
 	}
-	return c, ctx.Err()
+	return m, ctx.Err()
 }
 
-func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
+// measure returns the availability, latency and staleness that the recorded history shows.
+func (r *Recording) measure() sample {
 	ops := measure.FromHistory(slices.Concat(r.History, r.Transactions))
-	var s sample
+	s := sample{ops: ops}
 	for i := range ops {
-		if ops[i].Side == "" {
-			ops[i].Side = SideAll
-		}
+		ops[i].Side = cmp.Or(ops[i].Side, sideAll)
 		s.end = max(s.end, ops[i].Invoke)
 		if ops[i].Return != history.Never {
 			s.end = max(s.end, ops[i].Return)
 		}
 	}
-	s.windows(ops)
+	s.setWindows(ops)
 	deadline := int64(time.Second)
 	if r.Clock == history.LineNumbers {
-		deadline = math.MaxInt64 / 2 // there are no times to be late by
+		deadline = math.MaxInt64 / 2 // Without times, no operation is late.
 	}
-	var struck []measure.Window
-	quiet := int64(0)
+	var faults []measure.Window
 	for _, f := range r.Faults {
-		struck, quiet = append(struck, measure.Window{From: f.From, To: f.To}), max(quiet, f.To)
+		faults = append(faults, measure.Window{From: f.From, To: f.To})
 	}
-	s.lasting = measure.FaultWindows(struck, deadline, s.end)
-	s.clientSide(ops, deadline)
+	s.faultWindows = measure.FaultWindows(faults, deadline, s.end)
+	s.measureHistory(ops, deadline)
 	if r.Clock == history.LineNumbers {
-		s.latencies, s.rates, s.timeline = nil, [3]*float64{}, nil
+		s.latencies, s.goodput, s.timeline = nil, [3]*float64{}, nil
 		for i := range s.reads {
 			s.reads[i].Age, s.reads[i].SinceLatest = 0, -1
 		}
 	}
-	s.ops = ops
-	model := history.ListAppend()
-	if r.HasRegisterTxns {
-		model = history.RWRegister()
-	}
-	h := newJudged(ctx, r.History, r.Transactions, model, r.Initial, r.Clock)
-	h.FaultsEnd = quiet
-	if r.Transactions == nil {
-		h.linearizable = new(h.inOrder(ctx))
-	}
-	s.verdicts = h.all(ctx, models)
 	return s
+}
+
+// check returns the result of checking the recorded history against each model. The first model
+// must be linearizability.
+func (r *Recording) check(ctx context.Context, models []Model) []checker.ModelResult {
+	h := checker.MixedHistory{
+		KVHistory:    checker.KVHistory{History: r.History, Initial: r.Initial, Search: history.Options{Clock: r.Clock}, SettleTime: int64(recordedSettleTime)},
+		Transactions: r.Transactions, TxnModel: history.ListAppend(),
+	}
+	if r.HasRegisterTxns {
+		h.TxnModel = history.RWRegister()
+	}
+	for _, f := range r.Faults {
+		h.FaultsEnd = max(h.FaultsEnd, f.To)
+	}
+	if r.Transactions == nil { // A linearizable history needs no search for a sequential order.
+		h.Linearizable = &checkModels(ctx, h, models[:1])[0]
+	}
+	return checkModels(ctx, h, models)
 }

@@ -1,7 +1,17 @@
-// Package reports derives from the figures of a run the trade-off that it made: which
-// requests were answered on which side, and what was given up for that. Nothing is
-// claimed about a protocol in general; every statement was measured in the run at hand.
+// Package reports compares protocols by what they give up under the same faults, in the terms of
+// CAP and PACELC. Every statement in a report comes from its runs; none is a claim about a protocol
+// in general. The package only aggregates: verdicts come from package checker, and measurements
+// from checker/measure.
 //
-// It only reads the results of scenarios, and may import scenarios, scenarios/spec,
-// checker/… and sim/trace.
+// A report is made in four steps:
+//
+//  1. [ComparisonRows] or [ScenarioRows] chooses the configurations, which are the report's rows.
+//  2. [Collect] runs each phase of each row with each seed. [MeasureRecordings] reads recorded
+//     histories instead.
+//  3. [Measurements.Summarize] aggregates the runs into a [Report].
+//  4. [Measurements.Write] writes the report as HTML, Markdown, JSON and JUnit XML, with plots and
+//     with a trace of each counterexample.
+//
+// All text is built from the messages in sim/render/*/report.yaml, and is rendered in the report's
+// language when a file is written.
 package reports

@@ -1,167 +1,152 @@
 package reports
 
-import (
-	"fmt"
-	"slices"
-
-	"quorumlab/checker/history"
-)
-
-// section is a part of a report. Markdown and HTML both render the same list of sections; each
-// shows the fields that are set, in this order.
+// section is one part of a report's page. The Markdown and HTML writers render the same list of
+// sections, and omit the fields that are empty.
 type section struct {
-	Level       int // of the heading
-	Title, Text string
-	// Columns and Rows are a table; Note then says what the columns are.
-	Columns []string
-	Rows    [][]string
-	Plot    *Plot
-	Note    string
-	Items   []string
-	Code    string
-	Links   []link
-	// Class is violation, bug, ladder or detail; detail marks long tables omitted in print.
+	// Level is the level of the heading, from 1 to 3.
+	Level int
+	// Title is the heading, and Text is the paragraph below the heading.
+	Title, Text i18n.Message
+	// Columns and Rows are the header and the cells of a table.
+	Columns []i18n.Message
+	Rows    [][]i18n.Message
+	Plot    *plot
+	// Note is a caption in small print below the table or plot.
+	Note i18n.Message
+	// Items is a bulleted list.
+	Items []i18n.Message
+	// Code is a command line.
+	Code  string
+	Links []link
+	// Class is the CSS class: "violation", "bug", "models", or "detail" for tables that are not printed.
 	Class string
 }
 
-type link struct{ Text, To string }
+// link is a hyperlink to another file in the report's folder.
+type link struct {
+	Text i18n.Message
+	Path string
+}
 
-// sections returns the report in its language: the answer first, then the evidence, then the details.
-func (r *Report) sections(plots []Plot) []section {
-	all := []section{r.heading()}
-	for _, bug := range r.Bugs {
-		all = append(all, section{Text: "✗ Bug in the lab: " + bug + ".", Class: "bug"})
+// sections returns the content of the report's page: first the summary, then the violations,
+// explanations and plots, and last the detailed tables.
+func (r *Report) sections(plots []plot) ([]section, error) {
+	models, err := r.modelTable()
+	if err != nil {
+		return nil, err
 	}
-	sentences := section{Level: 2, Title: "In one sentence"}
-	why := []section{{Level: 2, Title: "Why"}}
+	all := []section{r.titleSection()}
+	for _, bug := range r.Bugs {
+		all = append(all, section{Text: i18n.New("report.bug.notice", "Bug", bug), Class: "bug"})
+	}
+	tradeoffs := section{Level: 2, Title: i18n.New("report.heading.tradeoffs")}
+	explanations := []section{{Level: 2, Title: i18n.New("report.heading.explanations")}}
 	for i := range r.Rows {
 		row := &r.Rows[i]
-		sentences.Items = append(sentences.Items, fmt.Sprintf("%s (%s): %s", row.Title, row.PACELC.Label, row.Tradeoff))
-		why = append(why, section{Level: 3, Title: row.Title, Text: row.About, Items: append([]string{row.PACELC.Label + ": " + row.PACELC.Why + "."}, row.Why...)})
+		tradeoffs.Items = append(tradeoffs.Items, i18n.New("report.row-tradeoff", "Row", row.Title, "Label", row.PACELC.Label, "Tradeoff", row.Tradeoff))
+		items := append([]i18n.Message{i18n.New("report.definition", "Term", row.PACELC.Label, "Text", row.PACELC.Reason)}, row.Explanations...)
+		explanations = append(explanations, section{Level: 3, Title: row.Title, Text: row.Description, Items: items})
 	}
-	all = append(all, r.headline(), section{Note: legend}, sentences)
-	all = append(append(all, r.violations()...), why...)
+	all = append(all, r.overviewTable(), section{Note: i18n.New("report.note.legend")}, tradeoffs)
+	all = slices.Concat(all, r.violationSections(), explanations)
 	if len(plots) > 0 {
-		all = append(all, section{Level: 2, Title: "Plots"})
+		all = append(all, section{Level: 2, Title: i18n.New("report.heading.plots")})
 	}
 	for i, p := range plots {
-		all = append(all, section{Level: 3, Title: p.Title, Plot: &plots[i], Note: p.Note})
+		all = append(all, section{Level: 3, Title: p.Title, Plot: &plots[i], Note: p.Caption})
 	}
-	all = append(all, r.ladder(), section{Level: 2, Title: "Phase by phase", Note: "These tables are not printed; report.html and report.md have them."})
-	again := section{Level: 2, Title: "How to reproduce it", Text: "Version of the program: " + r.Code + ".", Code: r.Command}
-	if !r.Recorded {
-		again.Note = fmt.Sprintf("%d steps were simulated. The same seeds give the same bytes. Run the `quorumlab step` commands in the folder of this report.", r.Steps)
-		again.Columns = []string{"row", "protocol", "parameters", "scenario"}
-		for i := range r.Rows {
-			again.Rows = append(again.Rows, []string{r.Rows[i].Title, r.Rows[i].Protocol, r.Rows[i].Parameters, r.Rows[i].File})
-		}
-	}
-	for _, t := range r.tables() {
+	all = append(all, models, section{Level: 2, Title: i18n.New("report.heading.details"), Note: i18n.New("report.note.details")})
+	for _, t := range r.detailTables() {
 		t.Level, t.Class = 3, "detail"
 		all = append(all, t)
 	}
-	all = append(all, again, section{Level: 2, Title: "Limits", Items: r.limits()})
-	return all
+	return append(all, r.reproductionSection(), r.limitationsSection()), nil
 }
 
-const legend = "Signs: ✓ no run violates it; ✗ violated; ? not decided; – no figure, or not put to the test; [a–b] quartiles; n operations. " +
-	"PACELC: under a Partition it keeps Availability or Consistency; Else it prefers low Latency or Consistency."
+// titleSection returns the title of the report, with a note on its runs and seeds.
+func (r *Report) titleSection() section {
+	if r.Recorded {
+		return section{Level: 1, Title: i18n.New("report.heading.recorded"), Note: i18n.New("report.note.recorded")}
+	}
+	note := i18n.New("report.note.seeds", "Runs", r.Runs, "First", r.Seeds.First, "Last", r.Seeds.Last)
+	if r.Seeds.N == 1 {
+		note = i18n.New("report.note.single-seed", "Count", r.Runs, "Seed", r.Seeds.First)
+	}
+	if slices.ContainsFunc(r.Rows, func(row RowReport) bool { return len(row.DelaySensitivity) > 0 }) {
+		note = i18n.Sentences(note, i18n.New("report.note.steady-phases"))
+	}
+	return section{Level: 1, Title: i18n.New("report.heading.comparison"), Note: note}
+}
 
-// violations lists each witness with its reason, and the page that opens at it.
-func (r *Report) violations() (all []section) {
+// violationSections returns a heading and one section for each counterexample, or nil if there is
+// none. Consecutive models of a row that share a counterexample share a section.
+func (r *Report) violationSections() []section {
+	var all []section
 	for i := range r.Rows {
+		var models []string // These are the models of the last section.
 		for _, v := range r.Rows[i].Verdicts {
-			w := v.Witness
-			if w == nil {
+			c := v.Counterexample
+			if c == nil {
 				continue
 			}
-			not, nor := " is not ", ", nor "
-			if slices.ContainsFunc(history.Levels(), func(l history.Level) bool { return l.Name == v.Model }) { // "is not read-uncommitted" would be praise
-				not, nor = " violates the level ", ", and also "
+			last := len(all) - 1
+			if models == nil || c.Command == "" || all[last].Code != c.Command || !all[last].Text.Equal(c.Explanation) {
+				all, models = append(all, c.section()), nil
 			}
-			if last := len(all) - 1; last >= 0 && w.Command != "" && all[last].Code == w.Command && all[last].Text == w.Words+"." { // one witness of several models
-				all[last].Title += nor + v.Model
-				continue
-			}
-			s := section{Level: 3, Title: "✗ " + r.Rows[i].Title + not + v.Model, Text: w.Words + ".", Code: w.Command, Class: "violation"}
-			if s.Note = fmt.Sprintf("The evidence is %d operations.", len(w.Operations)); w.Replay != "" {
-				s.Note = fmt.Sprintf("Phase %s, seed %d. ", w.Phase, w.Seed) + s.Note
-				s.Links = append(s.Links, link{"Go to this moment", w.Replay})
-			}
-			if w.Command != "" {
-				s.Note += " Run the command in the folder of this report."
-			}
-			if w.Page != "" {
-				s.Links = append(s.Links, link{"porcupine's page of key " + w.Key, w.Page})
-			}
-			all = append(all, s)
+			models = append(models, v.Model)
+			all[len(all)-1].Title = violationTitle(r.Rows[i].Title, models)
 		}
 	}
 	if len(all) == 0 {
 		return nil
 	}
-	return append([]section{{Level: 2, Title: "Violations"}}, all...)
+	return append([]section{{Level: 2, Title: i18n.New("report.heading.violations")}}, all...)
 }
 
-func (s *section) translate(say func(string) string) {
-	s.Title, s.Text, s.Note = say(s.Title), say(s.Text), say(s.Note)
-	for _, texts := range append([][]string{s.Items, s.Columns}, s.Rows...) {
-		for i := range texts {
-			texts[i] = say(texts[i])
-		}
+// violationTitle returns the heading for a counterexample that shows a row to violate the named models.
+func violationTitle(row i18n.Message, models []string) i18n.Message {
+	var names []i18n.Message
+	for _, model := range models {
+		names = append(names, modelName(model))
 	}
-	for i := range s.Links {
-		s.Links[i].Text = say(s.Links[i].Text)
-	}
+	return i18n.New("report.violation.title", "Row", row, "Models", i18n.And(names...))
 }
 
-func (r *Report) heading() section {
+// section returns a section without a title that explains the counterexample and links to its pages.
+func (c *Counterexample) section() section {
+	s := section{Level: 3, Text: c.Explanation, Note: i18n.New("report.violation.size", "Count", len(c.Operations)), Code: c.Command, Class: "violation"}
+	if c.ReplayPage != "" {
+		s.Note = i18n.Sentences(s.Note, i18n.New("report.violation.run", "Phase", phaseName(c.Phase), "Seed", c.Seed))
+		s.Links = append(s.Links, link{i18n.New("report.violation.replay"), c.ReplayPage})
+	}
+	if c.HistoryPage != "" {
+		s.Links = append(s.Links, link{i18n.New("report.violation.history", "Key", c.Key), c.HistoryPage})
+	}
+	return s
+}
+
+// reproductionSection returns the section with the command, version and scenarios that reproduce the report.
+func (r *Report) reproductionSection() section {
+	s := section{Level: 2, Title: i18n.New("report.heading.reproduce"), Text: i18n.New("report.version", "Version", r.CodeVersion), Code: r.Command}
 	if r.Recorded {
-		return section{Level: 1, Title: "What recorded histories show", Note: "Recorded histories. What only an observer of all nodes would know (copies, faults, costs) is not known here."}
+		return s
 	}
-	note := fmt.Sprintf("%d runs: each phase is run with the seeds %d to %d. Unless stated otherwise, a figure is the median of the runs.", r.Runs, r.Seeds.First, r.Seeds.Last)
-	if r.Seeds.N == 1 {
-		note = fmt.Sprintf("%d runs: each phase is run once, with seed %d.", r.Runs, r.Seeds.First)
+	s.Note, s.Columns = i18n.New("report.note.reproduce", "Steps", r.Steps), columns("configuration", "protocol", "parameters", "scenario")
+	for _, row := range r.Rows {
+		s.Rows = append(s.Rows, []i18n.Message{row.Title, i18n.Plain(row.Protocol), i18n.Plain(row.Parameters), i18n.Plain(row.ScenarioFile)})
 	}
-	if find(r.Rows, func(row *RowReport) bool { return len(row.Steady) > 0 }) != nil {
-		note += " Without faults, each network delay is a phase of its own."
-	}
-	return section{Level: 1, Title: "What each protocol gives up under the same faults", Note: note}
+	return s
 }
 
-// ladder is the table of verdicts.
-func (r *Report) ladder() section {
-	t := section{
-		Level: 2, Class: "ladder",
-		Title:   "The ladder of verdicts",
-		Note:    "For all runs together, the strongest model first. ✓ means that no run violates it, which is not a proof (chances: operations, or statements that could have been untrue); each ✗ has a witness under Violations. Weaker models are judged on all keys except those of transfers.",
-		Columns: []string{"protocol"},
-	}
-	for _, m := range r.Models {
-		t.Columns, t.Items = append(t.Columns, m.Name), append(t.Items, m.Name+": "+m.Meaning)
-	}
-	for i := range r.Rows {
-		cells := []string{r.Rows[i].Title}
-		for _, v := range r.Rows[i].Verdicts {
-			cells = append(cells, v.Verdict.Symbol()+" "+v.words())
-		}
-		t.Rows = append(t.Rows, cells)
-	}
-	return t
-}
-
-// limits says what the report cannot show.
-func (r *Report) limits() []string {
-	tested := total(r.Rows, func(row RowReport) int { return row.Verdicts[0].Tested })
-	limits := []string{
-		fmt.Sprintf("Finding no violation in %d operations does not prove that there is none: a ✓ says what was examined. For proofs within bounds use `quorumlab check`.", tested),
-		fmt.Sprintf("A search stops after %d steps (linearizable) or %d (sequential), and the verdict is then unknown.", linearSteps, sequentialSteps),
+// limitationsSection returns the section that lists the conclusions that the report does not support.
+func (r *Report) limitationsSection() section {
+	exercised := sumOf(r.Rows, func(row RowReport) int { return row.linearizability().Exercised })
+	items := []i18n.Message{
+		i18n.New("report.limit.no-proof", "Operations", exercised),
+		i18n.New("report.limit.search", "Linearizable", maxLinearizableSteps, "Sequential", maxSequentialSteps),
 	}
 	if !r.Recorded {
-		limits = append(limits,
-			"Times are virtual: computation takes none, and disks take what the scenario says. They compare protocols with each other, not with machines.",
-			"A client asks only the node next to it; one that could ask others would notice less of the partition.",
-			"Quartiles show the spread over seeds, not the effect of other workloads or faults.")
+		items = append(items, i18n.New("report.limit.virtual-time"), i18n.New("report.limit.sticky-clients"), i18n.New("report.limit.quartiles"))
 	}
-	return limits
+	return section{Level: 2, Title: i18n.New("report.heading.limitations"), Items: items}
 }

@@ -1,15 +1,8 @@
 package reports
 
-import (
-	"encoding/xml"
-	"fmt"
-	"io"
-	"strings"
+import "encoding/xml"
 
-	"quorumlab/checker/verdict"
-)
-
-// junitSuite is a suite of cases, or the suite of all suites.
+// junitSuite is a testsuite element of JUnit XML, or the root element that contains all suites.
 type junitSuite struct {
 	XMLName  xml.Name
 	Name     string       `xml:"name,attr"`
@@ -20,6 +13,7 @@ type junitSuite struct {
 	Cases    []junitCase  `xml:"testcase"`
 }
 
+// junitCase is a testcase element of JUnit XML. The case passed if Failure and Skipped are both nil.
 type junitCase struct {
 	Class   string        `xml:"classname,attr"`
 	Name    string        `xml:"name,attr"`
@@ -27,45 +21,48 @@ type junitCase struct {
 	Skipped *junitMessage `xml:"skipped,omitempty"`
 }
 
+// junitMessage is a failure or skipped element of JUnit XML, with a one-line summary and details.
 type junitMessage struct {
-	Message string `xml:"message,attr"`
-	Text    string `xml:",chardata"`
+	Summary string `xml:"message,attr"`
+	Details string `xml:",chardata"`
 }
 
-// JUnit writes junit.xml: a suite per row, a case per verdict and per violated invariant,
-// and one for bugs in the lab. Unknown verdicts count as skipped.
-func (r *Report) JUnit(w io.Writer) error {
-	all := junitSuite{XMLName: xml.Name{Local: "testsuites"}, Name: "quorumlab report"}
+// writeJUnit writes the verdicts as JUnit XML, always in English. Each row is a suite with one case
+// per model and per violated invariant; unknown verdicts count as skipped. A last suite fails if
+// r.Bugs is not empty.
+func (r *Report) writeJUnit(w io.Writer) error {
+	root := junitSuite{XMLName: xml.Name{Local: "testsuites"}, Name: "quorumlab report"}
 	for _, row := range r.Rows {
 		var cases []junitCase
 		for _, v := range row.Verdicts {
-			c := junitCase{Class: row.ID, Name: v.Model}
-			if v.Verdict == verdict.Violated {
-				c.Failure = &junitMessage{v.words(), v.Witness.Words + "\n" + v.Witness.Command}
-			} else if v.Verdict == verdict.Unknown {
-				c.Skipped = &junitMessage{v.words(), v.Why}
+			c, summary := junitCase{Class: row.ID, Name: v.Model}, render.English(v.describe())
+			switch v.Status {
+			case verdict.Violated:
+				c.Failure = &junitMessage{summary, render.English(v.Counterexample.Explanation) + "\n" + v.Counterexample.Command}
+			case verdict.Unknown:
+				c.Skipped = &junitMessage{summary, render.English(v.UnknownReason)}
 			}
 			cases = append(cases, c)
 		}
-		for _, name := range row.Failing {
-			cases = append(cases, junitCase{Class: row.ID, Name: "invariant " + name, Failure: &junitMessage{Message: "violated"}})
+		for _, name := range row.ViolatedInvariants {
+			cases = append(cases, junitCase{Class: row.ID, Name: "invariant " + name, Failure: &junitMessage{Summary: "violated"}})
 		}
-		all.add(row.ID, cases...)
+		root.addSuite(row.ID, cases...)
 	}
-	lab := junitCase{Class: "lab", Name: "no impossible result"}
+	selfCheck := junitCase{Class: "quorumlab", Name: "no impossible result"}
 	if len(r.Bugs) > 0 {
-		lab.Failure = &junitMessage{fmt.Sprintf("%d bugs", len(r.Bugs)), strings.Join(r.Bugs, ", ")}
+		selfCheck.Failure = &junitMessage{fmt.Sprintf("impossible results: %d", len(r.Bugs)), render.English(i18n.Sentences(r.Bugs...))}
 	}
-	all.add("the lab itself", lab)
-	data, err := xml.MarshalIndent(all, "", "  ")
+	root.addSuite("quorumlab", selfCheck)
+	data, err := xml.MarshalIndent(root, "", "  ")
 	if err == nil {
 		_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, data)
 	}
 	return err
 }
 
-// add adds a suite of cases.
-func (s *junitSuite) add(name string, cases ...junitCase) {
+// addSuite adds a nested suite with the given cases, and adds its counts to those of s.
+func (s *junitSuite) addSuite(name string, cases ...junitCase) {
 	suite := junitSuite{Name: name, Tests: len(cases), Cases: cases}
 	for _, c := range cases {
 		if c.Failure != nil {

@@ -1,234 +1,415 @@
 package reports
 
-import (
-	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
-	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/spec"
-)
+// schemaVersion is the version of the format of report.json.
+const schemaVersion = 1
 
-// Report is what a report says. Its JSON form is report.json.
+// Report holds the aggregated results of all runs. Its JSON form is report.json.
 type Report struct {
-	// Lang is the language of its pages; "" is English.
-	Lang   string `json:"-"`
-	Schema int    `json:"schema"` // Version
-	// Command reproduces it; Code is the version of the program.
+	// Lang is the code of the language of the pages and plots. "" means English.
+	Lang string `json:"-"`
+	// Schema is the version of the JSON format.
+	Schema int `json:"schema"`
+	// Command is the command line that reproduces the report.
 	Command string `json:"command"`
-	Code    string `json:"code"`
-	Seeds   Seeds  `json:"seeds"`
-	// Recorded: it covers histories from elsewhere, about which nothing is known beyond
-	// their contents.
-	Recorded bool        `json:"recorded"`
-	Steps    uint64      `json:"steps"`
-	Runs     int         `json:"runs"`
-	Models   []Model     `json:"models"`
-	Rows     []RowReport `json:"rows"`
-	// Bugs are impossible findings: they are bugs in the lab.
-	Bugs []string `json:"bugs"`
-	// Unchecked lists what the user's scenario expects: a report measures, and checks none of it.
+	// CodeVersion is the version of the program that made the report.
+	CodeVersion string `json:"code_version"`
+	// Seeds is the range of seeds with which each phase was run.
+	Seeds SeedRange `json:"seeds"`
+	// Recorded is true if the report covers recorded histories instead of simulated runs.
+	Recorded bool `json:"recorded"`
+	// Steps is the total number of simulated steps.
+	Steps uint64 `json:"steps"`
+	// Runs is the total number of runs.
+	Runs int `json:"runs"`
+	// Models lists the consistency models and isolation levels that were checked, strongest first.
+	Models []Model `json:"models"`
+	// Rows holds the results of each configuration.
+	Rows []RowReport `json:"rows"`
+	// Bugs describes the results that contradict the theory or a protocol's own invariants.
+	Bugs []i18n.Message `json:"bugs"`
+	// Failure is the first unexpected panic or nondeterminism of a node, with its stack, or nil.
+	Failure *sim.Failure `json:"-"`
+	// Unchecked lists the expectations of the user's scenario, none of which a report checks.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 }
 
-// Seeds are those of the runs.
-type Seeds struct {
+// SeedRange describes the seeds of a report's runs.
+type SeedRange struct {
+	// First is the first seed.
 	First uint64 `json:"first"`
-	Last  uint64 `json:"last"`
-	N     int    `json:"n"`
+	// Last is the last seed.
+	Last uint64 `json:"last"`
+	// N is the number of seeds.
+	N int `json:"n"`
 }
 
-// RowReport holds the findings for a row.
+// RowReport holds the results of one configuration, or of one recorded history.
 type RowReport struct {
+	// Configuration identifies the protocol and its parameters.
 	Configuration
-	// File is where its scenario is, beside the report; "" if it was recorded.
-	File     string          `json:"scenario_file,omitempty"`
-	Scenario string          `json:"scenario,omitempty"`
-	PACELC   PACELC          `json:"pacelc"`
-	Tradeoff string          `json:"gave_up"`
-	Why      []string        `json:"why"` // what may surprise, and its reason
-	Phases   []PhaseReport   `json:"phases"`
+	// ScenarioFile is the path of the scenario within the report's folder, or "" for a recorded history.
+	ScenarioFile string `json:"scenario_file,omitempty"`
+	// Scenario is the name of the scenario, or "" for a recorded history.
+	Scenario string `json:"scenario,omitempty"`
+	// PACELC is the classification that follows from the measurements.
+	PACELC PACELC `json:"pacelc"`
+	// Tradeoff says in a few sentences what the configuration gave up.
+	Tradeoff i18n.Message `json:"tradeoff"`
+	// Explanations gives the causes of measurements that may surprise a reader.
+	Explanations []i18n.Message `json:"explanations"`
+	// Phases holds the results of each phase, except the phases that only vary the network delay.
+	Phases []PhaseReport `json:"phases"`
+	// Verdicts holds the verdict over all phases on each of Report.Models, in the same order.
 	Verdicts []VerdictReport `json:"verdicts"`
-	// Normal is the latency by kind before any fault, in the first phase.
-	Normal map[history.Kind]Timing `json:"normal"`
-	// Steady is the latency without faults, and how it grows with the delay.
-	Steady []SteadyReport `json:"steady"`
-	Cost   []CostReport   `json:"cost"`
-	// Upkeep is messages per second not caused by any request.
-	Upkeep *Figure `json:"upkeep_messages_per_second"`
-	// Failing are the protocol's own invariants that were violated.
-	Failing []string `json:"invariants_violated"`
+	// BaselineLatency is the latency of each kind of operation in the first phase, before any fault.
+	BaselineLatency map[history.Kind]Latency `json:"baseline_latency"`
+	// DelaySensitivity says for each kind of operation how latency grows with the network delay.
+	DelaySensitivity []SensitivityReport `json:"delay_sensitivity"`
+	// Cost holds the cost of one read and of one write.
+	Cost []CostReport `json:"cost"`
+	// BackgroundMessages is the number of messages per second that no request caused.
+	BackgroundMessages *Figure `json:"background_messages_per_second"`
+	// ViolatedInvariants names the protocol's invariants that a run violated unexpectedly.
+	ViolatedInvariants []string `json:"invariants_violated"`
 }
 
-// PACELC is where a row stands in PACELC (Abadi, "Consistency Tradeoffs in Modern
-// Distributed Database System Design", 2012): if there is a Partition, Availability or
-// Consistency; Else Latency or Consistency. It is derived from the figures, and says from
-// which.
+// PACELC classifies a configuration as in Abadi, "Consistency Tradeoffs in Modern Distributed
+// Database System Design" (2012): during a partition (P) it keeps availability (A) or consistency
+// (C); else (E) it prefers low latency (L) or consistency (C).
 type PACELC struct {
-	Label string `json:"text"`
-	P     string `json:"partition"`
-	E     string `json:"else"`
-	Why   string `json:"why"`
+	// Label is the whole classification, such as "PA/EL".
+	Label string `json:"label"`
+	// Partition is "A", "C", "–" if the configuration kept neither, or "?" if that is unknown.
+	Partition string `json:"partition"`
+	// Else is "L", "C", or "?" if the runs do not show it.
+	Else string `json:"else"`
+	// Reason names the measurements from which the label follows.
+	Reason i18n.Message `json:"reason"`
 }
 
-// PhaseReport is what was found in one phase.
+// PhaseReport holds the results of one phase, which is one run of a scenario repeated with each seed.
 type PhaseReport struct {
-	Name  string `json:"name"`
-	Title string `json:"title"`
-	Runs  int    `json:"runs"`
-	// Faults are those of the first run, in words.
-	Faults string `json:"faults_of_first_run"`
-	// Struck counts the runs in which a fault took effect.
-	Struck int `json:"struck"`
-	// Broken counts those with a cut or a crash, after which there may be a fail-over.
-	Broken int          `json:"cut_or_crashed"`
-	Sides  []SideReport `json:"sides"`
-	CAP    Available    `json:"cap_availability"`
-	// Goodput is answers per second before, during and after the fault.
-	Goodput  [3]*Figure           `json:"goodput_per_second"`
-	Errors   []measure.ErrorCount `json:"errors"`
-	Failover *Figure              `json:"failover"`
-	Recovery *Figure              `json:"recovery"`
-	Stale    StaleReport          `json:"staleness"`
-	Copies   *CopiesReport        `json:"copies"`
-	Lost     LostReport           `json:"lost_updates"`
-	InDoubt  *InDoubtReport       `json:"in_doubt"`
-	Decided  int                  `json:"transactions_decided"`
-	Mixed    int                  `json:"transactions_mixed"`
-	Verdicts []verdict.Status     `json:"verdicts"` // of the models, in their order: linearizable first
+	// Name is the name of the run in the scenario.
+	Name string `json:"name"`
+	// Title describes the phase. It is empty for a recorded history.
+	Title i18n.Message `json:"title"`
+	// Runs is the number of runs, one for each seed.
+	Runs int `json:"runs"`
+	// Faults describes the faults of the first run.
+	Faults i18n.Message `json:"faults_of_first_run"`
+	// RunsWithFault counts the runs in which a fault took effect.
+	RunsWithFault int `json:"runs_with_fault"`
+	// RunsWithOutage counts the runs with a partition or a crash, which may require a failover.
+	RunsWithOutage int `json:"runs_with_outage"`
+	// Sides holds the availability and latency on each side of the fault.
+	Sides []SideReport `json:"sides"`
+	// CAPAvailability is the share of requests to nodes that did not crash which eventually succeeded.
+	CAPAvailability Availability `json:"cap_availability"`
+	// Goodput is the number of successful operations per second before, during and after the fault.
+	Goodput [3]*Figure `json:"goodput_per_second"`
+	// Errors counts the operations that ended in each error during the fault.
+	Errors []measure.ErrorCount `json:"errors"`
+	// Failover is the time from the fault to the first successful write on an unaffected side.
+	Failover *Figure `json:"failover"`
+	// Recovery is the time from the end of the fault until throughput is back at 95%.
+	Recovery *Figure `json:"recovery"`
+	// Staleness says how many reads were stale, and by how much.
+	Staleness StalenessReport `json:"staleness"`
+	// Replicas says how far replicas diverged. It is nil if keys are not replicated or not observable.
+	Replicas *ReplicaReport `json:"replicas"`
+	// LostWrites counts the acknowledged writes that were missing at the end.
+	LostWrites LostWritesReport `json:"lost_updates"`
+	// InDoubt says how long participants were blocked. It is nil without an atomic commit protocol.
+	InDoubt *InDoubtReport `json:"in_doubt"`
+	// DecidedTxns counts the transactions that some node committed or aborted.
+	DecidedTxns int `json:"transactions_decided"`
+	// MixedTxns counts the transactions that one node committed and another aborted.
+	MixedTxns int `json:"transactions_mixed"`
+	// Verdicts holds the status in this phase of each of Report.Models. Linearizability is first.
+	Verdicts []verdict.Status `json:"verdicts"`
 }
 
-// SideReport is what was answered on one side while the fault lasted.
+// SideReport holds the availability that the clients on one side of a fault saw during the fault.
 type SideReport struct {
-	Side  string       `json:"side"`
-	All   Available    `json:"all"`
+	// Side is the name of the side, such as "majority".
+	Side string `json:"side"`
+	// Total is the availability of all supported kinds of operation together.
+	Total Availability `json:"total"`
+	// Kinds holds the results for each kind of operation that the clients requested.
 	Kinds []KindReport `json:"kinds"`
 }
 
-// KindReport is the same for one kind of operation.
+// KindReport holds the availability and latency of one kind of operation on one side of a fault.
 type KindReport struct {
-	Kind      history.Kind `json:"kind"`
-	Available Available    `json:"available"`
-	Latency   Timing       `json:"latency"`
-	// Offered is false if the protocol refuses this kind always.
-	Offered bool `json:"offered"`
+	// Kind is the kind of operation.
+	Kind history.Kind `json:"kind"`
+	// Availability is the share of operations that succeeded within the deadline.
+	Availability Availability `json:"availability"`
+	// Latency is the latency of the operations that succeeded, however late.
+	Latency Latency `json:"latency"`
+	// Supported is false if the protocol rejects every operation of this kind.
+	Supported bool `json:"supported"`
 }
 
-// StaleReport is how old answers were.
-type StaleReport struct {
+// StalenessReport describes the stale reads of a phase. A read is stale if it misses a write that
+// was acknowledged before the read began.
+type StalenessReport struct {
+	// Reads is the number of reads that were examined.
 	Reads int `json:"reads"`
+	// Stale counts the reads that the clients' history shows to be stale.
 	Stale int `json:"stale"`
-	KMax  int `json:"k_max"`
-	// AgeP50, AgeP99 and AgeMax cover the stale ones, in milliseconds.
+	// MaxMissedWrites is the largest number of acknowledged writes that one read missed.
+	MaxMissedWrites int `json:"k_max"`
+	// AgeP50 is the median age of the stale reads in milliseconds, or nil if no age is known.
 	AgeP50 *float64 `json:"t_p50_ms"`
+	// AgeP99 is the 99th percentile of those ages, or nil.
 	AgeP99 *float64 `json:"t_p99_ms"`
+	// AgeMax is the largest of those ages, or nil.
 	AgeMax *float64 `json:"t_max_ms"`
-	// Percent is the share of stale reads of the runs.
+	// Percent is the percentage of stale reads in a run.
 	Percent *Figure `json:"percent"`
-	// ByVersion counts the stale reads by the order in which an observer saw the versions,
-	// out of the reads whose version was seen.
-	ByVersion   int `json:"stale_by_version"`
-	ByVersionOf int `json:"reads_by_version"`
-	// Visible is the chance that a read which starts some time after an
-	// acknowledgement sees what was acknowledged.
-	Visible []VisibleReport `json:"t_visibility"`
+	// StaleByVersion counts the reads that are stale by the order of versions on the replicas.
+	StaleByVersion int `json:"stale_by_version"`
+	// ReadsByVersion counts the reads whose version was observed on a replica.
+	ReadsByVersion int `json:"reads_by_version"`
+	// Visibility gives the probability that a read sees the latest acknowledged write, by the time
+	// since the acknowledgement (t-visibility).
+	Visibility []VisibilityBucket `json:"t_visibility"`
 }
 
-// VisibleReport covers reads that started in a given span afterward.
-type VisibleReport struct {
+// VisibilityBucket counts the reads that began within one range of times after the latest write of
+// their key was acknowledged.
+type VisibilityBucket struct {
+	// FromMillis is the inclusive start of the range.
 	FromMillis float64 `json:"from_ms"`
-	ToMillis   float64 `json:"to_ms"`
-	Reads      int     `json:"reads"`
-	Seen       int     `json:"seen"`
+	// ToMillis is the exclusive end of the range, or -1 if the range has no end.
+	ToMillis float64 `json:"to_ms"`
+	// Reads is the number of reads in the range.
+	Reads int `json:"reads"`
+	// Fresh counts the reads that returned that write or a newer one.
+	Fresh int `json:"fresh"`
 }
 
-// CopiesReport is how far apart the copies of keys were.
-type CopiesReport struct {
-	Diverged    *Figure `json:"divergence"`
+// ReplicaReport says how far the replicas of a key diverged, and how soon they agreed again.
+type ReplicaReport struct {
+	// Divergence is the largest number of distinct values of one key during the fault, minus one.
+	Divergence *Figure `json:"divergence"`
+	// Convergence is the time from the end of the fault until the replicas agree.
 	Convergence *Figure `json:"convergence"`
 }
 
-// LostReport counts acknowledged writes that are gone.
-type LostReport struct {
+// LostWritesReport counts the acknowledged writes that were missing at the end of a run.
+type LostWritesReport struct {
+	// Acknowledged is the number of acknowledged writes.
 	Acknowledged int `json:"acknowledged"`
-	Lost         int `json:"lost"`
-	// Outrun counts those lost to a concurrent write.
-	Outrun int `json:"outrun"`
-	// Runs counts those where this could be checked: all nodes were inspected.
-	Runs int `json:"runs"`
-	// ByReads is the number lost, out of a total, by the clients' last reads.
-	ByReads   int `json:"lost_by_reads"`
-	ByReadsOf int `json:"told_by_reads"`
+	// Lost counts the writes that are on no node, although no later write replaced them.
+	Lost int `json:"lost"`
+	// Superseded counts the writes that a concurrent write replaced. Lost does not include them.
+	Superseded int `json:"superseded"`
+	// InspectedRuns counts the runs in which all nodes could be inspected. Lost and Superseded cover only those.
+	InspectedRuns int `json:"inspected_runs"`
+	// LostByReads counts the writes that the clients' final reads show to be lost.
+	LostByReads int `json:"lost_by_reads"`
+	// CheckedByReads counts the writes whose loss the final reads would have revealed.
+	CheckedByReads int `json:"checked_by_reads"`
 }
 
-// InDoubtReport is the cost of being in doubt.
+// InDoubtReport measures the blocking in an atomic commit protocol. A participant is in doubt from
+// its YES vote until it learns the outcome, and keeps its locks meanwhile.
 type InDoubtReport struct {
-	Branches    *Figure `json:"branches"`
-	Longest     *Figure `json:"longest"`
+	// Branches is the number of transaction branches that were in doubt in a run.
+	Branches *Figure `json:"branches"`
+	// Longest is the longest time for which a branch was in doubt in a run.
+	Longest *Figure `json:"longest"`
+	// LockSeconds is the sum over all locks of the time for which they were held in doubt.
 	LockSeconds *Figure `json:"lock_seconds"`
-	Bystanders  *Figure `json:"bystanders"`
-	Open        int     `json:"open_at_the_end"`
+	// BlockedRequests is the number of other requests that needed such a lock.
+	BlockedRequests *Figure `json:"blocked_requests"`
+	// Unresolved counts the branches of all runs that were still in doubt at the end.
+	Unresolved int `json:"unresolved"`
 }
 
-// VerdictReport is the verdict on one model over all runs.
+// VerdictReport aggregates the verdicts of all runs on one consistency model or isolation level.
 type VerdictReport struct {
-	Model   string         `json:"model"`
-	Verdict verdict.Status `json:"verdict"`
-	// Runs counts the runs judged, Violated and Unknown those with that verdict; Tested is
-	// how many statements, or operations, could have violated it.
-	Runs     int `json:"runs"`
+	// Model is the name of the model or level.
+	Model string `json:"model"`
+	// Status is violated if any run violated the model, else unknown if any run was undecided or none
+	// exercised the model, and else holds.
+	Status verdict.Status `json:"status"`
+	// Runs counts the runs that exercised the model.
+	Runs int `json:"runs"`
+	// Violated counts the runs that violated the model.
 	Violated int `json:"violated"`
-	Unknown  int `json:"unknown"`
-	Tested   int `json:"tested"`
-	// Where lists the phases in which it is violated.
-	Where []PhaseCount `json:"violated_in"`
-	// Witness is nil unless it is violated.
-	Witness *Witness `json:"witness"`
-	// Why says why it is not known.
-	Why string `json:"why,omitempty"`
+	// Unknown counts the runs for which the checker could not decide.
+	Unknown int `json:"unknown"`
+	// Exercised counts the operations or dependencies that could have violated the model.
+	Exercised int `json:"exercised"`
+	// ViolatedIn lists the phases in which the model was violated.
+	ViolatedIn []PhaseCount `json:"violated_in"`
+	// Counterexample is nil unless the model was violated.
+	Counterexample *Counterexample `json:"counterexample"`
+	// UnknownReason explains a Status of unknown.
+	UnknownReason i18n.Message `json:"unknown_reason,omitzero"`
 }
 
-// PhaseCount is how many runs of a phase show something: rates are relative to the runs in
-// which it could happen.
+// PhaseCount says how many runs of one phase violated a model.
 type PhaseCount struct {
-	Phase string `json:"phase"` // all without a fault are one
-	Shown int    `json:"shown"`
-	Runs  int    `json:"runs"`
+	// Phase is the name of the phase. All phases that only vary the network delay count as "no-fault".
+	Phase string `json:"phase"`
+	// Violated counts the runs that violated the model.
+	Violated int `json:"violated"`
+	// Runs counts the runs that exercised the model.
+	Runs int `json:"runs"`
 }
 
-// Witness is the smallest evidence that was found.
-type Witness struct {
-	Phase      string `json:"phase"`
-	Seed       uint64 `json:"seed"`
-	Words      string `json:"words"`
-	Operations []int  `json:"operations"` // IDs in the run's history
-	Key        string `json:"key,omitempty"`
-	Step       uint64 `json:"step,omitempty"`
-	Trace      string `json:"trace,omitempty"`   // file, beside the report
-	Replay     string `json:"replay,omitempty"`  // the page that opens at Step
-	Page       string `json:"page,omitempty"`    // porcupine's
-	Command    string `json:"command,omitempty"` // that opens there
+// Counterexample is a small set of operations that violates a model. Its paths are relative to the
+// report's folder. Measurements.Write sets Step and the fields after it, for simulated runs only.
+type Counterexample struct {
+	// Phase is the name of the phase in which the violation occurred.
+	Phase string `json:"phase"`
+	// Seed is the seed of the run.
+	Seed uint64 `json:"seed"`
+	// Explanation describes the anomaly.
+	Explanation i18n.Message `json:"explanation"`
+	// Operations holds the IDs of the operations in the run's history.
+	Operations []int `json:"operations"`
+	// Key is the key on which the violation occurred, or "" if the checker names none.
+	Key string `json:"key,omitempty"`
+	// Step is the step in which the last of the operations returned.
+	Step uint64 `json:"step,omitempty"`
+	// Trace is the path of the run's trace.
+	Trace string `json:"trace,omitempty"`
+	// ReplayPage is the path of the HTML page that shows the run at Step.
+	ReplayPage string `json:"replay_page,omitempty"`
+	// HistoryPage is the path of Porcupine's visualization of Key. It is set only for linearizability.
+	HistoryPage string `json:"history_page,omitempty"`
+	// Command is the command line that opens the trace at Step.
+	Command string `json:"command,omitempty"`
 }
 
-// SteadyReport is the latency of a kind of operation without faults.
-type SteadyReport struct {
-	Kind   history.Kind  `json:"kind"`
-	Delays []DelayReport `json:"delays"`
-	// Slope is how much the median grows with the one-way delay, in milliseconds per
-	// millisecond: message delays per operation.
+// SensitivityReport says how the latency of one kind of operation grows with the network delay when
+// there are no faults.
+type SensitivityReport struct {
+	// Kind is the kind of operation.
+	Kind history.Kind `json:"kind"`
+	// Delays holds the latency at each network delay.
+	Delays []LatencyAtDelay `json:"delays"`
+	// Slope is the growth of the median latency per millisecond of one-way delay. It equals the
+	// number of successive messages for which an operation waits.
 	Slope *Figure `json:"slope"`
 }
 
-// DelayReport is of one delay.
-type DelayReport struct {
-	Millis  int    `json:"one_way_ms"`
-	Latency Timing `json:"latency"`
+// LatencyAtDelay is the latency of one kind of operation at one network delay.
+type LatencyAtDelay struct {
+	// DelayMillis is the one-way delay of every message between nodes.
+	DelayMillis int `json:"one_way_ms"`
+	// Latency is the latency of the successful operations.
+	Latency Latency `json:"latency"`
 }
 
-// CostReport is what one operation of a kind costs, without faults.
+// CostReport holds the average cost of one successful operation of a kind.
 type CostReport struct {
-	Kind     string  `json:"kind"`
-	Answered int64   `json:"answered"`
+	// Kind is cost.Read or cost.Write. Transfers count as writes.
+	Kind string `json:"kind"`
+	// Answered is the number of successful operations in all runs.
+	Answered int64 `json:"answered"`
+	// Messages is the number of messages between nodes per operation.
 	Messages *Figure `json:"messages"`
-	Bytes    *Figure `json:"bytes"`
-	Forces   *Figure `json:"forced_writes"`
-	Delays   *Figure `json:"message_delays"`
+	// Bytes is the size of those messages per operation.
+	Bytes *Figure `json:"bytes"`
+	// Fsyncs is the number of fsyncs per operation.
+	Fsyncs *Figure `json:"fsyncs"`
+	// MessageDelays is the number of successive messages for which an operation waits.
+	MessageDelays *Figure `json:"message_delays"`
+}
+
+// HasEvidence reports whether the clients made any request that could show what the row gives up.
+func (r *RowReport) HasEvidence() bool {
+	return slices.ContainsFunc(r.Verdicts, func(v VerdictReport) bool { return v.Runs > 0 }) ||
+		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
+}
+
+// linearizability returns the row's verdict on linearizability.
+func (r *RowReport) linearizability() *VerdictReport { return &r.Verdicts[0] }
+
+// strongestModel returns the index and the name of the first model in Verdicts that holds. If no
+// model holds, it returns len(Verdicts) and the phrase "none".
+func (r *RowReport) strongestModel() (int, i18n.Message) {
+	for i, v := range r.Verdicts {
+		if v.Status == verdict.Holds {
+			return i, modelName(v.Model)
+		}
+	}
+	return len(r.Verdicts), i18n.New("report.none")
+}
+
+// findPhase returns the phase with the given name, or nil if the row has no such phase.
+func (r *RowReport) findPhase(name string) *PhaseReport {
+	return find(r.Phases, func(p *PhaseReport) bool { return p.Name == name })
+}
+
+// partitionPhase returns the first phase in which a partition took effect and clients on its
+// minority side made requests. It returns nil if there is no such phase.
+func (r *RowReport) partitionPhase() *PhaseReport {
+	return find(r.Phases, func(p *PhaseReport) bool { return p.findSide(sideMinority) != nil && p.RunsWithFault > 0 })
+}
+
+// mainPhase returns the phase that represents the row in summaries: the phase with a partition if
+// there is one, or else the first phase.
+func (r *RowReport) mainPhase() *PhaseReport { return cmp.Or(r.partitionPhase(), &r.Phases[0]) }
+
+// inDoubtAfterCrash returns the blocking measured in the phase in which a coordinator crashes. All
+// figures are nil if the row has no such phase or does not use an atomic commit protocol.
+func (r *RowReport) inDoubtAfterCrash() InDoubtReport {
+	if p := r.findPhase(phaseCrash); p != nil && p.InDoubt != nil {
+		return *p.InDoubt
+	}
+	return InDoubtReport{}
+}
+
+// findSide returns the side with the given name. It returns nil if p is nil or has no such side.
+func (p *PhaseReport) findSide(name string) *SideReport {
+	if p == nil {
+		return nil
+	}
+	return find(p.Sides, func(s *SideReport) bool { return s.Side == name })
+}
+
+// findKind returns the results for a kind of operation. It returns nil if s is nil or no client on
+// the side requested that kind.
+func (s *SideReport) findKind(kind history.Kind) *KindReport {
+	if s == nil {
+		return nil
+	}
+	return find(s.Kinds, func(k *KindReport) bool { return k.Kind == kind })
+}
+
+// successRatio returns the share of a kind of operation that succeeded in time on the side. The
+// result ok is false if the kind was not requested or is not supported.
+func (s *SideReport) successRatio(kind history.Kind) (ratio float64, ok bool) {
+	k := s.findKind(kind)
+	if k == nil || !k.Supported {
+		return 0, false
+	}
+	return k.Availability.Ratio()
+}
+
+// find returns a pointer to the first element that matches, or nil if no element does.
+func find[T any](list []T, matches func(*T) bool) *T {
+	for i := range list {
+		if matches(&list[i]) {
+			return &list[i]
+		}
+	}
+	return nil
+}
+
+// findOrAppend returns a pointer to the first element that matches. If no element does, it appends
+// initial to the list and returns a pointer to the new element.
+func findOrAppend[T any](list *[]T, matches func(*T) bool, initial T) *T {
+	if element := find(*list, matches); element != nil {
+		return element
+	}
+	*list = append(*list, initial)
+	return &(*list)[len(*list)-1]
 }

@@ -1,107 +1,122 @@
 package reports
 
-import (
-	"context"
-	"maps"
-	"slices"
-	"time"
-
-	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
-	"quorumlab/checker/measure/cost"
-	"quorumlab/checker/record"
-	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
-)
-
-// The sides of a fault. A scenario may name others, but not those of a cut.
+// The names of the sides of a fault, by which clients are grouped. A scenario may give its clients
+// other sides, which apply unless there is a partition.
 const (
-	SideMajority = "majority" // reached by more than half of the nodes
-	SideMinority = "minority"
-	SideStruck   = "struck node"
-	SideOthers   = "other nodes"
-	SideAll      = "all"
+	sideMajority   = "majority"    // The client's node is in a group of more than half of the nodes.
+	sideMinority   = "minority"    // The client's node is in any other group of a partition.
+	sideFaultyNode = "faulty node" // The fault affects the client's own node.
+	sideOtherNodes = "other nodes" // The fault affects another node.
+	sideAll        = "all"         // There is no fault, or it affects no particular node.
 )
 
-// sample is what one run of a phase, with one seed, showed.
+// sample holds the measurements of one run: one phase of one row, with one seed. Times are in
+// nanoseconds unless a name says otherwise. A nil number was not measured or did not occur.
 type sample struct {
 	seed  uint64
 	steps uint64
-	// struck: a fault took effect; during spans the first fault to the last, and before
-	// spans the work preceding the first.
-	struck         bool
-	broken         bool // by a cut or a crash: something may have to fail over
-	during, before measure.Window
-	lasting        []measure.Window // while some fault lasted
-	works, end     int64
-
-	shares    []measure.SideShare
-	cap       measure.Share
-	rates     [3]*float64 // answers a second before, during and after the fault
-	errors    []measure.ErrorCount
-	latencies map[class][]int64 // of those that succeeded
-	refused   []history.Kind    // operations that the protocol does not have
-	// In milliseconds; nil if it never happened.
-	failover, recovery, convergence *float64
-
-	reads             []measure.ReadStaleness
-	staleVersions, of int      // of reads, by the order of versions
-	diverged          *float64 // nil: there are no copies
-	lost              LostReport
-	inDoubt           *record.InDoubt
-	decided, mixed    int
-	cost              *cost.Cost
-	verdicts          []judgement // of the models, in their order
-	failing           []string    // invariants that are violated, unexpectedly
-	levels            []measure.DivergenceLevel
-	timeline          []measure.SideTimeline
-	// ops are kept for the plots, of one seed only.
-	ops    []measure.Operation
+	// faults lists the faults that took effect.
 	faults []record.FaultSpan
+	// hasOutage is true if there was a partition or a crash, which may require a failover.
+	hasOutage bool
+	// before spans the workload before the first fault, and during spans the time from the start of
+	// the first fault to the end of the last. Without faults, both span the whole workload.
+	before, during measure.Window
+	// faultWindows lists the periods in which availability is measured.
+	faultWindows []measure.Window
+	// workloadEnd is the intended start of the last operation, and end is the end of the run.
+	workloadEnd, end int64
+
+	// shares holds the availability by side and kind of operation, and timeline by side and second.
+	shares          []measure.SideShare
+	timeline        []measure.SideTimeline
+	capAvailability measure.Share
+	// goodput is the number of successful operations per second before, during and after the fault.
+	goodput [3]*float64
+	errors  []measure.ErrorCount
+	// latencies holds the latencies of the successful operations.
+	latencies map[latencyKey][]int64
+	// unsupportedKinds lists the kinds of operation that the protocol rejected as unsupported.
+	unsupportedKinds                                  []history.Kind
+	failoverMillis, recoveryMillis, convergenceMillis *float64
+
+	reads                          []measure.ReadStaleness
+	staleByVersion, readsByVersion int
+	// maxDivergence is the largest number of distinct values of one key during the fault, minus one.
+	maxDivergence          *float64
+	lostWrites             LostWritesReport
+	inDoubt                *record.InDoubt
+	decidedTxns, mixedTxns int
+	cost                   *cost.Cost
+
+	// modelResults holds the result for each of the report's models, in their order.
+	modelResults []checker.ModelResult
+	// violatedInvariants and failure omit violations and panics that the scenario expects.
+	violatedInvariants []string
+	failure            *sim.Failure
+
+	// ops and divergence are needed only for the plots, and are kept only for the first seed.
+	ops        []measure.Operation
+	divergence []measure.DivergenceLevel
 }
 
-// class is one kind of operation on one side, scheduled to start in one part of the run.
-type class struct {
-	part, side string
-	kind       history.Kind
+// latencyKey groups operations by kind, by side, and by the period of their intended start.
+type latencyKey struct {
+	period period
+	side   string
+	kind   history.Kind
 }
 
-// The parts of a run.
+// period is a part of a run, relative to its faults.
+type period int
+
 const (
-	partBefore = "before" // the first fault; all, if there is none
-	partDuring = "during"
+	beforeFault period = iota // In a run without faults, this is the whole run.
+	duringFault
 )
 
-// measured computes the sample of a run.
-func measured(ctx context.Context, result *runner.Result, seed uint64, models []Model) sample {
-	s := sample{seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Duration)}
-	ops := operationsOf(result)
-	s.windows(ops)
+// measureRun returns the measurements of a simulated run, and its results for the given models.
+func measureRun(ctx context.Context, result *runner.Result, seed uint64, models []Model) sample {
+	s := sample{
+		seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Duration),
+		ops: scheduledOperations(result), faultWindows: availabilityWindows(result),
+	}
 	deadline := int64(result.Run.Deadline)
-	s.lasting = lastingOf(result)
-	s.clientSide(ops, deadline)
-	s.onlooker(result, deadline)
+	s.setWindows(s.ops)
+	s.measureHistory(s.ops, deadline)
+	s.measureNodes(result, deadline)
 	single, transactions := result.History.SplitTransactions()
-	h := newJudged(ctx, single, transactions, history.ListAppend(), record.InitialValues(result.Run.Initial), history.Nanoseconds)
-	h.SettleTime, h.FaultsEnd = int64(result.SettleTime()), result.FaultsEnd()
+	h := checker.MixedHistory{
+		KVHistory: checker.KVHistory{
+			History: single, Initial: record.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
+			SettleTime: int64(result.SettleTime()), FaultsEnd: result.FaultsEnd(),
+		},
+		Transactions: transactions, TxnModel: history.ListAppend(),
+	}
 	for _, v := range result.Verdicts {
-		if v.Property == linearizable && v.Status == verdict.Holds {
-			h.linearizable = &judgement{Result: history.Result{Status: verdict.Holds, Exercised: int(v.Exercised)}}
+		if v.Property == property.Linearizable && v.Status == verdict.Holds {
+			h.Linearizable = &checker.ModelResult{Result: history.Result{Status: v.Status, Exercised: int(v.Exercised)}}
 		}
-		if v.Invariant && v.Status == verdict.Violated && !v.AsExpected {
-			s.failing = append(s.failing, v.Property)
+		if v.Status != verdict.Violated || v.AsExpected {
+			continue
+		}
+		if v.Invariant {
+			s.violatedInvariants = append(s.violatedInvariants, v.Property)
+		}
+		if v.Property == property.NoFailure {
+			s.failure = result.Failure
 		}
 	}
-	s.verdicts, s.ops = h.all(ctx, models), ops
+	s.modelResults = checkModels(ctx, h, models)
 	return s
 }
 
-// operationsOf returns what the clients were to do, with their sides.
-func operationsOf(result *runner.Result) []measure.Operation {
+// scheduledOperations returns all operations of a run's workload, including those that never
+// started, ordered by intended start. Each has its side set, and deletes count as writes.
+func scheduledOperations(result *runner.Result) []measure.Operation {
 	ops := make([]measure.Operation, 0, len(result.Run.Script))
 	for op := range result.ScheduledOperations() {
-		op.Side = sideOf(result, int(op.Session), time.Duration(op.Intended))
+		op.Side = clientSide(result, int(op.Session), time.Duration(op.Intended))
 		if op.Kind == history.Kind(spec.Delete) {
 			op.Kind = history.Write
 		}
@@ -111,148 +126,149 @@ func operationsOf(result *runner.Result) []measure.Operation {
 	return ops
 }
 
-// isCut reports whether a fault left the nodes in groups.
-func isCut(f record.FaultSpan) bool { return f.Kind == record.Partition && len(f.Groups) > 1 }
+// splitsCluster reports whether a fault is a partition that left the nodes in separate groups.
+func splitsCluster(f record.FaultSpan) bool { return f.Kind == record.Partition && len(f.Groups) > 1 }
 
-// lastingOf returns the windows in which availability is measured. Cuts have their own: an
-// answer after the heal says nothing about a side, even if another fault is still active.
-func lastingOf(result *runner.Result) []measure.Window {
-	cuts := *result
-	cuts.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return !isCut(f) || f.To == f.From })
-	if len(cuts.Faults) == 0 {
+// availabilityWindows returns the periods in which availability is measured. Partitions get their
+// own windows, which come first: a response after a partition has healed says nothing about its
+// sides, even if another fault is still active.
+func availabilityWindows(result *runner.Result) []measure.Window {
+	partitions := *result
+	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })
+	if len(partitions.Faults) == 0 {
 		return result.FaultWindows()
 	}
-	return append(cuts.FaultWindows(), result.FaultWindows()...)
+	return append(partitions.FaultWindows(), result.FaultWindows()...)
 }
 
-// sideOf returns a client's side at an instant, by the faults active then, or by the first
-// fault if none is.
-func sideOf(result *runner.Result, session int, at time.Duration) string {
+// clientSide returns the name of the side that a session's client is on at the given time. The
+// faults that are active then decide the side; if none is active, the first fault of the run does.
+func clientSide(result *runner.Result, session int, at time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
-	home := run.Cluster.Nodes[client.Nodes[0]-1].Name
+	node := run.Cluster.Nodes[client.Nodes[0]-1].Name
 	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return at < f.From || at > f.To })
 	if len(faults) == 0 {
 		faults = result.Faults[:min(1, len(result.Faults))]
 	}
-	cut := slices.IndexFunc(faults, isCut)
-	silences := []record.FaultKind{record.Crash, record.Pause, record.Disk}
-	struck := slices.ContainsFunc(faults, func(f record.FaultSpan) bool {
-		return f.Node == home && (cut < 0 || slices.Contains(silences, f.Kind)) // no cut silenced it
+	partition := slices.IndexFunc(faults, splitsCluster)
+	stopsNode := []record.FaultKind{record.Crash, record.Pause, record.Disk} // These take precedence over a partition.
+	isNodeFaulty := slices.ContainsFunc(faults, func(f record.FaultSpan) bool {
+		return f.Node == node && (partition < 0 || slices.Contains(stopsNode, f.Kind))
 	})
 	switch {
-	case cut >= 0 && !struck:
-		if slices.ContainsFunc(faults[cut].Groups, func(group []string) bool {
-			return slices.Contains(group, home) && 2*len(group) > len(run.Cluster.Nodes)
+	case partition >= 0 && !isNodeFaulty:
+		if slices.ContainsFunc(faults[partition].Groups, func(group []string) bool {
+			return slices.Contains(group, node) && 2*len(group) > len(run.Cluster.Nodes)
 		}) {
-			return SideMajority
+			return sideMajority
 		}
-		return SideMinority
-	case client.Side != "" && client.Side != home:
+		return sideMinority
+	case client.Side != "" && client.Side != node:
 		return client.Side
-	case struck:
-		return SideStruck
+	case isNodeFaulty:
+		return sideFaultyNode
 	case slices.ContainsFunc(faults, func(f record.FaultSpan) bool { return f.Node != "" }):
-		return SideOthers
+		return sideOtherNodes
 	}
-	return SideAll
+	return sideAll
 }
 
-// windows finds when faults were active. With no fault, before and during cover all.
-func (s *sample) windows(ops []measure.Operation) {
-	begins := s.end
+// setWindows sets s.before, s.during and s.workloadEnd from the operations and s.faults.
+func (s *sample) setWindows(ops []measure.Operation) {
+	start := s.end
 	for i := range ops {
-		begins, s.works = min(begins, ops[i].Intended), max(s.works, ops[i].Intended)
+		start, s.workloadEnd = min(start, ops[i].Intended), max(s.workloadEnd, ops[i].Intended)
 	}
-	s.before, s.during = measure.Window{From: begins, To: s.end}, measure.Window{From: begins, To: s.end}
-	for i, f := range s.faults {
-		if i == 0 {
-			s.struck, s.during = true, measure.Window{From: int64(f.From), To: int64(f.To)}
-		}
+	s.before, s.during = measure.Window{From: start, To: s.end}, measure.Window{From: start, To: s.end}
+	if len(s.faults) == 0 {
+		return
+	}
+	s.during = measure.Window{From: int64(s.faults[0].From), To: int64(s.faults[0].To)}
+	for _, f := range s.faults {
 		s.during.From, s.during.To = min(s.during.From, int64(f.From)), max(s.during.To, int64(f.To))
 	}
-	if s.struck {
-		s.before.To = max(begins, s.during.From-1)
-	}
+	s.before.To = max(start, s.during.From-1)
 }
 
-// clientSide computes what a history alone can show.
-func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
-	s.shares = measure.Availability(slices.Values(ops), s.lasting, deadline, s.end)
+// measureHistory takes the measurements that need only the clients' operations: availability,
+// goodput, latency, staleness, failover and recovery. The deadline is in nanoseconds.
+func (s *sample) measureHistory(ops []measure.Operation, deadline int64) {
+	s.shares = measure.Availability(slices.Values(ops), s.faultWindows, deadline, s.end)
 	s.errors = measure.CountErrors(ops, s.during)
-	for i, part := range []measure.Window{s.before, s.during, {From: min(s.during.To+1, s.works), To: s.works}} {
-		s.rates[i] = known(measure.Goodput(ops, part))
+	after := measure.Window{From: min(s.during.To+1, s.workloadEnd), To: s.workloadEnd}
+	for i, window := range []measure.Window{s.before, s.during, after} {
+		s.goodput[i] = optional(measure.Goodput(ops, window))
 	}
-	s.takeLatencies(ops)
-	offered := slices.DeleteFunc(slices.Clone(ops), func(op measure.Operation) bool {
-		unsupported := op.Error == measure.Unsupported
-		if unsupported && !slices.Contains(s.refused, op.Kind) {
-			s.refused = append(s.refused, op.Kind)
+	s.measureLatencies(ops)
+	supported := slices.DeleteFunc(slices.Clone(ops), func(op measure.Operation) bool {
+		isUnsupported := op.Error == measure.Unsupported
+		if isUnsupported && !slices.Contains(s.unsupportedKinds, op.Kind) {
+			s.unsupportedKinds = append(s.unsupportedKinds, op.Kind)
 		}
-		return unsupported
+		return isUnsupported
 	})
-	s.timeline = measure.AvailabilityOverTime(offered, int64(time.Second), deadline, s.end)
-	recordedOps := make(history.History, 0, len(ops))
+	s.timeline = measure.AvailabilityOverTime(supported, int64(time.Second), deadline, s.end)
+	started := make(history.History, 0, len(ops))
 	for i := range ops {
 		if ops[i].Started {
-			recordedOps = append(recordedOps, ops[i].Operation)
+			started = append(started, ops[i].Operation)
 			if ops[i].Kind == history.Write && ops[i].Outcome == history.OK {
-				s.lost.Acknowledged++
+				s.lostWrites.Acknowledged++
 			}
 		}
 	}
-	s.reads = measure.Staleness(recordedOps)
-	lost, of := measure.LostWrites(recordedOps)
-	s.lost.ByReads, s.lost.ByReadsOf = len(lost), of
-	if !s.struck {
+	s.reads = measure.Staleness(started)
+	lost, checked := measure.LostWrites(started)
+	s.lostWrites.LostByReads, s.lostWrites.CheckedByReads = len(lost), checked
+	if len(s.faults) == 0 {
 		return
 	}
-	stands := func(op *measure.Operation) bool {
-		return op.Kind != history.Read && op.Kind != history.Txn && op.Side != SideMinority && op.Side != SideStruck
+	s.hasOutage = slices.ContainsFunc(s.faults, func(f record.FaultSpan) bool { return f.Kind == record.Partition || f.Kind == record.Crash })
+	if s.hasOutage {
+		s.failoverMillis = optionalMillis(measure.FailoverTime(ops, s.during, func(op *measure.Operation) bool {
+			return op.Kind != history.Read && op.Kind != history.Txn && op.Side != sideMinority && op.Side != sideFaultyNode
+		}))
 	}
-	s.broken = slices.ContainsFunc(s.faults, func(f record.FaultSpan) bool {
-		return f.Kind == record.Partition || f.Kind == record.Crash
-	})
-	if s.broken {
-		s.failover = knownMillis(measure.FailoverTime(ops, s.during, stands))
-	}
-	s.recovery = knownMillis(measure.RecoveryTime(offered, s.before, s.during, s.works, deadline))
+	s.recoveryMillis = optionalMillis(measure.RecoveryTime(supported, s.before, s.during, s.workloadEnd, deadline))
 }
 
-func (s *sample) takeLatencies(ops []measure.Operation) {
-	s.latencies = map[class][]int64{}
+// measureLatencies records the latency of each successful operation that was due before or during
+// a fault. Latency counts from the intended start, which avoids coordinated omission.
+func (s *sample) measureLatencies(ops []measure.Operation) {
+	s.latencies = map[latencyKey][]int64{}
 	for i := range ops {
-		op, of := &ops[i], class{partBefore, ops[i].Side, ops[i].Kind}
+		op, key := &ops[i], latencyKey{beforeFault, ops[i].Side, ops[i].Kind}
 		if !s.before.Contains(op.Intended) {
-			of.part = partDuring
+			key.period = duringFault
 		}
-		counts := of.part == partBefore || slices.ContainsFunc(s.lasting, func(w measure.Window) bool { return w.Contains(op.Intended) })
-		if op.Started && op.Outcome == history.OK && counts {
-			s.latencies[of] = append(s.latencies[of], op.Return-op.Intended)
+		isMeasured := key.period == beforeFault || slices.ContainsFunc(s.faultWindows, func(w measure.Window) bool { return w.Contains(op.Intended) })
+		if op.Started && op.Outcome == history.OK && isMeasured {
+			s.latencies[key] = append(s.latencies[key], op.Return-op.Intended)
 		}
 	}
 }
 
-// onlooker computes what only an observer of all nodes knows.
-func (s *sample) onlooker(result *runner.Result, deadline int64) {
+// measureNodes takes the measurements that need the state of the nodes: cost, blocking, lost writes
+// and the divergence of replicas. The deadline is in nanoseconds.
+func (s *sample) measureNodes(result *runner.Result, deadline int64) {
 	s.inDoubt, s.cost = result.InDoubt, result.Cost
 	truth := result.GroundTruth
 	if truth == nil {
 		return
 	}
-	s.cap = measure.CAPAvailability(truth.Requests, s.during, deadline, s.end)
-	s.decided, s.mixed = measure.CountOutcomes(truth.Decisions)
+	s.capAvailability = measure.CAPAvailability(truth.Requests, s.during, deadline, s.end)
+	s.decidedTxns, s.mixedTxns = measure.CountOutcomes(truth.Decisions)
 	if truth.LostKnown {
-		s.lost.Lost, s.lost.Outrun, s.lost.Runs = len(truth.Lost), len(truth.Superseded), 1
+		s.lostWrites.Lost, s.lostWrites.Superseded, s.lostWrites.InspectedRuns = len(truth.Lost), len(truth.Superseded), 1
 	}
-	holdings := truth.ReplicaValues
-	s.staleVersions, s.of = measure.StaleByVersion(result.History, holdings)
-	if truth.Owners == nil || len(holdings) == 0 {
+	s.staleByVersion, s.readsByVersion = measure.StaleByVersion(result.History, truth.ReplicaValues)
+	if truth.Owners == nil || len(truth.ReplicaValues) == 0 {
 		return
 	}
-	s.levels = measure.Divergence(holdings, truth.Owners)
-	s.diverged = new(float64(measure.MaxDivergence(s.levels, s.during)))
-	quiet := measure.UnchangedKeys(result.History, s.during.To)
-	kept := maps.Clone(truth.Owners)
-	maps.DeleteFunc(kept, func(key string, _ []string) bool { return !quiet[key] })
-	s.convergence = knownMillis(measure.ConvergenceTime(measure.Divergence(holdings, kept), s.during.To))
+	s.divergence = measure.Divergence(truth.ReplicaValues, truth.Owners)
+	s.maxDivergence = new(float64(measure.MaxDivergence(s.divergence, s.during)))
+	isUnchanged := measure.UnchangedKeys(result.History, s.during.To)
+	owners := maps.Clone(truth.Owners)
+	maps.DeleteFunc(owners, func(key string, _ []string) bool { return !isUnchanged[key] })
+	s.convergenceMillis = optionalMillis(measure.ConvergenceTime(measure.Divergence(truth.ReplicaValues, owners), s.during.To))
 }

@@ -1,146 +1,171 @@
 package reports
 
-import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-
-	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
-	"quorumlab/scenarios/runner"
-)
-
-// Summarize summarizes the collected data; witnesses are not yet traced.
-func (c *Measurements) Summarize(command, lang string) *Report {
-	r := &Report{Schema: Version, Command: command, Code: runner.CodeVersion(), Lang: lang, Recorded: c.history, Models: c.models, Bugs: []string{}}
-	if len(c.seeds) > 0 {
-		r.Seeds = Seeds{c.seeds[0], c.seeds[len(c.seeds)-1], len(c.seeds)}
+// Summarize aggregates the measurements into a report in the given language. The argument command
+// is the command line that reproduces the report. Counterexamples get their files later, from Write.
+func (m *Measurements) Summarize(command, lang string) *Report {
+	r := &Report{
+		Schema: schemaVersion, Command: command, CodeVersion: runner.CodeVersion(), Lang: lang,
+		Recorded: m.isRecorded, Models: m.models, Bugs: []i18n.Message{},
 	}
-	for i := range c.rows {
-		r.Rows = append(r.Rows, c.rows[i].report(c.models))
-		for _, s := range slices.Concat(c.rows[i].samples...) {
-			r.Steps, r.Runs = r.Steps+s.steps, r.Runs+1
+	if len(m.seeds) > 0 {
+		r.Seeds = SeedRange{m.seeds[0], m.seeds[len(m.seeds)-1], len(m.seeds)}
+	}
+	for i := range m.rows {
+		r.Rows = append(r.Rows, m.rows[i].summarize(m.models))
+		for _, s := range slices.Concat(m.rows[i].samples...) {
+			r.Steps, r.Runs, r.Failure = r.Steps+s.steps, r.Runs+1, cmp.Or(r.Failure, s.failure)
 		}
 	}
 	for i := range r.Rows {
-		r.explain(&r.Rows[i])
+		r.interpret(&r.Rows[i])
 	}
 	return r
 }
 
-// report sums up all samples of a row.
-func (r *Row) report(models []Model) RowReport {
-	row := RowReport{Configuration: r.Configuration, Failing: []string{}, Cost: []CostReport{}, Steady: r.steady(), Why: []string{}, Normal: map[history.Kind]Timing{}}
+// summarize aggregates the samples of all phases of the row.
+func (r *Row) summarize(models []Model) RowReport {
+	row := RowReport{
+		Configuration: r.Configuration, ViolatedInvariants: []string{}, Cost: []CostReport{}, Explanations: []i18n.Message{},
+		DelaySensitivity: r.summarizeSensitivity(), BaselineLatency: map[history.Kind]Latency{},
+	}
 	if r.Scenario != nil {
 		row.Scenario = r.Scenario.Name
 	}
 	for p, name := range r.Phases {
-		if !strings.HasPrefix(name, phaseSteady) || len(r.Phases) == 1 {
-			row.Phases = append(row.Phases, r.phase(p, models))
+		if !strings.HasPrefix(name, steadyPrefix) || len(r.Phases) == 1 {
+			row.Phases = append(row.Phases, r.summarizePhase(p, models))
 		}
 		for _, s := range r.samples[p] {
-			for _, failing := range s.failing {
-				entry(&row.Failing, func(name *string) bool { return *name == failing }, failing)
+			for _, name := range s.violatedInvariants {
+				if !slices.Contains(row.ViolatedInvariants, name) {
+					row.ViolatedInvariants = append(row.ViolatedInvariants, name)
+				}
 			}
 		}
-		if r.costs(name) {
+		if r.countsCostIn(name) {
 			row.addCosts(r.samples[p])
 		}
 	}
 	for m := range models {
-		row.Verdicts = append(row.Verdicts, verdictOn(m, models[m].Name, r.Phases, r.samples))
+		row.Verdicts = append(row.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases, r.samples))
 	}
-	for kind := range r.offered() {
-		row.Normal[kind] = timingOf(latenciesOf(r.samples[0], partBefore, "", kind))
+	for kind := range r.supportedKinds() {
+		row.BaselineLatency[kind] = newLatency(sortedLatencies(r.samples[0], beforeFault, "", kind))
 	}
 	return row
 }
 
-func (r *Row) phase(phase int, models []Model) PhaseReport {
+// summarizePhase aggregates the samples of the phase with the given index in r.Phases.
+func (r *Row) summarizePhase(phase int, models []Model) PhaseReport {
 	samples := r.samples[phase]
 	p := PhaseReport{Name: r.Phases[phase], Runs: len(samples), Errors: []measure.ErrorCount{}}
 	if r.Scenario != nil {
-		p.Title = cmp.Or(r.run(p.Name).Title, p.Name)
-		p.Faults = faultsWords(samples[0].faults)
+		p.Title, p.Faults = i18n.Plain(cmp.Or(r.findRun(p.Name).Title, p.Name)), describeFaults(samples[0].faults)
+	}
+	if r.isInComparison() {
+		p.Title.ID = "report.phase-title." + p.Name
 	}
 	for i := range samples {
 		s := &samples[i]
-		if s.struck {
-			p.Struck++
+		if len(s.faults) > 0 {
+			p.RunsWithFault++
 		}
-		if s.broken {
-			p.Broken++
+		if s.hasOutage {
+			p.RunsWithOutage++
 		}
 		for _, e := range s.errors {
-			sum := entry(&p.Errors, func(sum *measure.ErrorCount) bool { return sum.Error == e.Error }, measure.ErrorCount{Error: e.Error})
+			sum := findOrAppend(&p.Errors, func(sum *measure.ErrorCount) bool { return sum.Error == e.Error }, measure.ErrorCount{Error: e.Error})
 			sum.Fail, sum.Info = sum.Fail+e.Fail, sum.Info+e.Info
 		}
-		p.Decided, p.Mixed = p.Decided+s.decided, p.Mixed+s.mixed
-		l := &p.Lost
-		l.Acknowledged, l.Lost, l.Outrun = l.Acknowledged+s.lost.Acknowledged, l.Lost+s.lost.Lost, l.Outrun+s.lost.Outrun
-		l.Runs, l.ByReads, l.ByReadsOf = l.Runs+s.lost.Runs, l.ByReads+s.lost.ByReads, l.ByReadsOf+s.lost.ByReadsOf
+		p.DecidedTxns, p.MixedTxns = p.DecidedTxns+s.decidedTxns, p.MixedTxns+s.mixedTxns
+		p.LostWrites.add(s.lostWrites)
 	}
 	measure.SortErrors(p.Errors)
-	p.CAP = availableOf(samples, func(s *sample) measure.Share { return s.cap })
-	p.Failover = over(samples, "ms", p.Broken, func(s *sample) *float64 { return s.failover })
-	p.Recovery = over(samples, "ms", p.Struck, func(s *sample) *float64 { return s.recovery })
-	for part := range p.Goodput {
-		p.Goodput[part] = over(samples, "ok/s", 0, func(s *sample) *float64 { return s.rates[part] })
+	p.CAPAvailability = newAvailability(samples, func(s *sample) measure.Share { return s.capAvailability })
+	p.Failover = newFigure(samples, "ms", p.RunsWithOutage, func(s *sample) *float64 { return s.failoverMillis })
+	p.Recovery = newFigure(samples, "ms", p.RunsWithFault, func(s *sample) *float64 { return s.recoveryMillis })
+	for i := range p.Goodput {
+		p.Goodput[i] = newFigure(samples, "ok/s", 0, func(s *sample) *float64 { return s.goodput[i] })
 	}
-	p.Sides, p.Stale, p.InDoubt = sidesReport(samples, r.offered()), staleReport(samples), inDoubtReport(samples)
-	if diverged := over(samples, "values beyond the first", 0, func(s *sample) *float64 { return s.diverged }); diverged != nil {
-		p.Copies = &CopiesReport{diverged, over(samples, "ms", diverged.N, func(s *sample) *float64 { return s.convergence })}
+	p.Sides, p.Staleness, p.InDoubt = summarizeSides(samples, r.supportedKinds()), summarizeStaleness(samples), summarizeInDoubt(samples)
+	if divergence := newFigure(samples, "extra values", 0, func(s *sample) *float64 { return s.maxDivergence }); divergence != nil {
+		p.Replicas = &ReplicaReport{divergence, newFigure(samples, "ms", divergence.N, func(s *sample) *float64 { return s.convergenceMillis })}
 	}
 	for m := range models {
-		p.Verdicts = append(p.Verdicts, verdictOn(m, "", r.Phases[phase:], r.samples[phase:phase+1]).Verdict)
+		p.Verdicts = append(p.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases[phase:], r.samples[phase:phase+1]).Status)
 	}
 	return p
 }
 
-// sidesReport sums up by side and kind.
-func sidesReport(samples []sample, offered map[history.Kind]bool) []SideReport {
-	kinds := map[string][]history.Kind{} // by side
+// add adds each count of other to the same count of l.
+func (l *LostWritesReport) add(other LostWritesReport) {
+	l.Acknowledged += other.Acknowledged
+	l.Lost += other.Lost
+	l.Superseded += other.Superseded
+	l.InspectedRuns += other.InspectedRuns
+	l.LostByReads += other.LostByReads
+	l.CheckedByReads += other.CheckedByReads
+}
+
+// supportedKinds has an entry for each kind of operation that the row's clients requested. The
+// entry is true if, in any run, such an operation succeeded or none was rejected as unsupported.
+func (r *Row) supportedKinds() map[history.Kind]bool {
+	isSupported := map[history.Kind]bool{}
+	for _, run := range slices.Concat(r.samples...) {
+		for key := range run.latencies {
+			isSupported[key.kind] = true
+		}
+		for _, s := range run.shares {
+			isSupported[s.Kind] = isSupported[s.Kind] || s.Answered > 0 || !slices.Contains(run.unsupportedKinds, s.Kind)
+		}
+	}
+	return isSupported
+}
+
+// summarizeSides aggregates availability and latency during the fault by side and kind of operation.
+func summarizeSides(samples []sample, isSupported map[history.Kind]bool) []SideReport {
+	kindsBySide := map[string][]history.Kind{}
 	for i := range samples {
 		for _, s := range samples[i].shares {
-			kinds[s.Side] = append(kinds[s.Side], s.Kind)
+			kindsBySide[s.Side] = append(kindsBySide[s.Side], s.Kind)
 		}
 	}
 	sides := []SideReport{}
-	for name, asked := range kinds {
-		available := func(counts func(history.Kind) bool) Available {
-			return availableOf(samples, func(run *sample) (sum measure.Share) {
+	for name, kinds := range kindsBySide {
+		availabilityOf := func(includes func(history.Kind) bool) Availability {
+			return newAvailability(samples, func(run *sample) (sum measure.Share) {
 				for _, s := range run.shares {
-					if s.Side == name && counts(s.Kind) {
+					if s.Side == name && includes(s.Kind) {
 						sum.Add(s.Share)
 					}
 				}
 				return sum
 			})
 		}
-		side := SideReport{Side: name, All: available(func(k history.Kind) bool { return offered[k] })}
-		for _, kind := range slices.Compact(slices.Sorted(slices.Values(asked))) {
+		side := SideReport{Side: name, Total: availabilityOf(func(k history.Kind) bool { return isSupported[k] })}
+		for _, kind := range slices.Compact(slices.Sorted(slices.Values(kinds))) {
 			side.Kinds = append(side.Kinds, KindReport{
-				Kind: kind, Available: available(func(k history.Kind) bool { return k == kind }),
-				Latency: timingOf(latenciesOf(samples, partDuring, name, kind)), Offered: offered[kind],
+				Kind: kind, Availability: availabilityOf(func(k history.Kind) bool { return k == kind }),
+				Latency: newLatency(sortedLatencies(samples, duringFault, name, kind)), Supported: isSupported[kind],
 			})
 		}
 		sides = append(sides, side)
 	}
-	order := []string{SideMinority, SideMajority, SideStruck, SideOthers}
+	order := []string{sideMinority, sideMajority, sideFaultyNode, sideOtherNodes}
 	slices.SortFunc(sides, func(a, b SideReport) int {
 		return cmp.Or(slices.Index(order, a.Side)-slices.Index(order, b.Side), cmp.Compare(a.Side, b.Side))
 	})
 	return sides
 }
 
-// latenciesOf returns the sorted latencies of a part, side and kind, for each run; the side "" matches any.
-func latenciesOf(samples []sample, part, side string, kind history.Kind) [][]int64 {
+// sortedLatencies returns, for each sample, the sorted latencies of one kind of operation in one
+// period and on one side. The side "" selects all sides.
+func sortedLatencies(samples []sample, when period, side string, kind history.Kind) [][]int64 {
 	runs := make([][]int64, len(samples))
 	for i := range samples {
-		for of, took := range samples[i].latencies {
-			if of.part == part && (side == "" || of.side == side) && of.kind == kind {
-				runs[i] = append(runs[i], took...)
+		for key, latencies := range samples[i].latencies {
+			if key.period == when && (side == "" || key.side == side) && key.kind == kind {
+				runs[i] = append(runs[i], latencies...)
 			}
 		}
 		slices.Sort(runs[i])
@@ -148,69 +173,162 @@ func latenciesOf(samples []sample, part, side string, kind history.Kind) [][]int
 	return runs
 }
 
-// visibleFrom holds the bounds, in milliseconds, of the spans of t-visibility.
-var visibleFrom = []float64{0, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}
+// visibilityBounds holds the start, in milliseconds, of each VisibilityBucket.
+var visibilityBounds = []float64{0, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}
 
-func staleReport(samples []sample) (r StaleReport) {
-	for i, to := range append(visibleFrom[1:], -1) { // the last span has no end
-		r.Visible = append(r.Visible, VisibleReport{FromMillis: visibleFrom[i], ToMillis: to})
+// summarizeStaleness aggregates the staleness of all reads in the samples.
+func summarizeStaleness(samples []sample) (r StalenessReport) {
+	for i, to := range append(visibilityBounds[1:], -1) { // The last bucket has no end.
+		r.Visibility = append(r.Visibility, VisibilityBucket{FromMillis: visibilityBounds[i], ToMillis: to})
 	}
 	var ages []int64
-	r.Percent = over(samples, "%", 0, func(s *sample) *float64 {
-		before := r.Stale
+	percentages := make([]*float64, len(samples))
+	for i := range samples {
+		s, stale := &samples[i], 0
 		for _, read := range s.reads {
 			if read.K > 0 {
-				r.Stale, r.KMax = r.Stale+1, max(r.KMax, read.K)
+				stale, r.MaxMissedWrites = stale+1, max(r.MaxMissedWrites, read.K)
 			}
 			if read.K > 0 && read.Age > 0 {
 				ages = append(ages, read.Age)
 			}
-			if span := find(r.Visible, func(v *VisibleReport) bool { return millis(read.SinceLatest) < v.ToMillis || v.ToMillis < 0 }); read.SinceLatest >= 0 {
-				if span.Reads++; read.SawLatest {
-					span.Seen++
+			if read.SinceLatest >= 0 {
+				bucket := find(r.Visibility, func(b *VisibilityBucket) bool { return toMillis(read.SinceLatest) < b.ToMillis || b.ToMillis < 0 })
+				if bucket.Reads++; read.SawLatest {
+					bucket.Fresh++
 				}
 			}
 		}
-		r.Reads, r.ByVersion, r.ByVersionOf = r.Reads+len(s.reads), r.ByVersion+s.staleVersions, r.ByVersionOf+s.of
-		return quotient(100*(r.Stale-before), len(s.reads))
-	})
+		r.Reads, r.Stale = r.Reads+len(s.reads), r.Stale+stale
+		r.StaleByVersion, r.ReadsByVersion = r.StaleByVersion+s.staleByVersion, r.ReadsByVersion+s.readsByVersion
+		percentages[i] = mean(100*stale, len(s.reads))
+	}
+	r.Percent = newFigure(percentages, "%", 0, func(percent **float64) *float64 { return *percent })
 	slices.Sort(ages)
-	r.AgeP50, r.AgeP99, r.AgeMax = percentile(ages, 500), percentile(ages, 990), percentile(ages, 1000)
-	r.Visible = slices.DeleteFunc(r.Visible, func(v VisibleReport) bool { return v.Reads == 0 })
+	r.AgeP50, r.AgeP99, r.AgeMax = percentileMillis(ages, 500), percentileMillis(ages, 990), percentileMillis(ages, 1000)
+	r.Visibility = slices.DeleteFunc(r.Visibility, func(b VisibilityBucket) bool { return b.Reads == 0 })
 	return r
 }
 
-func inDoubtReport(samples []sample) *InDoubtReport {
+// summarizeInDoubt aggregates the blocking of participants. It returns nil if no sample measured any.
+func summarizeInDoubt(samples []sample) *InDoubtReport {
 	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.inDoubt == nil })
 	if len(samples) == 0 {
 		return nil
 	}
 	return &InDoubtReport{
-		Branches:    over(samples, "branches", 0, func(s *sample) *float64 { return new(float64(s.inDoubt.Branches)) }),
-		Longest:     over(samples, "ms", 0, func(s *sample) *float64 { return new(1000 * s.inDoubt.LongestSeconds) }),
-		LockSeconds: over(samples, "lock-seconds", 0, func(s *sample) *float64 { return &s.inDoubt.LockSeconds }),
-		Bystanders:  over(samples, "requests", 0, func(s *sample) *float64 { return new(float64(s.inDoubt.Bystanders)) }),
-		Open:        total(samples, func(s sample) int { return s.inDoubt.Open }),
+		Branches:        newFigure(samples, "branches", 0, func(s *sample) *float64 { return new(float64(s.inDoubt.Branches)) }),
+		Longest:         newFigure(samples, "ms", 0, func(s *sample) *float64 { return new(1000 * s.inDoubt.LongestSeconds) }),
+		LockSeconds:     newFigure(samples, "lock-seconds", 0, func(s *sample) *float64 { return &s.inDoubt.LockSeconds }),
+		BlockedRequests: newFigure(samples, "requests", 0, func(s *sample) *float64 { return new(float64(s.inDoubt.Bystanders)) }),
+		Unresolved:      sumOf(samples, func(s sample) int { return s.inDoubt.Open }),
 	}
 }
 
-// offered returns the kinds of operation that the protocol supports: those it did not
-// refuse as unsupported, or answered at least once, in any phase.
-func (r *Row) offered() map[history.Kind]bool {
-	kinds := map[history.Kind]bool{}
-	for _, run := range slices.Concat(r.samples...) {
-		for of := range run.latencies {
-			kinds[of.kind] = true
+// summarizeSensitivity aggregates the latencies of the phases without faults by kind of operation
+// and network delay. It omits a kind that was measured at fewer than two delays.
+func (r *Row) summarizeSensitivity() []SensitivityReport {
+	all := []SensitivityReport{}
+	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer} {
+		sensitivity := SensitivityReport{Kind: kind}
+		pointsBySeed := make([][]measure.Point, len(r.samples[0]))
+		for p, name := range r.Phases {
+			delay, ok := steadyDelay(name)
+			if !ok {
+				continue
+			}
+			latencies := sortedLatencies(r.samples[p], beforeFault, "", kind)
+			for s, sorted := range latencies {
+				if median := percentileMillis(sorted, 500); median != nil {
+					pointsBySeed[s] = append(pointsBySeed[s], measure.Point{X: float64(delay), Y: *median})
+				}
+			}
+			sensitivity.Delays = append(sensitivity.Delays, LatencyAtDelay{DelayMillis: delay, Latency: newLatency(latencies)})
 		}
-		for _, s := range run.shares {
-			kinds[s.Kind] = kinds[s.Kind] || s.Answered > 0 || !slices.Contains(run.refused, s.Kind)
+		sensitivity.Slope = newFigure(pointsBySeed, "ms/ms", 0, func(points *[]measure.Point) *float64 { return optional(measure.Slope(*points)) })
+		if sensitivity.Slope != nil {
+			all = append(all, sensitivity)
 		}
 	}
-	return kinds
+	return all
 }
 
-// delayOf returns the one-way delay of a steady phase.
-func delayOf(phase string) (ms int, steady bool) {
-	_, err := fmt.Sscanf(phase, phaseSteady+"%dms", &ms)
-	return ms, err == nil
+// costKinds lists the kinds of operation whose costs are reported.
+var costKinds = []string{cost.Read, cost.Write}
+
+// addCosts sets r.Cost and r.BackgroundMessages from the samples in which costs were counted.
+func (r *RowReport) addCosts(samples []sample) {
+	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.cost == nil || s.end == 0 })
+	r.BackgroundMessages = newFigure(samples, "messages/s", 0, func(s *sample) *float64 {
+		return new(float64(s.cost.Background.MessageCount()) / (float64(s.end) / 1e9))
+	})
+	type meanCost struct{ messages, bytes, fsyncs, delays *float64 }
+	for _, kind := range costKinds {
+		var answered int64
+		means := make([]meanCost, len(samples))
+		for i := range samples {
+			c := samples[i].cost.Of(kind)
+			answered += c.Answered
+			delays := sumOf(c.Delays, func(d cost.Delays) int64 { return int64(d.Delays) * d.Operations })
+			means[i] = meanCost{
+				messages: mean(c.MessageCount(), c.Answered),
+				bytes:    mean(sumOf(c.Messages, func(m cost.Messages) int64 { return m.Bytes }), c.Answered),
+				fsyncs:   mean(sumOf(c.Fsyncs, func(f cost.Fsyncs) int64 { return f.Count }), c.Answered),
+				delays:   mean(delays, sumOf(c.Delays, func(d cost.Delays) int64 { return d.Operations })),
+			}
+		}
+		if answered > 0 {
+			r.Cost = append(r.Cost, CostReport{
+				Kind: kind, Answered: answered,
+				Messages:      newFigure(means, "messages", 0, func(m *meanCost) *float64 { return m.messages }),
+				Bytes:         newFigure(means, "bytes", 0, func(m *meanCost) *float64 { return m.bytes }),
+				Fsyncs:        newFigure(means, "fsyncs", 0, func(m *meanCost) *float64 { return m.fsyncs }),
+				MessageDelays: newFigure(means, "message delays", 0, func(m *meanCost) *float64 { return m.delays }),
+			})
+		}
+	}
+}
+
+// summarizeVerdicts aggregates the results for the model with the given index and name. The samples
+// are indexed by phase and then by seed. The counterexample is the smallest one of the first phase
+// that violates the model; ties go to the first seed.
+func summarizeVerdicts(index int, model string, phases []string, samples [][]sample) VerdictReport {
+	v := VerdictReport{Model: model, Status: verdict.Holds, ViolatedIn: []PhaseCount{}}
+	var whyVacuous i18n.Message
+	for p := range samples {
+		for _, s := range samples[p] {
+			result := s.modelResults[index]
+			if result.Vacuous {
+				whyVacuous = result.Explanation
+				continue
+			}
+			phase := phases[p]
+			if _, isSteady := steadyDelay(phase); isSteady {
+				phase = phaseNoFault
+			}
+			count := findOrAppend(&v.ViolatedIn, func(c *PhaseCount) bool { return c.Phase == phase }, PhaseCount{Phase: phase})
+			v.Runs, v.Exercised, count.Runs = v.Runs+1, v.Exercised+result.Exercised, count.Runs+1
+			switch result.Status {
+			case verdict.Violated:
+				v.Violated, count.Violated = v.Violated+1, count.Violated+1
+				if best := v.Counterexample; best == nil || best.Phase == phases[p] && len(result.Counterexample) < len(best.Operations) {
+					v.Counterexample = &Counterexample{
+						Phase: phases[p], Seed: s.seed, Explanation: result.Explanation, Key: result.Key, Operations: result.Counterexample.IDs(),
+					}
+				}
+			case verdict.Unknown:
+				v.Unknown, v.UnknownReason = v.Unknown+1, result.Explanation
+			}
+		}
+	}
+	v.ViolatedIn = slices.DeleteFunc(v.ViolatedIn, func(c PhaseCount) bool { return c.Violated == 0 })
+	switch {
+	case v.Violated > 0:
+		v.Status, v.UnknownReason = verdict.Violated, i18n.Message{}
+	case v.Runs == 0:
+		v.Status, v.UnknownReason = verdict.Unknown, whyVacuous
+	case v.Unknown > 0:
+		v.Status = verdict.Unknown
+	}
+	return v
 }

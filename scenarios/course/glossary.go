@@ -45,11 +45,9 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 		}
 		terms = append(terms, term)
 	}
-	var statements spec.Translation // The English statements are part of the properties' definitions.
-	if lang != English {
-		if statements, err = readDefinitions("properties-" + lang + ".yaml"); err != nil {
-			return nil, err
-		}
+	statements, err := TranslatedStatements(lang)
+	if err != nil {
+		return nil, err
 	}
 	for _, d := range append(invariant.All(l.Catalog...), property.All()...) {
 		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
@@ -57,6 +55,15 @@ func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 		}
 	}
 	return terms, nil
+}
+
+// TranslatedStatements returns the statements of the invariants and properties in the given
+// language, by name. It returns nil for English, because those statements are in the definitions.
+func TranslatedStatements(lang string) (spec.Translation, error) {
+	if lang == English {
+		return nil, nil
+	}
+	return readDefinitions("properties-" + lang + ".yaml")
 }
 
 // OccursIn reports whether a lower-case text contains one of the term's names, other than as part

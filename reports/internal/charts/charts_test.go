@@ -12,8 +12,8 @@ import (
 	"quorumlab/reports/internal/charts"
 )
 
-// parses tells whether something is well-formed XML.
-func parses(svg []byte) error {
+// checkXML returns an error unless the data is well-formed XML.
+func checkXML(svg []byte) error {
 	decoder := xml.NewDecoder(bytes.NewReader(svg))
 	for {
 		if _, err := decoder.Token(); errors.Is(err, io.EOF) {
@@ -24,21 +24,22 @@ func parses(svg []byte) error {
 	}
 }
 
-func TestWhatCannotBeDrawnIsLeftOut(t *testing.T) {
-	strange := []charts.Point{
+func TestUndrawablePointsAreOmitted(t *testing.T) {
+	undrawable := []charts.Point{
 		{X: math.NaN(), Y: 1}, {X: 1, Y: math.Inf(1)}, {X: 0, Y: 1}, {X: -1, Y: 1}, {X: 1, Y: 0}, {X: 1, Y: -3},
 	}
 	for name, panel := range map[string]charts.Panel{
 		"no series":      {Title: "a"},
 		"empty series":   {Title: "a", Series: []charts.Series{{Name: "x"}}},
-		"nothing finite": {Title: "a", LogX: true, LogY: true, Series: []charts.Series{{Points: strange}}},
+		"nothing finite": {Title: "a", LogX: true, LogY: true, Series: []charts.Series{{Points: undrawable}}},
 		"a single point": {
 			Title: "a", LogX: true, LogY: true, Bands: []charts.Band{{From: 0, To: 5}, {From: 9, To: 3}},
-			Series: []charts.Series{{Points: append(strange, charts.Point{X: 7, Y: 7}), Dots: true}},
+			Series: []charts.Series{{Points: append(undrawable, charts.Point{X: 7, Y: 7}), IsScatter: true}},
 		},
 	} {
+		panel.EmptyText = "nothing to show"
 		svg := charts.Draw([]charts.Panel{panel}, 2, 300, 200)
-		if err := parses(svg); err != nil {
+		if err := checkXML(svg); err != nil {
 			t.Errorf("%s: not well-formed: %v", name, err)
 		}
 		empty := strings.Contains(string(svg), "nothing to show")
@@ -50,11 +51,11 @@ func TestWhatCannotBeDrawnIsLeftOut(t *testing.T) {
 
 func TestTheSamePanelsGiveTheSameBytes(t *testing.T) {
 	panels := []charts.Panel{
-		{Title: "a", Legend: true, Bands: []charts.Band{{From: 1, To: 2}}, Series: []charts.Series{
-			{Name: "x", Style: 1, Step: true, Points: []charts.Point{{X: 0, Y: 1}, {X: 3, Y: 2}}},
-			{Name: "y", Style: 2, Dots: true, Points: []charts.Point{{X: 1, Y: 1}}},
+		{Title: "a", HasLegend: true, Bands: []charts.Band{{From: 1, To: 2}}, Series: []charts.Series{
+			{Name: "x", Style: 1, IsStepped: true, Points: []charts.Point{{X: 0, Y: 1}, {X: 3, Y: 2}}},
+			{Name: "y", Style: 2, IsScatter: true, Points: []charts.Point{{X: 1, Y: 1}}},
 		}},
-		{Title: "b", LogX: true, Names: []string{"p", "q"}, Series: []charts.Series{{Points: []charts.Point{{X: 5, Y: 1}, {X: 50, Y: 0}}}}},
+		{Title: "b", LogX: true, Categories: []string{"p", "q"}, Series: []charts.Series{{Points: []charts.Point{{X: 5, Y: 1}, {X: 50, Y: 0}}}}},
 		{Title: "c"},
 	}
 	first, second := charts.Draw(panels, 2, 300, 200), charts.Draw(panels, 2, 300, 200)

@@ -17,20 +17,30 @@ import (
 // Point is one point of a series.
 type Point = plotter.XY
 
-// Series is a line through points, or the points alone.
+// Series is a set of points that is drawn as a line or as separate markers.
 type Series struct {
-	Name   string
+	// Name is the label of the series in the legend.
+	Name string
+	// Points lists the points in the order in which a line connects them.
 	Points []Point
-	// Style picks colour, dashes and glyph: equal ones look alike.
+	// Style selects the color, dashes and marker. Series with equal styles look alike.
 	Style int
-	// Dots draws points only, Step a line that stays level until the next point.
-	Dots, Step bool
+	// IsScatter is true if the points are drawn as markers without a line.
+	IsScatter bool
+	// IsStepped is true if the line stays level from each point to the X of the next.
+	IsStepped bool
 }
 
-// Band is a shaded span of the horizontal axis.
-type Band struct{ From, To float64 }
+// Band is a shaded range of the horizontal axis.
+type Band struct {
+	// From is the start of the range.
+	From float64
+	// To is the end of the range.
+	To float64
+}
 
-// Plot implements plot.Plotter: it shades the whole height, within the range of the axis.
+// Plot implements plot.Plotter. It shades the full height of the part of the band that is within
+// the axis.
 func (b Band) Plot(c draw.Canvas, p *plot.Plot) {
 	if from, to := max(b.From, p.X.Min), min(b.To, p.X.Max); to > from {
 		x, _ := p.Transforms(&c)
@@ -39,20 +49,35 @@ func (b Band) Plot(c draw.Canvas, p *plot.Plot) {
 	}
 }
 
-// Panel is one plot.
+// Panel is one coordinate system with its series.
 type Panel struct {
-	Title, X, Y string
-	Series      []Series
-	Bands       []Band
-	LogX, LogY  bool
-	// Low and High bound the vertical axis, if High is above Low.
-	Low, High float64
-	// Names, if not nil, label 0, 1, … on the vertical axis.
-	Names []string
-	// Legend shows the names of the series.
-	Legend bool
+	// Title is shown above the panel.
+	Title string
+	// EmptyText is shown below the title, instead of the axes, if no point can be drawn.
+	EmptyText string
+	// XLabel is the label of the horizontal axis.
+	XLabel string
+	// YLabel is the label of the vertical axis.
+	YLabel string
+	// Series lists the series in drawing order.
+	Series []Series
+	// Bands lists the ranges that are shaded behind the series.
+	Bands []Band
+	// LogX makes the horizontal axis logarithmic.
+	LogX bool
+	// LogY makes the vertical axis logarithmic.
+	LogY bool
+	// MinY is the lower end of the vertical axis, if MaxY > MinY.
+	MinY float64
+	// MaxY is the upper end of the vertical axis. If MaxY <= MinY, the axis fits the points.
+	MaxY float64
+	// Categories, if not nil, replaces the numbers 0, 1, … on the vertical axis with labels.
+	Categories []string
+	// HasLegend is true if the names of the series are shown.
+	HasLegend bool
 }
 
+// palette holds the color of each Series.Style.
 var palette = []color.Color{
 	color.RGBA{0x00, 0x72, 0xB2, 255},
 	color.RGBA{0xD5, 0x5E, 0x00, 255},
@@ -65,64 +90,68 @@ var palette = []color.Color{
 	color.RGBA{0x94, 0x67, 0xBD, 255},
 }
 
+// glyphs holds the marker shapes, through which the values of Series.Style cycle.
 var glyphs = []draw.GlyphDrawer{draw.CircleGlyph{}, draw.CrossGlyph{}, draw.TriangleGlyph{}}
 
+// dashes holds the dash pattern of each Series.Style, as alternating lengths of strokes and gaps.
 var dashes = [][]vg.Length{
 	nil, {6, 3}, {2, 2}, {8, 2, 2, 2}, {10, 4}, {1, 3}, {5, 1}, {3, 3, 1, 3}, {12, 2},
 }
 
-// bandColor shades time spans: light enough for a line of any colour on it.
+// bandColor is the translucent gray of bands and grid lines, on which lines of every color stay
+// visible.
 var bandColor = color.NRGBA{0x80, 0x80, 0x80, 0x30}
 
-// build makes the gonum plot.
+// build converts the panel to a gonum plot.
 func (p *Panel) build() *plot.Plot {
-	made := plot.New()
-	made.Title.Text, made.X.Label.Text, made.Y.Label.Text = p.Title, p.X, p.Y
+	chart := plot.New()
+	chart.Title.Text, chart.X.Label.Text, chart.Y.Label.Text = p.Title, p.XLabel, p.YLabel
 	sans := func(size vg.Length) font.Font { return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size} }
-	made.Title.TextStyle.Font, made.X.Label.TextStyle.Font, made.Y.Label.TextStyle.Font = sans(10), sans(9), sans(9)
-	made.X.Tick.Label.Font, made.Y.Tick.Label.Font, made.Legend.TextStyle.Font = sans(8), sans(8), sans(8)
-	made.Legend.ThumbnailWidth, made.Legend.Left, made.Legend.XOffs, made.Legend.Padding = 24, true, 8, 2
+	chart.Title.TextStyle.Font, chart.X.Label.TextStyle.Font, chart.Y.Label.TextStyle.Font = sans(10), sans(9), sans(9)
+	chart.X.Tick.Label.Font, chart.Y.Tick.Label.Font, chart.Legend.TextStyle.Font = sans(8), sans(8), sans(8)
+	chart.Legend.ThumbnailWidth, chart.Legend.Left, chart.Legend.XOffs, chart.Legend.Padding = 24, true, 8, 2
 	for _, band := range p.Bands {
-		made.Add(band)
+		chart.Add(band)
 	}
 	for i := range p.Series {
-		p.add(made, &p.Series[i])
+		p.addSeries(chart, &p.Series[i])
 	}
-	if made.X.Min > made.X.Max { // no point has widened the range
-		made.HideAxes()
-		made.Title.Text += "\nnothing to show"
+	if chart.X.Min > chart.X.Max { // No point has widened the range.
+		chart.HideAxes()
+		chart.Title.Text += "\n" + p.EmptyText
 	} else {
-		p.scales(made)
+		p.configureAxes(chart)
 	}
-	return made
+	return chart
 }
 
-// scales sets what depends on the range of the points.
-func (p *Panel) scales(made *plot.Plot) {
-	if p.High > p.Low {
-		made.Y.Min, made.Y.Max = p.Low, p.High
+// configureAxes sets the ranges, scales and ticks of the axes. All series must have been added to
+// the plot.
+func (p *Panel) configureAxes(chart *plot.Plot) {
+	if p.MaxY > p.MinY {
+		chart.Y.Min, chart.Y.Max = p.MinY, p.MaxY
 	}
 	if p.LogX {
-		made.X.Min, made.X.Max = decades(made.X.Min, made.X.Max)
-		made.X.Scale, made.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
+		chart.X.Min, chart.X.Max = roundToDecades(chart.X.Min, chart.X.Max)
+		chart.X.Scale, chart.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
 	}
 	if p.LogY {
-		made.Y.Min, made.Y.Max = decades(made.Y.Min, made.Y.Max)
-		made.Y.Scale, made.Y.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
+		chart.Y.Min, chart.Y.Max = roundToDecades(chart.Y.Min, chart.Y.Max)
+		chart.Y.Scale, chart.Y.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
 	}
-	if p.Names != nil {
-		made.NominalY(p.Names...)
-		made.Y.Min, made.Y.Max = -0.5, float64(len(p.Names))-0.5
-		made.Y.Padding = 24 // a reader's font may be wider than ours
+	if p.Categories != nil {
+		chart.NominalY(p.Categories...)
+		chart.Y.Min, chart.Y.Max = -0.5, float64(len(p.Categories))-0.5
+		chart.Y.Padding = 24 // The font of the viewer may be wider than the one measured here.
 		if !p.LogX {
-			made.X.Min = 0
+			chart.X.Min = 0
 		}
-		made.Add(&plotter.Grid{Horizontal: draw.LineStyle{Color: bandColor, Width: 0.5}})
+		chart.Add(&plotter.Grid{Horizontal: draw.LineStyle{Color: bandColor, Width: 0.5}})
 	}
 }
 
-// decades widens a range to two distinct whole powers of ten.
-func decades(low, high float64) (float64, float64) {
+// roundToDecades widens a range of positive numbers so that its ends are distinct powers of ten.
+func roundToDecades(low, high float64) (float64, float64) {
 	from, to := math.Floor(math.Log10(low)+1e-9), math.Ceil(math.Log10(high)-1e-9)
 	if to <= from {
 		to = from + 1
@@ -130,28 +159,29 @@ func decades(low, high float64) (float64, float64) {
 	return math.Pow(10, from), math.Pow(10, to)
 }
 
-// add adds the points of a series that the panel can show.
-func (p *Panel) add(made *plot.Plot, s *Series) {
-	bad := func(v float64, log bool) bool { return math.IsNaN(v) || math.IsInf(v, 0) || log && v <= 0 }
-	points := slices.DeleteFunc(slices.Clone(s.Points), func(at Point) bool { return bad(at.X, p.LogX) || bad(at.Y, p.LogY) })
+// addSeries adds a series to the plot, without the points that the panel's axes cannot show.
+func (p *Panel) addSeries(chart *plot.Plot, s *Series) {
+	isUndrawable := func(v float64, log bool) bool { return math.IsNaN(v) || math.IsInf(v, 0) || log && v <= 0 }
+	points := slices.DeleteFunc(slices.Clone(s.Points), func(at Point) bool { return isUndrawable(at.X, p.LogX) || isUndrawable(at.Y, p.LogY) })
 	if len(points) == 0 {
 		return
 	}
 	style := s.Style % len(palette)
 	line := &plotter.Line{XYs: points, LineStyle: draw.LineStyle{Color: palette[style], Width: 1.4, Dashes: dashes[style]}}
-	if s.Step {
+	if s.IsStepped {
 		line.StepStyle = plotter.PostStep
 	}
-	var drawn plot.Plotter = line
-	if s.Dots {
-		drawn = &plotter.Scatter{XYs: points, GlyphStyle: draw.GlyphStyle{Color: palette[style], Shape: glyphs[style%len(glyphs)], Radius: 2.2}}
+	var layer plot.Plotter = line
+	if s.IsScatter {
+		layer = &plotter.Scatter{XYs: points, GlyphStyle: draw.GlyphStyle{Color: palette[style], Shape: glyphs[style%len(glyphs)], Radius: 2.2}}
 	}
-	if made.Add(drawn); p.Legend {
-		made.Legend.Add(s.Name, drawn.(plot.Thumbnailer))
+	if chart.Add(layer); p.HasLegend {
+		chart.Legend.Add(s.Name, layer.(plot.Thumbnailer))
 	}
 }
 
-// Draw draws one or more panels in the given number of columns; each panel's width and height are in points.
+// Draw arranges one or more panels in a grid with the given number of columns, and returns the grid
+// as SVG. The width and height are those of one panel, in points.
 func Draw(panels []Panel, columns int, width, height float64) []byte {
 	columns = min(columns, len(panels))
 	var grid [][]*plot.Plot
@@ -168,6 +198,6 @@ func Draw(panels []Panel, columns int, width, height float64) []byte {
 		grid[i/columns][i%columns].Draw(places[i/columns][i%columns])
 	}
 	var svg bytes.Buffer
-	canvas.WriteTo(&svg) // writing to memory cannot fail
+	canvas.WriteTo(&svg) // Writing to memory cannot fail.
 	return bytes.ReplaceAll(svg.Bytes(), []byte("Liberation Sans"), []byte("Liberation Sans,Arial,Helvetica,sans-serif"))
 }

@@ -1,0 +1,187 @@
+package checker
+
+// MixedHistory is a history with both operations on keys and transactions. CheckModels places it in
+// the hierarchy of consistency models and isolation levels, whatever a scenario expects of it.
+type MixedHistory struct {
+	// KVHistory holds the operations on keys. Its Search.MaxSteps limits the search for a linearization.
+	KVHistory
+	// MaxSequentialSteps limits the search for a sequentially consistent order.
+	MaxSequentialSteps int
+	// Transactions lists the transactions, which are checked against the isolation levels.
+	Transactions history.History
+	// TxnModel is the data type that the transactions operate on, such as history.ListAppend().
+	TxnModel history.Model
+	// Linearizable is the result on linearizability if an earlier check has produced it, or else nil.
+	Linearizable *ModelResult
+}
+
+// ModelResult is the result of checking a history against one consistency model or isolation level.
+type ModelResult struct {
+	// Result holds the status, with an explanation unless the model holds.
+	history.Result
+	// Vacuous is true if nothing in the history could have violated the model. The status is then unknown.
+	Vacuous bool
+}
+
+// CheckModels returns one result for each of the named consistency models and isolation levels,
+// which must be ordered strongest first. A model that implies a violated weaker model shares that
+// model's counterexample, except that linearizability always gets its own. A malformed history
+// gives unknown results.
+func (h MixedHistory) CheckModels(ctx context.Context, models ...string) []ModelResult {
+	c := hierarchyChecker{MixedHistory: h, registers: withoutTransferKeys(h.History)}
+	if len(h.Transactions) > 0 {
+		c.isolation, c.isolationErr = history.Check(ctx, h.Transactions, h.TxnModel, history.Options{Clock: h.Search.Clock})
+	}
+	results := make([]ModelResult, len(models))
+	for i, model := range slices.Backward(models) {
+		for k := i + 1; k < len(models) && model != property.Linearizable; k++ {
+			if results[k].Status == verdict.Violated && impliesModel(model, models[k]) {
+				results[i] = results[k]
+				break
+			}
+		}
+		if results[i].Status == "" {
+			results[i] = c.check(ctx, model)
+		}
+	}
+	return results
+}
+
+// impliesModel reports whether every history that satisfies the model named stronger also
+// satisfies the different model named weaker.
+func impliesModel(stronger, weaker string) bool {
+	isSessionGuarantee := slices.Contains(history.Guarantees(), history.Guarantee(weaker))
+	switch stronger {
+	case property.Linearizable:
+		return isSessionGuarantee || weaker == property.Sequential || weaker == property.Causal || weaker == property.Eventual
+	case property.Sequential:
+		return isSessionGuarantee || weaker == property.Causal
+	case property.Causal:
+		return isSessionGuarantee
+	}
+	return isolationRank(weaker) >= 0 && isolationRank(weaker) < isolationRank(stronger)
+}
+
+// isolationRank returns the index of the named level in history.Levels, where the weakest level is
+// first. It returns -1 if the name is not an isolation level.
+func isolationRank(name string) int {
+	return slices.IndexFunc(history.Levels(), func(level history.Level) bool { return level.Name == name })
+}
+
+// hierarchyChecker holds the intermediate results that the checks of one MixedHistory share.
+type hierarchyChecker struct {
+	MixedHistory
+	// registers is the history without the keys that transfers touch.
+	registers history.History
+	// isolation is the result of checking the transactions against all isolation levels.
+	isolation history.Result
+	// isolationErr is not nil if the transactions are malformed.
+	isolationErr error
+}
+
+// check checks the history against one consistency model or isolation level. Models weaker than
+// linearizability are checked only on the keys that no transfer touches.
+func (c *hierarchyChecker) check(ctx context.Context, model string) ModelResult {
+	h := c.KVHistory
+	h.History = c.registers
+	switch {
+	case isolationRank(model) >= 0:
+		return c.isolationResult(model)
+	case len(c.History) == 0 && len(c.Transactions) > 0:
+		return vacuousResult(i18n.New("hierarchy.only-transactions"))
+	case model == property.Linearizable:
+		return c.checkLinearizable(ctx)
+	case model == property.Sequential && c.Linearizable != nil && c.Linearizable.Status == verdict.Holds:
+		return *c.Linearizable // Linearizability implies sequential consistency.
+	case model == property.Sequential:
+		h.Search.MaxSteps = c.MaxSequentialSteps
+	case model == property.Eventual:
+		if h.Search.Clock == history.LineNumbers {
+			return vacuousResult(i18n.New("hierarchy.no-times"))
+		}
+		h.History = keysReadTwice(c.registers, c.FaultsEnd+c.SettleTime)
+		result := h.modelResult(ctx, model)
+		result.Vacuous = result.Status == verdict.Unknown && result.Exercised == 0
+		return result
+	}
+	return h.modelResult(ctx, model)
+}
+
+// checkLinearizable checks linearizability. It checks the keys without transfers first, because a
+// counterexample on a register is easier to read than one on account balances.
+func (c *hierarchyChecker) checkLinearizable(ctx context.Context) ModelResult {
+	if c.Linearizable != nil {
+		return *c.Linearizable
+	}
+	h := c.KVHistory
+	h.History = c.registers
+	if result := h.modelResult(ctx, property.Linearizable); result.Status == verdict.Violated {
+		return result
+	}
+	return c.modelResult(ctx, property.Linearizable)
+}
+
+// isolationResult returns the result of checking the transactions against the named isolation level.
+func (c *hierarchyChecker) isolationResult(name string) ModelResult {
+	switch {
+	case len(c.Transactions) == 0:
+		return vacuousResult(i18n.New("hierarchy.no-transactions"))
+	case c.isolationErr != nil:
+		return malformedResult(c.isolationErr)
+	}
+	level := c.isolation.Levels[slices.IndexFunc(c.isolation.Levels, func(l history.LevelResult) bool { return l.Level == name })]
+	if level.Status == verdict.Holds && c.isolation.Exercised == 0 {
+		return vacuousResult(i18n.New("hierarchy.no-dependencies"))
+	}
+	return ModelResult{Result: history.Result{
+		Status: level.Status, Counterexample: level.Counterexample, Explanation: level.Explanation, Exercised: c.isolation.Exercised,
+	}}
+}
+
+// modelResult calls CheckModel. The result is unknown if the history is malformed, and vacuous if
+// the model holds without having been exercised.
+func (h KVHistory) modelResult(ctx context.Context, model string) ModelResult {
+	result, err := h.CheckModel(ctx, model)
+	if err != nil {
+		return malformedResult(err)
+	}
+	if result.Status == verdict.Holds && result.Exercised == 0 {
+		return vacuousResult(i18n.New("hierarchy.not-exercised"))
+	}
+	return ModelResult{Result: result}
+}
+
+// vacuousResult returns the result for a model that nothing in the history could have violated.
+func vacuousResult(reason i18n.Message) ModelResult {
+	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: reason}, Vacuous: true}
+}
+
+// malformedResult returns the unknown result for a history that a checker has rejected with err.
+func malformedResult(err error) ModelResult {
+	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: i18n.New("hierarchy.malformed", "Error", err.Error())}}
+}
+
+// keysReadTwice returns the operations on the keys that were read successfully at least twice at
+// or after the time from. Reads of the other keys cannot disagree with each other.
+func keysReadTwice(ops history.History, from int64) history.History {
+	reads := map[string]int{}
+	for i := range ops {
+		if op := &ops[i]; op.Kind == history.Read && op.Outcome == history.OK && op.Invoke >= from {
+			reads[op.Key]++
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return reads[op.Key] <= 1 })
+}
+
+// withoutTransferKeys returns the operations on the keys that no transfer touches. The weaker
+// models match each read with a write of the same value, which a computed balance does not have. A
+// violation on a subset of the keys is also a violation of the whole history.
+func withoutTransferKeys(ops history.History) history.History {
+	isAccount := map[string]bool{}
+	for i := range ops {
+		if op := &ops[i]; op.Kind == history.Transfer {
+			isAccount[op.Key], isAccount[op.To] = true, true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return isAccount[op.Key] })
+}

@@ -1,0 +1,300 @@
+package reports
+
+import (
+	_ "embed"
+	"text/template"
+)
+
+// Configuration is a protocol with a choice of parameters. Each row of a report has one.
+type Configuration struct {
+	// ID identifies the configuration on the command line, and names its folder in the report.
+	ID string `json:"id"`
+	// Title is the name that the report shows.
+	Title i18n.Message `json:"title"`
+	// Protocol is the name of the protocol.
+	Protocol string `json:"protocol"`
+	// Parameters holds the protocol's parameters in YAML, such as "n: 3, r: 2".
+	Parameters string `json:"parameters"`
+	// Description explains how the protocol works in this configuration. It may be empty.
+	Description i18n.Message `json:"description,omitzero"`
+	// FaultTarget is the node that the standard comparison isolates and crashes, as a scenario names
+	// it: "leader", or "n1" for a protocol without a leader. It is "" in any other report.
+	FaultTarget string `json:"fault_target,omitempty"`
+	// Placement says which nodes store a key in the standard comparison.
+	Placement i18n.Message `json:"placement,omitzero"`
+}
+
+// isInComparison reports whether the configuration runs the scenario of the standard comparison,
+// as opposed to a user's scenario or a recorded history.
+func (c *Configuration) isInComparison() bool { return c.FaultTarget != "" }
+
+// describeFaultTarget returns a phrase for the node that the standard comparison isolates and crashes.
+func (c *Configuration) describeFaultTarget() i18n.Message {
+	if c.FaultTarget == leaderRole {
+		return i18n.New("report.target.leader")
+	}
+	return i18n.New("report.target.coordinator", "Node", c.FaultTarget)
+}
+
+// leaderRole is the name by which a scenario's timeline refers to the current leader.
+const leaderRole = "leader"
+
+// configurations returns the variants of all protocols, in catalog order. A key-value protocol that
+// declares no variant is compared with its default parameters.
+func configurations(lab *scenarios.Lab) []Configuration {
+	var all []Configuration
+	for _, p := range lab.Catalog {
+		target, placement := "n1", i18n.New("report.placement.replicated")
+		if p.HasLeader() {
+			target = leaderRole
+		}
+		if p.Sharded {
+			placement = i18n.New("report.placement.sharded")
+		}
+		if p.Lab.Variants == nil && p.NewMachine == nil && p.LabOnly == "" {
+			p.Lab.Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: p.Summary}}
+		}
+		for _, v := range p.Lab.Variants {
+			id := "report.variant." + v.ID
+			c := Configuration{ID: v.ID, Title: i18n.Lookup(id+".title", v.Title), Protocol: p.Name, Parameters: v.Parameters, FaultTarget: target, Placement: placement}
+			if v.Description != "" {
+				c.Description = i18n.Lookup(id+".about", v.Description)
+			}
+			if v.Placement != "" {
+				c.Placement = i18n.Lookup(id+".placement", v.Placement)
+			}
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// ConfigurationNames returns the names that ComparisonRows accepts: the IDs of all configurations
+// and the names of their protocols.
+func ConfigurationNames(lab *scenarios.Lab) []string {
+	var names []string
+	for _, c := range configurations(lab) {
+		names = append(names, c.ID)
+		if !slices.Contains(names, c.Protocol) {
+			names = append(names, c.Protocol)
+		}
+	}
+	return names
+}
+
+// Row is a configuration together with the runs that a report executes for it.
+type Row struct {
+	// Configuration identifies the protocol and its parameters.
+	Configuration
+	// Scenario defines the runs. It is nil for a recorded history.
+	Scenario *spec.Scenario
+	// Phases names the runs of Scenario that belong to this row.
+	Phases []string
+
+	// samples holds the measurements of the runs, indexed by phase and then by seed.
+	samples [][]sample
+}
+
+// findRun returns the scenario's run for the named phase.
+func (r *Row) findRun(phase string) *spec.Run {
+	return find(r.Scenario.Runs, func(run *spec.Run) bool { return run.Name == phase })
+}
+
+// ComparisonRows returns the rows of the standard comparison, in which every configuration gets
+// the same workload and the same faults. If names is not empty, it returns only the configurations
+// whose ID or protocol is in names.
+func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
+	var rows []Row
+	for _, c := range configurations(lab) {
+		if len(names) > 0 && !slices.Contains(names, c.ID) && !slices.Contains(names, c.Protocol) {
+			continue
+		}
+		scenario, err := comparisonScenario(lab, c)
+		if err != nil {
+			return nil, fmt.Errorf("cannot build the comparison scenario for %s: %w", c.ID, err)
+		}
+		row := Row{Configuration: c, Scenario: scenario}
+		for i := range scenario.Runs {
+			row.Phases = append(row.Phases, scenario.Runs[i].Name)
+		}
+		rows = append(rows, row)
+	}
+	return rows, nil
+}
+
+// ScenarioRows returns one row for each run of a scenario. If protocols is not empty, it returns
+// only the runs of those protocols.
+func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
+	var rows []Row
+	for i := range scenario.Runs {
+		run := &scenario.Runs[i]
+		if len(protocols) > 0 && !slices.Contains(protocols, run.Protocol) {
+			continue
+		}
+		var parameters []string
+		for name, value := range run.Parameters {
+			parameters = append(parameters, name+": "+value)
+		}
+		slices.Sort(parameters)
+		c := Configuration{ID: run.Name, Title: i18n.Plain(cmp.Or(run.Title, run.Name)), Protocol: run.Protocol, Parameters: strings.Join(parameters, ", ")}
+		rows = append(rows, Row{Configuration: c, Scenario: scenario, Phases: []string{run.Name}})
+	}
+	return rows
+}
+
+// The names of the phases of the standard comparison, which are the runs in comparison.yaml.tmpl.
+const (
+	phasePartition  = "partition"  // Two nodes, including the fault target, are isolated.
+	phaseCrash      = "crash"      // The fault target crashes.
+	phaseOwnerCrash = "owner"      // Another node that stores data crashes.
+	phaseSlow       = "slow"       // Messages take ten times as long.
+	phaseCost       = "steady-5ms" // The phase without faults in which costs are counted.
+	// steadyPrefix begins the name of each phase without faults. The network delay follows it.
+	steadyPrefix = "steady-"
+	// phaseNoFault stands for all phases without faults together in a PhaseCount.
+	phaseNoFault = "no-fault"
+)
+
+// steadyDelays lists the one-way delays, in milliseconds, of the phases without faults.
+var steadyDelays = []int{1, 5, 10, 20, 40}
+
+// steadyDelay returns the one-way delay in a phase name such as "steady-5ms". The result ok is
+// false for any other name.
+func steadyDelay(phase string) (millis int, ok bool) {
+	_, err := fmt.Sscanf(phase, steadyPrefix+"%dms", &millis)
+	return millis, err == nil
+}
+
+// comparisonTemplate is the scenario of the standard comparison, as a template for comparisonData.
+//
+//go:embed comparison.yaml.tmpl
+var comparisonTemplate string
+
+// comparisonData holds the values that fill in comparisonTemplate.
+type comparisonData struct {
+	Configuration
+	// FaultTargetPhrase describes Configuration.FaultTarget for the narration.
+	FaultTargetPhrase i18n.Message
+	// Clients lists all clients.
+	Clients []comparisonClient
+	// Probes lists the keys that are written once during the fault and read at the end.
+	Probes []probe
+	// CrossReads lists the reads of other clients' probes during the fault.
+	CrossReads []probe
+	// FinalReads lists the reads of all registers long after the last write.
+	FinalReads []probe
+	// Delays lists the one-way delays, in milliseconds, of the phases without faults.
+	Delays []int
+}
+
+// comparisonScenario returns the scenario of the standard comparison for one configuration.
+func comparisonScenario(lab *scenarios.Lab, c Configuration) (*spec.Scenario, error) {
+	t := template.Must(template.New("comparison").Funcs(template.FuncMap{"english": render.English}).Parse(comparisonTemplate))
+	data := comparisonData{c, c.describeFaultTarget(), comparisonClients(), probes(), crossReads(), finalReads(), steadyDelays}
+	var text bytes.Buffer
+	if err := t.Execute(&text, data); err != nil {
+		return nil, err
+	}
+	return lab.Parse("comparison-"+c.ID+".yaml", &text)
+}
+
+// ClientNames returns the comma-separated names of the clients whose name has the given prefix.
+func (d comparisonData) ClientNames(prefix string) string {
+	var names []string
+	for _, c := range d.Clients {
+		if strings.HasPrefix(c.Name, prefix) {
+			names = append(names, c.Name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// comparisonNodes is the size of the cluster in the standard comparison.
+const comparisonNodes = 5
+
+// comparisonClient is a client of the standard comparison.
+type comparisonClient struct {
+	Name    string
+	Timeout string // Timeout is a duration in the syntax of scenarios.
+	Node    int    // Node is the number, from 1, of the only node that the client contacts.
+}
+
+// comparisonClients returns the clients of the standard comparison. The prefix of a name gives the
+// workload: c for registers, p for probes, t for transfers and l for list transactions. Register
+// clients pause about as long as their timeout, so an unanswered request delays few later ones.
+func comparisonClients() []comparisonClient {
+	var clients []comparisonClient
+	for _, group := range []struct {
+		prefix, timeout string
+		perNode         int
+	}{{"c", "1s", 4}, {"p", "1s", 1}, {"t", "2s", 1}, {"l", "2s", 1}} {
+		for i := range group.perNode * comparisonNodes {
+			clients = append(clients, comparisonClient{fmt.Sprintf("%s%d", group.prefix, i+1), group.timeout, i%comparisonNodes + 1})
+		}
+	}
+	return clients
+}
+
+// probe schedules a read of a key, and optionally the key's only write. Because nothing overwrites
+// such a key, a final read that finds no value proves that the write was lost.
+type probe struct {
+	Client, Key             string
+	WriteMillis, ReadMillis int // These are times since the start of the run.
+}
+
+// The schedule of the probe clients. Times and intervals are in milliseconds.
+const (
+	probesPerClient   = 9
+	firstProbeWrite   = 8200
+	firstProbeRead    = 27000
+	probeReadInterval = 40
+	firstFinalRead    = 29300
+	finalReadInterval = 60
+	firstCrossRead    = 12600
+	crossReadInterval = 11
+	// crossReadProbe is the number of the probe that clients read from each other during the fault.
+	crossReadProbe = 5
+)
+
+// probes returns the schedule by which each probe client writes a new key every second during the
+// fault, and by which the keys are read one after another at the end.
+func probes() []probe {
+	var list []probe
+	for i := range probesPerClient {
+		for n := 1; n <= comparisonNodes; n++ {
+			list = append(list, probe{
+				Client: fmt.Sprintf("p%d", n), Key: fmt.Sprintf("i%d.%d", n, i+1),
+				WriteMillis: firstProbeWrite + 1000*i + 37*n, ReadMillis: firstProbeRead + probeReadInterval*len(list),
+			})
+		}
+	}
+	return list
+}
+
+// crossReads returns the schedule by which each probe client reads the latest probes of the clients
+// two nodes away. Whichever two nodes are isolated, some such pair spans the partition. If both
+// clients of a pair miss each other's write, the history is not sequentially consistent (Lamport, 1979).
+func crossReads() []probe {
+	var list []probe
+	for n := range comparisonNodes {
+		for _, distance := range []int{2, comparisonNodes - 2} {
+			list = append(list, probe{
+				Client: fmt.Sprintf("p%d", n+1), Key: fmt.Sprintf("i%d.%d", (n+distance)%comparisonNodes+1, crossReadProbe),
+				ReadMillis: firstCrossRead + crossReadInterval*len(list),
+			})
+		}
+	}
+	return list
+}
+
+// finalReads returns the schedule by which every probe client reads every register at the end of
+// the run. These reads exercise eventual consistency.
+func finalReads() []probe {
+	var list []probe
+	for i, key := range []string{"x1", "x2", "x3", "x4", "x5"} {
+		for n := 1; n <= comparisonNodes; n++ {
+			list = append(list, probe{Client: fmt.Sprintf("p%d", n), Key: key, ReadMillis: firstFinalRead + finalReadInterval*i})
+		}
+	}
+	return list
+}

@@ -1,0 +1,117 @@
+package reports
+
+// The thresholds above or below which a figure gets an explanation.
+const (
+	// negligibleShare is the share of successful operations below which a side counts as down.
+	negligibleShare = 0.1
+	// slowdownFactor is the growth of the median latency from which operations count as slow.
+	slowdownFactor = 5
+	// longFailoverMillis is the failover time from which the failover explains lost availability.
+	longFailoverMillis = 300
+	// longInDoubtMillis is the time in doubt from which participants count as blocked.
+	longInDoubtMillis = 1000
+)
+
+// explainFigures adds to row.Explanations the causes of figures that may surprise a reader. Each
+// rule looks only at figures; none depends on the name of a protocol.
+func (r *Report) explainFigures(row *RowReport) {
+	if kind := row.findUnsupportedKind(); kind != "" {
+		row.addExplanation(i18n.New("report.why.unsupported", "Operations", kindName(kind)))
+	}
+	if p := row.partitionPhase(); p != nil {
+		row.explainPartition(p)
+	}
+	if row.isInComparison() { // A user's runs may have the names of the standard phases, but not their faults.
+		r.explainCrashesAndDelays(row)
+	}
+	if p := find(row.Phases, func(p *PhaseReport) bool { return p.LostWrites.Lost > 0 }); p != nil {
+		row.addExplanation(i18n.New("report.why.lost-writes", "Phase", phaseName(p.Name), "Lost", p.LostWrites.Lost, "Total", p.LostWrites.Acknowledged))
+	}
+	superseded := sumOf(row.Phases, func(p PhaseReport) int { return p.LostWrites.Superseded })
+	if superseded > 0 && row.linearizability().Status == verdict.Violated {
+		row.addExplanation(i18n.New("report.why.superseded", "Count", superseded))
+	}
+	if v := find(row.Verdicts, func(v *VerdictReport) bool { return v.Unknown > 0 && v.Status == verdict.Unknown }); v != nil {
+		row.addExplanation(i18n.New("report.why.undecided", "Model", modelName(v.Model), "Unknown", v.Unknown, "Runs", v.Runs, "Reason", v.UnknownReason))
+	}
+	if p := find(row.Phases, func(p *PhaseReport) bool { return p.RunsWithFault < p.Runs }); p != nil && len(row.Phases) > 1 {
+		row.addExplanation(i18n.New("report.why.fault-missed", "Phase", phaseName(p.Name), "Part", p.RunsWithFault, "Runs", p.Runs))
+	}
+}
+
+// addExplanation appends a paragraph to r.Explanations.
+func (r *RowReport) addExplanation(paragraph i18n.Message) {
+	r.Explanations = append(r.Explanations, paragraph)
+}
+
+// findUnsupportedKind returns a kind of operation that clients requested and the protocol does not
+// support, or "" if there is none.
+func (r *RowReport) findUnsupportedKind() history.Kind {
+	for _, p := range r.Phases {
+		for _, side := range p.Sides {
+			if k := find(side.Kinds, func(k *KindReport) bool { return !k.Supported && k.Availability.Total > 0 }); k != nil {
+				return k.Kind
+			}
+		}
+	}
+	return ""
+}
+
+// explainPartition adds explanations of the availability and latency on the two sides of the
+// partition in phase p. It says nothing about a side without requests.
+func (r *RowReport) explainPartition(p *PhaseReport) {
+	minority, majority := p.findSide(sideMinority), p.findSide(sideMajority)
+	majorityWrites, hasWrites := majority.successRatio(history.Write)
+	if hasWrites && majorityWrites < negligibleShare {
+		r.addExplanation(i18n.New("report.why.majority-blocked", "Percent", formatPercent(majorityWrites)))
+	}
+	if p.Failover.medianOrZero() >= longFailoverMillis && majority != nil && !majority.isFullyAvailable() && majority.isAvailable() {
+		r.addExplanation(i18n.New("report.why.failover", "Percent", majority.Total.describePercent(), "Millis", formatNumber(p.Failover.Median)))
+	}
+	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer} {
+		k, before := majority.findKind(kind), r.BaselineLatency[kind].P50
+		if k != nil && k.Latency.P50 != nil && before != nil && *k.Latency.P50 >= *before*slowdownFactor {
+			r.addExplanation(i18n.New("report.why.majority-slow", "Operations", kindName(kind), "During", formatNumber(*k.Latency.P50), "Before", formatNumber(*before)))
+			break
+		}
+	}
+	reads, _ := minority.successRatio(history.Read)
+	switch writes, hasWrites := minority.successRatio(history.Write); {
+	case !hasWrites || p.Verdicts[0] == verdict.Violated:
+	case writes >= negligibleShare:
+		r.addExplanation(i18n.New("report.why.minority-writes", "Percent", formatPercent(writes)))
+	case reads >= negligibleShare && majorityWrites < negligibleShare:
+		r.addExplanation(i18n.New("report.why.minority-reads", "Percent", formatPercent(reads)))
+	}
+}
+
+// explainCrashesAndDelays adds explanations of a row's figures in the two crash phases and the slow
+// phase of the standard comparison.
+func (r *Report) explainCrashesAndDelays(row *RowReport) {
+	inDoubt := row.inDoubtAfterCrash()
+	if inDoubt.Longest.medianOrZero() >= longInDoubtMillis {
+		row.addExplanation(i18n.New("report.why.blocking", "Seconds", formatSeconds(inDoubt.Longest.Median),
+			"LockSeconds", fmt.Sprintf("%.1f", inDoubt.LockSeconds.medianOrZero()), "Requests", fmt.Sprintf("%.0f", inDoubt.BlockedRequests.medianOrZero())))
+	}
+	for _, phase := range []string{phaseCrash, phaseOwnerCrash} {
+		p := row.findPhase(phase)
+		writes, hasWrites := p.findSide(sideOtherNodes).successRatio(history.Write)
+		if hasWrites && writes < negligibleShare {
+			row.addExplanation(i18n.New("report.why.waits-for-all", "Phase", phaseName(phase), "Percent", formatPercent(writes)))
+			break
+		}
+		if hasWrites && writes < 0.95 && phase == phaseOwnerCrash && p.Replicas == nil {
+			row.addExplanation(i18n.New("report.why.no-replicas", "Phase", phaseName(phase), "Percent", formatPercent(writes)))
+		}
+	}
+	if k := row.findPhase(phaseSlow).findSide(sideAll).findUnavailableKind(); k != nil {
+		row.addExplanation(i18n.New("report.why.slow-network", "Percent", k.Availability.describePercent(), "Operations", kindName(k.Kind)))
+	}
+	worst := slices.MaxFunc(r.Rows, func(a, b RowReport) int {
+		return cmp.Compare(a.inDoubtAfterCrash().Longest.medianOrZero(), b.inDoubtAfterCrash().Longest.medianOrZero())
+	})
+	longest := worst.inDoubtAfterCrash().Longest.medianOrZero()
+	if inDoubt.Longest != nil && longest >= longInDoubtMillis && 2*inDoubt.Longest.Median <= longest {
+		row.addExplanation(i18n.New("report.why.non-blocking", "Seconds", formatSeconds(inDoubt.Longest.Median), "WorstSeconds", formatSeconds(longest), "Worst", worst.Title))
+	}
+}

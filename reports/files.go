@@ -1,0 +1,167 @@
+package reports
+
+import "path"
+
+// CreateFunc creates one file of a report and calls write to fill it. The name is relative to the
+// report's folder, and uses forward slashes.
+type CreateFunc func(name string, write func(io.Writer) error) error
+
+// Write writes all files of the report r, which Summarize must have made from m. Besides the pages
+// and plots, each simulated row gets a folder with its scenario, a history and the files of its
+// counterexamples. Write repeats runs to produce those, and records their paths in r.
+func (m *Measurements) Write(ctx context.Context, lab *scenarios.Lab, r *Report, create CreateFunc) error {
+	for i := range r.Rows {
+		if m.rows[i].Scenario == nil {
+			continue
+		}
+		w := rowWriter{lab: lab, row: &m.rows[i], lang: r.Lang, create: create, runs: map[string]*stepper.Tree{}, replayPages: map[string]string{}}
+		if err := w.writeFolder(ctx, &r.Rows[i], m.seeds[0]); err != nil {
+			return fmt.Errorf("%s: %w", m.rows[i].ID, err)
+		}
+	}
+	plots := m.drawPlots(r)
+	sections, err := r.sections(plots)
+	if err != nil {
+		return err
+	}
+	files := map[string]func(io.Writer) error{
+		"report.md":   func(w io.Writer) error { return r.writeMarkdown(w, sections) },
+		"report.html": func(w io.Writer) error { return r.writeHTML(w, sections) },
+		"junit.xml":   r.writeJUnit,
+		"report.json": func(w io.Writer) error { return render.WriteJSON(w, r) },
+	}
+	for _, p := range plots {
+		files[p.File] = textWriter(string(p.SVG))
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := create(name, files[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// textWriter returns a function that writes the given text, for use with a CreateFunc.
+func textWriter(text string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
+		return err
+	}
+}
+
+// rowWriter writes the folder of one simulated row of a report.
+type rowWriter struct {
+	lab    *scenarios.Lab
+	row    *Row
+	lang   string
+	create CreateFunc
+	// runs caches the repeated runs by the path of their trace, because one run may violate several models.
+	runs map[string]*stepper.Tree
+	// replayPages holds the paths of the pages written so far, by trace and explanation, because
+	// several models may share a counterexample.
+	replayPages map[string]string
+}
+
+// writeFolder writes the row's scenario, the files of its counterexamples and one history. The
+// history is from the run of the first counterexample, or else from the first phase with firstSeed.
+func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSeed uint64) error {
+	report.ScenarioFile = path.Join(w.row.ID, "scenario.yaml")
+	if err := w.create(report.ScenarioFile, textWriter(w.row.Scenario.Text)); err != nil {
+		return err
+	}
+	phase, seed := w.row.Phases[0], firstSeed
+	for _, v := range report.Verdicts {
+		if v.Counterexample == nil {
+			continue
+		}
+		if len(w.runs) == 0 {
+			phase, seed = v.Counterexample.Phase, v.Counterexample.Seed
+		}
+		if err := w.writeCounterexample(ctx, v.Model, v.Counterexample); err != nil {
+			return err
+		}
+	}
+	result, err := w.lab.Execute(ctx, w.row.Scenario, w.row.findRun(phase), runner.Options{Seed: seed, SkipHash: true})
+	if err != nil {
+		return err
+	}
+	return result.WriteHistory(w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
+}
+
+// The numbers of steps that a replay page includes before and after the step of its counterexample.
+const replayStepsBefore, replayStepsAfter = 40, 5
+
+// writeCounterexample writes the trace and the pages of a counterexample to the named model, unless
+// they exist already. It sets the step, the paths and the command in c.
+func (w *rowWriter) writeCounterexample(ctx context.Context, model string, c *Counterexample) error {
+	prefix := path.Join(w.row.ID, fmt.Sprintf("%s-seed%d", c.Phase, c.Seed))
+	c.Trace = prefix + ".trace.jsonl"
+	tree, err := w.repeatRun(ctx, c)
+	if err != nil {
+		return err
+	}
+	result := tree.Branch().Result()
+	for i := range result.History {
+		if slices.Contains(c.Operations, result.History[i].ID) {
+			c.Step = max(c.Step, result.OperationSteps[i].Return)
+		}
+	}
+	c.Command = fmt.Sprintf("quorumlab step %s --at %d", c.Trace, c.Step)
+	key := c.Trace + c.Explanation.String()
+	if c.ReplayPage = w.replayPages[key]; c.ReplayPage != "" {
+		return nil
+	}
+	c.ReplayPage = path.Join(w.row.ID, "not-"+strings.ReplaceAll(model, " ", "-")+".html")
+	w.replayPages[key] = c.ReplayPage
+	options := site.ExportOptions{
+		From: max(1, int(c.Step)-replayStepsBefore), To: int(c.Step) + replayStepsAfter, At: int(c.Step),
+		Reason: verdictCell(verdict.Violated, c.Explanation), Lang: w.lang,
+	}
+	err = w.create(c.ReplayPage, func(out io.Writer) error { return site.Formats()[0].Write(tree, options, out) })
+	if err == nil && model == property.Linearizable {
+		c.HistoryPage, err = w.writeHistoryPages(ctx, prefix, c.Key, result)
+	}
+	return err
+}
+
+// repeatRun returns the run of a counterexample as a tree for the stepper. The first call for a
+// run executes it again and writes its trace to c.Trace.
+func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.Tree, error) {
+	if tree := w.runs[c.Trace]; tree != nil {
+		return tree, nil
+	}
+	phase := slices.IndexFunc(w.row.Scenario.Runs, func(run spec.Run) bool { return run.Name == c.Phase })
+	tree, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: w.lab, Scenario: w.row.Scenario, Seed: c.Seed}, phase)
+	if err != nil {
+		return nil, err
+	}
+	w.runs[c.Trace] = tree
+	return tree, w.create(c.Trace, func(out io.Writer) error { return tree.Save(ctx, tree.Branch(), out) })
+}
+
+// writeHistoryPages writes Porcupine's visualization of each key that is not linearizable in a run,
+// to files whose paths begin with prefix. It returns the path of the page for the given key, or of
+// the first page if that key has none.
+func (w *rowWriter) writeHistoryPages(ctx context.Context, prefix, key string, result *runner.Result) (page string, err error) {
+	single, _ := result.History.SplitTransactions()
+	remaining := append(record.InitialWrites(result.Run.Initial), single...)
+	translate := func(m i18n.Message) string { return render.In(w.lang, m) }
+	for ctx.Err() == nil {
+		violation, err := history.Check(ctx, remaining, history.KV(), history.Options{MaxSteps: maxLinearizableSteps})
+		if err != nil || violation.Status != verdict.Violated {
+			return page, err
+		}
+		name := path.Clean(prefix + "-" + violation.Key + ".html")
+		if page == "" || violation.Key == key {
+			page = name
+		}
+		err = w.create(name, func(out io.Writer) error {
+			return history.Visualize(out, remaining, violation, result.HistoryFaults(), translate)
+		})
+		if err != nil {
+			return page, err
+		}
+		remaining = remaining.WithoutKey(violation.Key)
+	}
+	return page, ctx.Err()
+}

@@ -1,0 +1,195 @@
+package reports
+
+// noValue fills a table cell for which nothing was measured.
+var noValue = i18n.Plain("–")
+
+// modelName returns the translatable name of a consistency model or an isolation level.
+func modelName(model string) i18n.Message { return i18n.Lookup("report.model."+model, model) }
+
+// phaseName returns the name of a phase. Only the names of the standard phases have translations.
+func phaseName(phase string) i18n.Message { return i18n.Lookup("report.phase."+phase, phase) }
+
+// sideName returns the name of a side. A side that a scenario defines has no translation.
+func sideName(side string) i18n.Message { return i18n.Lookup("report.side."+side, side) }
+
+// kindName returns the plural name of a kind of operation, such as "reads".
+func kindName(kind history.Kind) i18n.Message { return expect.DescribeOperations("", kind) }
+
+// joinLines joins messages with line breaks, for a table cell with several lines.
+func joinLines(lines []i18n.Message) (joined i18n.Message) {
+	for i, line := range lines {
+		if i > 0 {
+			line = i18n.New("report.lines", "First", joined, "Second", line)
+		}
+		joined = line
+	}
+	return joined
+}
+
+// formatNumber rounds a number to about three significant digits, but never rounds its integer part.
+func formatNumber(v float64) string {
+	switch {
+	case v != 0 && v < 0.01 && v > -0.01:
+		return fmt.Sprintf("%.4f", v)
+	case v < 10:
+		return strings.TrimSuffix(strings.TrimSuffix(fmt.Sprintf("%.2f", v), "0"), ".0")
+	case v < 100:
+		return strings.TrimSuffix(fmt.Sprintf("%.1f", v), ".0")
+	}
+	return fmt.Sprintf("%.0f", v)
+}
+
+// formatOptional formats a number like formatNumber, and returns a dash for nil.
+func formatOptional(v *float64) string {
+	if v == nil {
+		return noValue.Text
+	}
+	return formatNumber(*v)
+}
+
+// formatSeconds converts milliseconds to seconds with one decimal, without a unit.
+func formatSeconds(millis float64) string { return fmt.Sprintf("%.1f", millis/1000) }
+
+// formatPercent formats a ratio as a percentage. It never rounds to 0% or 100%, so that those
+// always mean none and all.
+func formatPercent(ratio float64) string {
+	switch {
+	case ratio == 1:
+		return "100%"
+	case ratio > 0.999:
+		return ">99.9%"
+	case ratio > 0 && ratio < 0.001:
+		return "<0.1%"
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", 100*ratio), ".0") + "%"
+}
+
+// describeCount returns an integer as the content of a table cell.
+func describeCount[N int | int64](n N) i18n.Message { return i18n.Plain(fmt.Sprint(n)) }
+
+// describeFraction returns a phrase such as "3 of 40".
+func describeFraction(part, total int) i18n.Message {
+	return i18n.New("report.fraction", "Part", part, "Total", total)
+}
+
+// formatQuartiles returns the quartiles in the form " [1–2]". It returns "" if f is nil or the
+// quartiles are equal.
+func (f *Figure) formatQuartiles() string {
+	if f == nil || f.Low == f.High {
+		return ""
+	}
+	return fmt.Sprintf(" [%s–%s]", formatNumber(f.Low), formatNumber(f.High))
+}
+
+// describe returns the median and the quartiles without a unit, or a dash if f is nil.
+func (f *Figure) describe() i18n.Message {
+	if f == nil {
+		return noValue
+	}
+	text := formatNumber(f.Median) + f.formatQuartiles()
+	if f.Missing > 0 {
+		return i18n.New("report.figure.sometimes-missing", "Figure", text, "Missing", f.Missing, "Runs", f.Missing+f.N)
+	}
+	return i18n.Plain(text)
+}
+
+// describeWait describes the time until an event that was awaited in the given number of runs. If
+// f is nil although there were such runs, it says that the event never happened.
+func (f *Figure) describeWait(runs int) i18n.Message {
+	if f == nil && runs > 0 {
+		return i18n.New("report.figure.always-missing", "Count", runs)
+	}
+	return f.describe()
+}
+
+// describePercent returns the percentage of successful operations, or says that there were no requests.
+func (a Availability) describePercent() i18n.Message {
+	ratio, ok := a.Ratio()
+	if !ok {
+		return i18n.New("report.no-requests")
+	}
+	return i18n.Plain(formatPercent(ratio))
+}
+
+// describe returns the percentage of successful operations, its quartiles and the number of operations.
+func (a Availability) describe() i18n.Message {
+	if a.Total == 0 {
+		return noValue
+	}
+	return i18n.New("report.availability", "Percent", a.describePercent(), "Quartiles", a.Percent.formatQuartiles(), "Total", a.Total)
+}
+
+// describe returns the three percentiles, the quartiles of the runs' medians and the number of operations.
+func (l Latency) describe() i18n.Message {
+	if l.N == 0 {
+		return noValue
+	}
+	return i18n.Plain(fmt.Sprintf("%s / %s / %s%s, n=%d", formatOptional(l.P50), formatOptional(l.P99), formatOptional(l.P999), l.Median.formatQuartiles(), l.N))
+}
+
+// describeBriefly returns the median, the 99th percentile and the number of operations.
+func (l Latency) describeBriefly() i18n.Message {
+	if l.N == 0 {
+		return noValue
+	}
+	return i18n.Plain(fmt.Sprintf("%s / %s\nn=%d", formatOptional(l.P50), formatOptional(l.P99), l.N))
+}
+
+// describe returns the status of the verdict with the numbers of runs that support it.
+func (v *VerdictReport) describe() i18n.Message {
+	switch {
+	case v.Runs == 0:
+		return i18n.New("report.verdict.not-exercised-because", "Reason", v.UnknownReason)
+	case v.Status == verdict.Violated:
+		return i18n.New("report.verdict.violated", "Runs", v.describeViolatingRuns())
+	case v.Status == verdict.Unknown:
+		return i18n.New("report.verdict.unknown", "Unknown", v.Unknown, "Runs", v.Runs)
+	}
+	return i18n.New("report.verdict.holds-exercised", "Count", v.Runs, "Exercised", v.Exercised)
+}
+
+// describeBriefly is like describe, but omits the reason for a vacuous verdict and the number of checks.
+func (v *VerdictReport) describeBriefly() i18n.Message {
+	switch {
+	case v.Runs == 0:
+		return i18n.New("report.verdict.not-exercised")
+	case v.Status == verdict.Holds:
+		return i18n.New("report.verdict.holds", "Count", v.Runs)
+	}
+	return v.describe()
+}
+
+// describeViolatingRuns returns a list such as "2 of 3 partition runs". The result is empty if only
+// one run exercised the model.
+func (v *VerdictReport) describeViolatingRuns() i18n.Message {
+	if v.Runs == 1 {
+		return i18n.Message{}
+	}
+	var counts []i18n.Message
+	for _, c := range v.ViolatedIn {
+		if c.Phase == phaseNoFault {
+			counts = append(counts, i18n.New("report.runs.without-faults", "Part", c.Violated, "Total", c.Runs))
+		} else {
+			counts = append(counts, i18n.New("report.runs.of-phase", "Part", c.Violated, "Total", c.Runs, "Phase", phaseName(c.Phase)))
+		}
+	}
+	return i18n.And(counts...)
+}
+
+// describeFaults lists the distinct faults of a run.
+func describeFaults(faults []record.FaultSpan) i18n.Message {
+	var phrases []i18n.Message
+	for _, f := range faults {
+		phrase := i18n.Lookup("report.fault-kind."+string(f.Kind), string(f.Kind))
+		switch {
+		case f.Node != "":
+			phrase = i18n.New("report.fault.of-node", "Fault", phrase, "Node", f.Node)
+		case splitsCluster(f):
+			phrase = i18n.New("report.fault.partition", "Groups", f.FormatGroups())
+		}
+		if !slices.ContainsFunc(phrases, phrase.Equal) {
+			phrases = append(phrases, phrase)
+		}
+	}
+	return i18n.First(i18n.List(phrases...), i18n.New("report.none"))
+}

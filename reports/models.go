@@ -1,0 +1,54 @@
+package reports
+
+// Model is a consistency model or an isolation level against which a report checks each run.
+type Model struct {
+	// Name is the name of the property, such as "linearizable".
+	Name string `json:"name"`
+	// Statement defines the model in English.
+	Statement string `json:"statement"`
+	// StickyAvailable is true if every node can provide the model during any partition, as long as
+	// each client stays with one node (Bailis et al., "Highly Available Transactions", VLDB 2013).
+	StickyAvailable bool `json:"sticky_available"`
+}
+
+// The limits on the steps of the search for an order of the operations. A search that reaches its
+// limit gives the verdict unknown.
+const (
+	maxLinearizableSteps = 2_000_000
+	maxSequentialSteps   = 30_000
+)
+
+// modelHierarchy returns the consistency models, strongest first. If withIsolation is true, the
+// isolation levels follow, also strongest first.
+func modelHierarchy(withIsolation bool) []Model {
+	models := []Model{{Name: property.Linearizable}, {Name: property.Sequential}, {Name: property.Causal, StickyAvailable: true}}
+	for _, guarantee := range history.Guarantees() {
+		models = append(models, Model{Name: string(guarantee), StickyAvailable: true})
+	}
+	models = append(models, Model{Name: property.Eventual, StickyAvailable: true})
+	if withIsolation {
+		for _, level := range slices.Backward(history.Levels()) {
+			models = append(models, Model{Name: level.Name, StickyAvailable: level.Name == "read-uncommitted" || level.Name == "read-committed"})
+		}
+	}
+	for i := range models {
+		models[i].Statement = find(property.All(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Statement
+	}
+	return models
+}
+
+// isIsolationLevel reports whether the named model is an isolation level of transactions.
+func isIsolationLevel(model string) bool {
+	return slices.ContainsFunc(history.Levels(), func(level history.Level) bool { return level.Name == model })
+}
+
+// checkModels has package checker check a history against each model, within the report's search
+// limits. It returns the results in the order of the models.
+func checkModels(ctx context.Context, h checker.MixedHistory, models []Model) []checker.ModelResult {
+	h.Search.MaxSteps, h.MaxSequentialSteps = maxLinearizableSteps, maxSequentialSteps
+	var names []string
+	for _, m := range models {
+		names = append(names, m.Name)
+	}
+	return h.CheckModels(ctx, names...)
+}

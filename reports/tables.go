@@ -1,0 +1,303 @@
+package reports
+
+// columns returns the headers of a table. Each name is the last part of a message ID.
+func columns(names ...string) []i18n.Message {
+	headers := make([]i18n.Message, len(names))
+	for i, name := range names {
+		headers[i] = i18n.New("report.column." + name)
+	}
+	return headers
+}
+
+// verdictCell returns a table cell with the symbol of a status, followed by the given text.
+func verdictCell(status verdict.Status, text i18n.Message) i18n.Message {
+	return i18n.New("report.verdict.cell", "Symbol", status.Symbol(), "Text", text)
+}
+
+// overviewTable returns the report's first table, which has the main figures of each row.
+func (r *Report) overviewTable() section {
+	if r.Recorded {
+		return r.recordedOverviewTable()
+	}
+	t := section{
+		Level: 2, Title: i18n.New("report.heading.overview"), Note: i18n.New("report.note.overview"),
+		Columns: columns("protocol", "linearizable", "minority", "majority", "owner-down", "read-latency", "write-latency", "failover", "recovery", "in-doubt", "pacelc"),
+	}
+	for i := range r.Rows {
+		row := &r.Rows[i]
+		p, v := row.mainPhase(), row.linearizability()
+		t.Rows = append(t.Rows, []i18n.Message{
+			row.Title, verdictCell(v.Status, v.describeBriefly()), p.findSide(sideMinority).describeKinds(), p.findSide(sideMajority).describeKinds(),
+			row.findPhase(phaseOwnerCrash).findSide(sideOtherNodes).describeKinds(),
+			row.BaselineLatency[history.Read].describeBriefly(), row.BaselineLatency[history.Write].describeBriefly(),
+			p.Failover.describeWait(p.RunsWithOutage), p.Recovery.describeWait(p.RunsWithFault),
+			row.inDoubtAfterCrash().LockSeconds.describe(), i18n.Plain(row.PACELC.Label),
+		})
+	}
+	return t
+}
+
+// describeKinds returns one line for each kind of operation with its availability on the side, or a
+// dash if s is nil.
+func (s *SideReport) describeKinds() i18n.Message {
+	if s == nil {
+		return noValue
+	}
+	var lines []i18n.Message
+	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer, history.Txn, history.CAS, history.Append} {
+		if k := s.findKind(kind); k != nil {
+			value := k.Availability.describePercent()
+			if !k.Supported {
+				value = i18n.New("report.unsupported")
+			}
+			lines = append(lines, i18n.New("report.kind-value", "Operations", kindName(kind), "Value", value))
+		}
+	}
+	return joinLines(lines)
+}
+
+// recordedOverviewTable returns the first table of a report on recorded histories.
+func (r *Report) recordedOverviewTable() section {
+	t := section{
+		Level: 2, Title: i18n.New("report.heading.overview"), Note: i18n.New("report.note.recorded-overview"),
+		Columns: columns("history", "linearizable", "strongest", "succeeded", "read-latency", "write-latency", "stale-reads", "max-missed"),
+	}
+	for i := range r.Rows {
+		row := &r.Rows[i]
+		_, strongest := row.strongestModel()
+		p, v := &row.Phases[0], row.linearizability()
+		t.Rows = append(t.Rows, []i18n.Message{
+			row.Title, verdictCell(v.Status, v.describeBriefly()), strongest, p.describeAvailability(),
+			row.BaselineLatency[history.Read].describeBriefly(), row.BaselineLatency[history.Write].describeBriefly(),
+			describeFraction(p.Staleness.Stale, p.Staleness.Reads), describeCount(p.Staleness.MaxMissedWrites),
+		})
+	}
+	return t
+}
+
+// describeAvailability returns one line for each kind of operation with its availability on all
+// sides together.
+func (p *PhaseReport) describeAvailability() i18n.Message {
+	shares := map[history.Kind]measure.Share{}
+	for _, side := range p.Sides {
+		for _, k := range side.Kinds {
+			sum := shares[k.Kind]
+			sum.Add(k.Availability.Share)
+			shares[k.Kind] = sum
+		}
+	}
+	var lines []i18n.Message
+	for _, kind := range slices.Sorted(maps.Keys(shares)) {
+		lines = append(lines, i18n.New("report.kind-value", "Operations", kindName(kind), "Value", Availability{Share: shares[kind]}.describe()))
+	}
+	return joinLines(lines)
+}
+
+// modelTable returns the table of each row's verdict on each model, followed by the definitions of
+// the models in the report's language. It returns an error if the language is unknown.
+func (r *Report) modelTable() (section, error) {
+	statements, err := course.TranslatedStatements(cmp.Or(r.Lang, course.English))
+	if err != nil {
+		return section{}, err
+	}
+	t := section{Level: 2, Class: "models", Title: i18n.New("report.heading.models"), Note: i18n.New("report.note.models"), Columns: columns("protocol")}
+	for _, m := range r.Models {
+		t.Columns = append(t.Columns, modelName(m.Name))
+		t.Items = append(t.Items, i18n.New("report.definition", "Term", modelName(m.Name), "Text", cmp.Or(statements[m.Name], m.Statement)))
+	}
+	for i := range r.Rows {
+		cells := []i18n.Message{r.Rows[i].Title}
+		for _, v := range r.Rows[i].Verdicts {
+			cells = append(cells, verdictCell(v.Status, v.describe()))
+		}
+		t.Rows = append(t.Rows, cells)
+	}
+	return t, nil
+}
+
+// detailTables returns the tables of faults, of each phase, of latency, of blocking and of cost. It
+// omits tables without rows.
+func (r *Report) detailTables() []section {
+	var tables []section
+	if !r.Recorded {
+		tables = append(tables, r.faultTable())
+	}
+	hasTables := map[string]bool{} // The key is the name of a phase.
+	for i := range r.Rows {
+		for _, p := range r.Rows[i].Phases {
+			if hasTables[p.Name] {
+				continue
+			}
+			availability, data := r.availabilityTable(p.Name), r.dataTable(p.Name)
+			if len(hasTables) == 0 { // Only the tables of the first phase explain the columns.
+				availability.Note, data.Note = i18n.New("report.note.availability"), i18n.New("report.note.data")
+			}
+			if !p.Title.IsZero() {
+				availability.Note = i18n.Sentences(i18n.New("report.note.phase", "Title", p.Title), availability.Note)
+			}
+			tables, hasTables[p.Name] = append(tables, availability, data), true
+		}
+	}
+	tables = append(tables, r.sensitivityTable(), r.inDoubtTable(), r.costTable())
+	return slices.DeleteFunc(tables, func(t section) bool { return len(t.Rows) == 0 })
+}
+
+// faultTable returns the table of the faults in each row's runs with the first seed.
+func (r *Report) faultTable() section {
+	t := section{Title: i18n.New("report.heading.faults"), Columns: columns("protocol", "faults")}
+	if r.Rows[0].isInComparison() {
+		t.Note, t.Columns = i18n.New("report.note.faults"), columns("protocol", "target", "placement", "faults")
+	}
+	for i := range r.Rows {
+		row := &r.Rows[i]
+		cells := []i18n.Message{row.Title}
+		if row.isInComparison() {
+			cells = append(cells, row.describeFaultTarget(), row.Placement)
+		}
+		var faults []i18n.Message
+		for _, p := range row.Phases {
+			faults = append(faults, p.Faults)
+		}
+		t.Rows = append(t.Rows, append(cells, joinLines(faults)))
+	}
+	return t
+}
+
+// availabilityTable returns the table of availability, latency and errors in the named phase, by
+// row, side and kind of operation.
+func (r *Report) availabilityTable(phase string) section {
+	t := section{
+		Title:   i18n.New("report.heading.phase-availability", "Phase", phaseName(phase)),
+		Columns: columns("protocol", "side", "kind", "succeeded", "fault-latency", "cap", "goodput", "errors"),
+	}
+	for i := range r.Rows {
+		p := r.Rows[i].findPhase(phase)
+		if p == nil {
+			continue
+		}
+		goodput := i18n.New("report.goodput", "Before", p.Goodput[0].describe(), "During", p.Goodput[1].describe(), "After", p.Goodput[2].describe())
+		phaseCells := []i18n.Message{p.CAPAvailability.describe(), goodput, p.describeErrors()}
+		for _, side := range p.Sides {
+			for _, k := range side.Kinds {
+				availability, latency := k.Availability.describe(), k.Latency.describe()
+				if !k.Supported {
+					availability, latency = i18n.New("report.unsupported"), noValue
+				}
+				t.Rows = append(t.Rows, append([]i18n.Message{r.Rows[i].Title, sideName(side.Side), kindName(k.Kind), availability, latency}, phaseCells...))
+				clear(phaseCells) // Figures of the whole phase appear only in the first line of each protocol.
+			}
+		}
+	}
+	return t
+}
+
+// describeErrors lists each error code with the numbers of operations that failed and that have an
+// unknown outcome.
+func (p *PhaseReport) describeErrors() i18n.Message {
+	var counts []string
+	for _, e := range p.Errors {
+		counts = append(counts, fmt.Sprintf("%s %d + %d", e.Error, e.Fail, e.Info))
+	}
+	return i18n.First(i18n.List(counts...), i18n.New("report.none"))
+}
+
+// dataTable returns the table of failover, staleness, divergence and lost writes in the named phase.
+func (r *Report) dataTable(phase string) section {
+	t := section{
+		Title:   i18n.New("report.heading.phase-data", "Phase", phaseName(phase)),
+		Columns: columns("protocol", "failover", "recovery", "stale-reads", "max-missed", "age", "divergence", "convergence", "lost-writes", "mixed"),
+	}
+	for i := range r.Rows {
+		p := r.Rows[i].findPhase(phase)
+		if p == nil {
+			continue
+		}
+		s := &p.Staleness
+		stale, ages, mixed := describeFraction(s.Stale, s.Reads), noValue, noValue
+		if s.ReadsByVersion > 0 {
+			stale = i18n.New("report.stale-by-version", "ByHistory", stale, "ByVersion", describeFraction(s.StaleByVersion, s.ReadsByVersion))
+		}
+		if s.AgeP50 != nil {
+			ages = i18n.Plain(fmt.Sprintf("%s / %s / %s", formatOptional(s.AgeP50), formatOptional(s.AgeP99), formatOptional(s.AgeMax)))
+		}
+		divergence, convergence := i18n.New("report.not-replicated"), noValue
+		if p.Replicas != nil {
+			divergence, convergence = p.Replicas.Divergence.describe(), p.Replicas.Convergence.describe()
+		} else if r.Recorded {
+			divergence = i18n.New("report.unknown")
+		}
+		if p.DecidedTxns > 0 {
+			mixed = describeFraction(p.MixedTxns, p.DecidedTxns)
+		}
+		t.Rows = append(t.Rows, []i18n.Message{
+			r.Rows[i].Title, p.Failover.describeWait(p.RunsWithOutage), p.Recovery.describeWait(p.RunsWithFault),
+			stale, describeCount(s.MaxMissedWrites), ages, divergence, convergence, p.LostWrites.describe(), mixed,
+		})
+	}
+	return t
+}
+
+// describe returns the number of lost writes and of acknowledged writes. If the nodes could not be
+// inspected in any run, it uses the clients' final reads.
+func (l *LostWritesReport) describe() i18n.Message {
+	switch {
+	case l.InspectedRuns == 0:
+		return i18n.New("report.lost.by-reads", "Lost", l.LostByReads, "Total", l.CheckedByReads)
+	case l.Superseded > 0:
+		return i18n.New("report.lost.with-superseded", "Lost", l.Lost, "Total", l.Acknowledged, "Superseded", l.Superseded)
+	}
+	return describeFraction(l.Lost, l.Acknowledged)
+}
+
+// sensitivityTable returns the table of latency without faults at each network delay.
+func (r *Report) sensitivityTable() section {
+	t := section{Title: i18n.New("report.heading.sensitivity"), Note: i18n.New("report.note.sensitivity"), Columns: columns("protocol", "kind", "sensitivity")}
+	for i := range r.Rows {
+		for _, s := range r.Rows[i].DelaySensitivity {
+			cells := []i18n.Message{r.Rows[i].Title, kindName(s.Kind), s.Slope.describe()}
+			for _, d := range s.Delays {
+				if len(t.Rows) == 0 {
+					t.Columns = append(t.Columns, i18n.New("report.column.at-delay", "Millis", d.DelayMillis))
+				}
+				cells = append(cells, d.Latency.describe())
+			}
+			t.Rows = append(t.Rows, cells)
+		}
+	}
+	return t
+}
+
+// inDoubtTable returns the table of blocking in the atomic commit protocols, by row and phase.
+func (r *Report) inDoubtTable() section {
+	t := section{
+		Title: i18n.New("report.heading.in-doubt"), Note: i18n.New("report.note.in-doubt"),
+		Columns: columns("protocol", "phase", "longest", "lock-seconds", "blocked", "unresolved"),
+	}
+	for i := range r.Rows {
+		for _, p := range r.Rows[i].Phases {
+			if d := p.InDoubt; d != nil {
+				t.Rows = append(t.Rows, []i18n.Message{
+					r.Rows[i].Title, phaseName(p.Name), d.Longest.describe(), d.LockSeconds.describe(), d.BlockedRequests.describe(), describeCount(d.Unresolved),
+				})
+			}
+		}
+	}
+	return t
+}
+
+// costTable returns the table of messages, bytes and fsyncs per operation.
+func (r *Report) costTable() section {
+	t := section{
+		Title: i18n.New("report.heading.cost"), Note: i18n.New("report.note.cost"),
+		Columns: columns("protocol", "kind", "operations", "messages", "bytes", "fsyncs", "message-delays", "background"),
+	}
+	for i := range r.Rows {
+		for _, c := range r.Rows[i].Cost {
+			t.Rows = append(t.Rows, []i18n.Message{
+				r.Rows[i].Title, kindName(history.Kind(c.Kind)), describeCount(c.Answered), c.Messages.describe(), c.Bytes.describe(),
+				c.Fsyncs.describe(), c.MessageDelays.describe(), r.Rows[i].BackgroundMessages.describe(),
+			})
+		}
+	}
+	return t
+}

@@ -1,0 +1,169 @@
+package reports
+
+// minAvailability is the share of each kind of operation that must succeed within the deadline for
+// a side to count as available.
+const minAvailability = 0.8
+
+// isAvailable reports whether at least minAvailability of each supported kind of operation
+// succeeded on the side. A nil side had no requests, and counts as available.
+func (s *SideReport) isAvailable() bool { return s.findUnavailableKind() == nil }
+
+// findUnavailableKind returns the first supported kind of operation of which less than
+// minAvailability succeeded on the side. It returns nil if there is none or s is nil.
+func (s *SideReport) findUnavailableKind() *KindReport {
+	if s == nil {
+		return nil
+	}
+	return find(s.Kinds, func(k *KindReport) bool {
+		ratio, ok := s.successRatio(k.Kind)
+		return ok && ratio < minAvailability
+	})
+}
+
+// isFullyAvailable reports whether the side had requests and all of them succeeded in time.
+func (s *SideReport) isFullyAvailable() bool { return s != nil && s.Total.AllAnswered() }
+
+// isFullyWritable reports whether all requests on the side succeeded in time and some were writes.
+func (s *SideReport) isFullyWritable() bool {
+	writes, _ := s.successRatio(history.Write)
+	return s.isFullyAvailable() && writes > 0
+}
+
+// interpret sets the row's PACELC label, trade-off and explanations from its figures, and adds its
+// impossible results to r.Bugs.
+func (r *Report) interpret(row *RowReport) {
+	row.PACELC, row.Tradeoff = row.classify(), r.describeTradeoff(row)
+	r.explainFigures(row)
+	r.Bugs = append(r.Bugs, r.findBugs(row)...)
+}
+
+// classify derives the row's PACELC classification from its figures.
+func (r *RowReport) classify() PACELC {
+	p, partitionReason := r.classifyPartition()
+	e, elseReason := r.classifyElse()
+	return PACELC{Label: "P" + p + "/E" + e, Partition: p, Else: e, Reason: i18n.Sentences(partitionReason, elseReason)}
+}
+
+// classifyPartition returns the value of PACELC.Partition for the row, and a sentence that justifies it.
+func (r *RowReport) classifyPartition() (letter string, reason i18n.Message) {
+	p := r.partitionPhase()
+	if p == nil {
+		return "?", i18n.New("report.pacelc.no-partition")
+	}
+	threshold := formatPercent(minAvailability)
+	switch {
+	case p.findSide(sideMinority).isAvailable() && p.findSide(sideMajority).isAvailable():
+		return "A", i18n.New("report.pacelc.available", "Percent", threshold)
+	case p.Verdicts[0] == verdict.Violated:
+		return "–", i18n.New("report.pacelc.neither", "Percent", threshold)
+	case p.Verdicts[0] == verdict.Unknown:
+		return "?", i18n.New("report.pacelc.undecided", "Percent", threshold)
+	}
+	return "C", i18n.New("report.pacelc.consistent", "Percent", threshold)
+}
+
+// classifyElse returns the value of PACELC.Else for the row, and a sentence that justifies it. The
+// value is "L" if, without faults, a node responds before any other has replied or a run is not linearizable.
+func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
+	if len(r.DelaySensitivity) == 0 {
+		return "?", i18n.New("report.pacelc.no-delays")
+	}
+	for _, s := range r.DelaySensitivity {
+		if s.Kind != history.Transfer && s.Slope != nil && s.Slope.Median < 1 {
+			return "L", i18n.New("report.pacelc.local", "Operations", kindName(s.Kind), "Delays", fmt.Sprintf("%.2f", s.Slope.Median))
+		}
+	}
+	if c := find(r.linearizability().ViolatedIn, func(c *PhaseCount) bool { return c.Phase == phaseNoFault }); c != nil {
+		return "L", i18n.New("report.pacelc.inconsistent", "Violated", c.Violated, "Runs", c.Runs)
+	}
+	return "C", i18n.New("report.pacelc.waits")
+}
+
+// describeTradeoff returns sentences that say what the row gave up: consistency, availability,
+// progress or isolation. If it gave up nothing, or the runs do not show what, the result says so.
+func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
+	sentences := row.describeLostConsistency()
+	for _, side := range row.mainPhase().Sides {
+		if !r.Recorded && side.Total.Answered != side.Total.Total {
+			sentences = append(sentences, side.describeLostAvailability())
+		}
+	}
+	for _, p := range row.Phases {
+		if d := p.InDoubt; d != nil && d.Longest.Median >= float64(checker.LongInDoubt.Milliseconds()) {
+			sentences = append(sentences, i18n.New("report.tradeoff.blocking", "Phase", phaseName(p.Name), "Seconds", formatSeconds(d.Longest.Median)))
+		}
+	}
+	for _, level := range history.Levels() { // The weakest violated level implies that all stronger ones are violated.
+		if v := find(row.Verdicts, func(v *VerdictReport) bool { return v.Model == level.Name && v.Status == verdict.Violated }); v != nil {
+			sentences = append(sentences, i18n.New("report.tradeoff.isolation", "Level", modelName(level.Name), "Runs", v.describeViolatingRuns()))
+			break
+		}
+	}
+	switch v := row.linearizability(); {
+	case len(sentences) > 0:
+		return i18n.Sentences(sentences...)
+	case !row.HasEvidence():
+		return i18n.New("report.tradeoff.no-requests")
+	case v.Runs > 0 && v.Status == verdict.Unknown:
+		return i18n.New("report.tradeoff.undecided")
+	case v.Runs > 0 && r.Recorded:
+		return i18n.New("report.tradeoff.linearizable")
+	}
+	return i18n.New("report.tradeoff.nothing")
+}
+
+// describeLostConsistency returns sentences about the row's violations of linearizability and its
+// lost writes. It returns nil if linearizability was not violated.
+func (r *RowReport) describeLostConsistency() []i18n.Message {
+	if r.linearizability().Status != verdict.Violated {
+		return nil
+	}
+	sentences := []i18n.Message{i18n.New("report.tradeoff.consistency", "Runs", r.linearizability().describeViolatingRuns())}
+	for _, p := range r.Phases {
+		if lost := max(p.LostWrites.Lost, p.LostWrites.LostByReads); lost > 0 {
+			sentences = append(sentences, i18n.New("report.tradeoff.lost-writes", "Lost", lost, "Total", p.LostWrites.Acknowledged, "Phase", phaseName(p.Name)))
+		}
+	}
+	return sentences
+}
+
+// describeLostAvailability returns a sentence about the kinds of operation that did not always
+// succeed in time on the side.
+func (s *SideReport) describeLostAvailability() i18n.Message {
+	place := i18n.New("report.custom-place", "Side", s.Side)
+	if _, isStandard := sideStyles[s.Side]; isStandard {
+		place = i18n.New("report.place." + s.Side)
+	}
+	if s.Total.Answered == 0 {
+		return i18n.New("report.tradeoff.all-availability", "Place", place)
+	}
+	var shares []i18n.Message
+	for _, k := range s.Kinds {
+		if k.Supported && k.Availability.Answered < k.Availability.Total {
+			shares = append(shares, i18n.New("report.share-of-kind", "Percent", k.Availability.describePercent(), "Operations", kindName(k.Kind)))
+		}
+	}
+	if s.isAvailable() {
+		return i18n.New("report.tradeoff.some-availability", "Place", place, "Shares", i18n.And(shares...))
+	}
+	return i18n.New("report.tradeoff.availability", "Place", place, "Shares", i18n.And(shares...))
+}
+
+// findBugs describes the results of a row that only a bug can cause: a violated invariant of the
+// protocol, or a model that held although the CAP theorem rules it out, because every request
+// succeeded on both sides of a partition.
+func (r *Report) findBugs(row *RowReport) []i18n.Message {
+	var bugs []i18n.Message
+	p := row.partitionPhase()
+	if p != nil && p.RunsWithFault == p.Runs && p.findSide(sideMinority).isFullyWritable() && p.findSide(sideMajority).isFullyWritable() {
+		for i, m := range r.Models {
+			if !m.StickyAvailable && p.Verdicts[i] == verdict.Holds {
+				bugs = append(bugs, i18n.New("report.bug.contradicts-cap", "Row", row.ID, "Model", modelName(m.Name)))
+			}
+		}
+	}
+	for _, name := range row.ViolatedInvariants {
+		bugs = append(bugs, i18n.New("report.bug.invariant", "Row", row.ID, "Invariant", name))
+	}
+	return bugs
+}

@@ -1,0 +1,211 @@
+package reports
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/verdict"
+)
+
+// newTestRow returns a report with one row that has a partition phase. The arrays give the percentages
+// of reads and writes that succeeded on each side, and verdicts gives the status of each model.
+func newTestRow(minority, majority [2]int, verdicts ...verdict.Status) (*Report, *RowReport) {
+	side := func(name string, answered [2]int) SideReport {
+		s := SideReport{Side: name}
+		for i, kind := range []history.Kind{history.Read, history.Write} {
+			a := Availability{Share: measure.Share{Answered: answered[i], Total: 100}}
+			s.Total.Add(a.Share)
+			s.Kinds = append(s.Kinds, KindReport{Kind: kind, Availability: a, Supported: true})
+		}
+		return s
+	}
+	r := &Report{Models: []Model{{Name: property.Linearizable}, {Name: "read-your-writes", StickyAvailable: true}}}
+	row := RowReport{
+		Configuration: Configuration{ID: "sketch", Title: i18n.Plain("Sketch")},
+		Phases: []PhaseReport{{
+			Name: phasePartition, Runs: 3, RunsWithFault: 3, Verdicts: verdicts,
+			Sides: []SideReport{side(sideMinority, minority), side(sideMajority, majority)},
+		}},
+		Verdicts: []VerdictReport{{Model: property.Linearizable, Status: verdicts[0], Runs: 3}, {Model: "read-your-writes", Status: verdicts[1], Runs: 3}},
+		DelaySensitivity: []SensitivityReport{
+			{Kind: history.Read, Slope: &Figure{Spread: measure.Spread{Median: 2, N: 3}}},
+			{Kind: history.Write, Slope: &Figure{Spread: measure.Spread{Median: 4, N: 3}}},
+		},
+	}
+	r.Rows = []RowReport{row}
+	return r, &r.Rows[0]
+}
+
+func TestPACELCFollowsFromFigures(t *testing.T) {
+	const holds, violated, unknown = verdict.Holds, verdict.Violated, verdict.Unknown
+	for _, c := range []struct {
+		name               string
+		minority, majority [2]int
+		verdict            verdict.Status
+		change             func(*RowReport)
+		want               string
+	}{
+		{"both sides answer", [2]int{100, 100}, [2]int{100, 97}, violated, nil, "PA/EC"},
+		{"the minority waits", [2]int{0, 0}, [2]int{95, 92}, holds, nil, "PC/EC"},
+		{"one kind on one side is enough", [2]int{100, 5}, [2]int{100, 5}, holds, nil, "PC/EC"},
+		{"neither", [2]int{0, 0}, [2]int{95, 92}, violated, nil, "P–/EC"},
+		{"nobody knows", [2]int{0, 0}, [2]int{95, 92}, unknown, nil, "P?/EC"},
+		{"reads are local", [2]int{0, 0}, [2]int{95, 92}, holds, func(r *RowReport) { r.DelaySensitivity[0].Slope.Median = 0.1 }, "PC/EL"},
+		{"inconsistent without faults", [2]int{0, 0}, [2]int{95, 92}, holds, func(r *RowReport) { r.Verdicts[0].ViolatedIn = []PhaseCount{{phaseNoFault, 1, 9}} }, "PC/EL"},
+		{"nothing was run without a fault", [2]int{0, 0}, [2]int{95, 92}, holds, func(r *RowReport) { r.DelaySensitivity = nil }, "PC/E?"},
+		{"no partition", [2]int{0, 0}, [2]int{95, 92}, holds, func(r *RowReport) { r.Phases[0].RunsWithFault = 0 }, "P?/EC"},
+	} {
+		_, row := newTestRow(c.minority, c.majority, c.verdict, holds)
+		if c.change != nil {
+			c.change(row)
+		}
+		if got := row.classify(); got.Label != c.want || got.Reason.IsZero() {
+			t.Errorf("%s: %s (%s), want %s", c.name, got.Label, got.Reason, c.want)
+		}
+	}
+}
+
+// A model that is not sticky available cannot hold if every request succeeds on both sides of a partition.
+func TestImpossibleResultsAreBugs(t *testing.T) {
+	all := [2]int{100, 100}
+	for _, c := range []struct {
+		name               string
+		minority, majority [2]int
+		verdict            verdict.Status
+		change             func(*RowReport)
+		want               int
+	}{
+		{"linearizable and fully available", all, all, verdict.Holds, nil, 1},
+		{"it is not linearizable", all, all, verdict.Violated, nil, 0},
+		{"one write was not answered", [2]int{100, 99}, all, verdict.Holds, nil, 0},
+		{"some run had no partition", all, all, verdict.Holds, func(r *RowReport) { r.Phases[0].RunsWithFault = 2 }, 0},
+		{"its own invariant is violated", [2]int{0, 0}, all, verdict.Holds, func(r *RowReport) { r.ViolatedInvariants = []string{"prefix"} }, 1},
+	} {
+		r, row := newTestRow(c.minority, c.majority, c.verdict, verdict.Holds)
+		if c.change != nil {
+			c.change(row)
+		}
+		if got := r.findBugs(row); len(got) != c.want {
+			t.Errorf("%s: %q, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestSentencesFollowFigures(t *testing.T) {
+	r, row := newTestRow([2]int{90, 3}, [2]int{91, 4}, verdict.Holds, verdict.Holds)
+	r.interpret(row)
+	for _, want := range []string{"on the minority side of the partition: only 90% of reads and 3% of writes succeeded", "on the majority side"} {
+		if !strings.Contains(render.English(row.Tradeoff), want) {
+			t.Errorf("given up: %q, want %q in it", row.Tradeoff, want)
+		}
+	}
+	why := i18n.Sentences(row.Explanations...)
+	if !row.Explanations[0].Equal(i18n.New("report.why.majority-blocked", "Percent", "4%")) || !why.Has("report.why.minority-reads") {
+		t.Errorf("why: %s", why)
+	}
+	r, row = newTestRow([2]int{100, 100}, [2]int{100, 100}, verdict.Violated, verdict.Holds)
+	row.Verdicts[0].ViolatedIn = []PhaseCount{{phasePartition, 2, 3}}
+	row.Phases[0].LostWrites = LostWritesReport{Acknowledged: 50, Lost: 7, InspectedRuns: 3}
+	r.interpret(row)
+	if want := "Gave up consistency: the history is not linearizable in 2 of 3 partition runs. Lost 7 of 50 acknowledged writes in the partition runs."; render.English(row.Tradeoff) != want {
+		t.Errorf("given up: %q, want %q", row.Tradeoff, want)
+	}
+}
+
+func TestFormatting(t *testing.T) {
+	for _, c := range []struct{ got, want string }{
+		{formatPercent(1), "100%"},
+		{formatPercent(0.99999), ">99.9%"},
+		{formatPercent(0.00001), "<0.1%"},
+		{formatPercent(0), "0%"},
+		{formatPercent(2.0 / 3), "66.7%"},
+		{render.English((*Figure)(nil).describe()), "–"},
+		{render.English((&Figure{Spread: measure.Spread{Median: 1.5, Low: 1, High: 2, N: 3}, Unit: "ms", Missing: 1}).describe()), "1.5 [1–2] (never in 1 of 4 runs)"},
+		{render.English((&Figure{Spread: measure.Spread{Median: 250, Low: 250, High: 250, N: 1}}).describe()), "250"},
+		{render.English(Availability{}.describe()), "–"},
+		{render.English(Latency{}.describe()), "–"},
+		{formatNumber(0.001), "0.0010"},
+		{formatNumber(12.34), "12.3"},
+	} {
+		if c.got != c.want {
+			t.Errorf("%q, want %q", c.got, c.want)
+		}
+	}
+}
+
+func TestRecordedHistories(t *testing.T) {
+	op := func(id int, session uint64, kind history.Kind, value string, invoke, ret int64) history.Operation {
+		o := history.Operation{ID: id, Session: session, Key: "x", Kind: kind, Invoke: invoke, Return: ret, Outcome: history.OK}
+		if kind == history.Write {
+			o.In = history.Some(value)
+		} else {
+			o.Out = history.Some(value)
+		}
+		return o
+	}
+	stale := history.History{
+		op(1, 1, history.Write, "a", 0, 1e6), op(2, 1, history.Write, "b", 2e6, 3e6), op(3, 2, history.Read, "a", 4e6, 5e6),
+	}
+	for _, clock := range []history.Clock{history.Nanoseconds, history.LineNumbers} {
+		c, err := MeasureRecordings(context.Background(), []Recording{{Name: "h", History: stale, Clock: clock}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := c.Summarize("quorumlab report --history h", "")
+		row := &r.Rows[0]
+		if !r.Recorded || row.Verdicts[0].Status != verdict.Violated || row.Verdicts[0].Counterexample == nil {
+			t.Errorf("the verdict is %+v", row.Verdicts[0])
+		}
+		p := row.Phases[0]
+		if p.Staleness.Stale != 1 || p.Replicas != nil || p.LostWrites.InspectedRuns != 0 {
+			t.Errorf("the phase is %+v", p)
+		}
+		if timed := p.Staleness.AgeP50 != nil; timed != (clock == history.Nanoseconds) {
+			t.Errorf("clock %v: an age is known: %v", clock, timed)
+		}
+		files := memoryFiles{}
+		if err := c.Write(context.Background(), nil, r, files.create); err != nil || !bytes.Contains(files["report.html"], []byte("is not linearizable")) {
+			t.Errorf("the page: %v", err)
+		}
+	}
+	if _, err := MeasureRecordings(context.Background(), []Recording{{Name: "empty"}}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestRecordedTransactions(t *testing.T) {
+	appends := func(key, element string) history.MicroOp { return history.MicroOp{Key: key, In: element} }
+	reads := func(key string, list ...string) history.MicroOp {
+		return history.MicroOp{Key: key, Read: true, Out: list}
+	}
+	skew := history.History{
+		{ID: 1, Session: 1, Kind: history.Txn, MicroOps: []history.MicroOp{appends("x", "1"), appends("y", "1")}, Invoke: 1, Return: 9, Outcome: history.OK},
+		{ID: 2, Session: 2, Kind: history.Txn, MicroOps: []history.MicroOp{reads("x"), reads("y", "1")}, Invoke: 2, Return: 8, Outcome: history.OK},
+		{ID: 3, Session: 3, Kind: history.Txn, MicroOps: []history.MicroOp{reads("x", "1"), reads("y", "1")}, Invoke: 10, Return: 11, Outcome: history.OK},
+	}
+	c, err := MeasureRecordings(context.Background(), []Recording{{Name: "skew", Transactions: skew}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	row := c.Summarize("quorumlab report", "").Rows[0]
+	want := map[string]verdict.Status{
+		"strict-serializable": verdict.Violated, "serializable": verdict.Violated, "consistent-view": verdict.Violated,
+		"read-committed": verdict.Holds, "read-uncommitted": verdict.Holds, property.Linearizable: verdict.Unknown,
+	}
+	for _, v := range row.Verdicts {
+		if verdict, asked := want[v.Model]; asked && v.Status != verdict {
+			t.Errorf("%s: %s, want %s", v.Model, v.Status, verdict)
+		}
+		delete(want, v.Model)
+		if v.Status == verdict.Violated && (v.Counterexample == nil || !strings.HasPrefix(render.English(v.Counterexample.Explanation), "G-single: ")) {
+			t.Errorf("%s has the counterexample %+v", v.Model, v.Counterexample)
+		}
+	}
+	if len(want) > 0 || render.English(row.Tradeoff) != "Gave up isolation: its transactions violate the level consistent-view." {
+		t.Errorf("no verdict on: %v; given up: %q", want, row.Tradeoff)
+	}
+}
