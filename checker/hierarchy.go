@@ -1,5 +1,15 @@
 package checker
 
+import (
+	"context"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
 // MixedHistory is a history with both operations on keys and transactions. CheckModels places it in
 // the hierarchy of consistency models and isolation levels, whatever a scenario expects of it.
 type MixedHistory struct {

@@ -1,5 +1,23 @@
 package reports
 
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
+)
+
 // Measurements holds the measurements of every run of a report, before they are aggregated.
 type Measurements struct {
 	rows   []Row

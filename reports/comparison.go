@@ -1,8 +1,19 @@
 package reports
 
 import (
+	"bytes"
+	"cmp"
 	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
 	"text/template"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // Configuration is a protocol with a choice of parameters. Each row of a report has one.

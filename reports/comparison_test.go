@@ -18,6 +18,7 @@ import (
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
@@ -35,9 +36,9 @@ func (f memoryFiles) create(name string, write func(io.Writer) error) error {
 
 // writtenReport is a report together with its measurements and all its files.
 type writtenReport struct {
-measurements *Measurements
-	report *Report
-	files memoryFiles
+	measurements *Measurements
+	report       *Report
+	files        memoryFiles
 }
 
 func makeReport(t *testing.T, names []string, seeds ...uint64) writtenReport {

@@ -1,5 +1,11 @@
 package reports
 
+import (
+	"slices"
+
+	"quorumlab/protocols/i18n"
+)
+
 // section is one part of a report's page. The Markdown and HTML writers render the same list of
 // sections, and omit the fields that are empty.
 type section struct {
@@ -109,7 +115,7 @@ func violationTitle(row i18n.Message, models []string) i18n.Message {
 	for _, model := range models {
 		names = append(names, modelName(model))
 	}
-	return i18n.New("report.violation.title", "Row", row, "Models", i18n.And(names...))
+	return i18n.New("report.violation.title", "Row", row, "Count", len(names), "Models", i18n.And(names...))
 }
 
 // section returns a section without a title that explains the counterexample and links to its pages.

@@ -1,5 +1,15 @@
 package reports
 
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
 // The thresholds above or below which a figure gets an explanation.
 const (
 	// negligibleShare is the share of successful operations below which a side counts as down.

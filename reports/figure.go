@@ -1,5 +1,12 @@
 package reports
 
+import (
+	"cmp"
+	"slices"
+
+	"quorumlab/checker/measure"
+)
+
 // Figure summarizes one quantity that was measured in each of several runs.
 type Figure struct {
 	// Spread holds the median and the quartiles over the runs that have a value.

@@ -1,6 +1,26 @@
 package reports
 
-import "path"
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/reports/site"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
+)
 
 // CreateFunc creates one file of a report and calls write to fill it. The name is relative to the
 // report's folder, and uses forward slashes.

@@ -1,5 +1,17 @@
 package reports
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
 // noValue fills a table cell for which nothing was measured.
 var noValue = i18n.Plain("–")
 

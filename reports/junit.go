@@ -1,6 +1,14 @@
 package reports
 
-import "encoding/xml"
+import (
+	"encoding/xml"
+	"fmt"
+	"io"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
+)
 
 // junitSuite is a testsuite element of JUnit XML, or the root element that contains all suites.
 type junitSuite struct {

@@ -1,5 +1,15 @@
 package reports
 
+import (
+	"context"
+	"slices"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
+)
+
 // Model is a consistency model or an isolation level against which a report checks each run.
 type Model struct {
 	// Name is the name of the property, such as "linearizable".

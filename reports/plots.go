@@ -1,5 +1,16 @@
 package reports
 
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/protocols/i18n"
+	"quorumlab/reports/internal/charts"
+)
+
 // plot is one drawn plot of a report.
 type plot struct {
 	Title, Caption i18n.Message

@@ -2,7 +2,15 @@ package reports
 
 import (
 	_ "embed"
+	"fmt"
 	"html/template"
+	"io"
+	"regexp"
+	"strings"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/reports/site"
+	"quorumlab/sim/render"
 )
 
 var (

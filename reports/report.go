@@ -1,5 +1,17 @@
 package reports
 
+import (
+	"cmp"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
 // schemaVersion is the version of the format of report.json.
 const schemaVersion = 1
 

@@ -1,5 +1,23 @@
 package reports
 
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/property"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
 // The names of the sides of a fault, by which clients are grouped. A scenario may give its clients
 // other sides, which apply unless there is a partition.
 const (

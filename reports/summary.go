@@ -1,5 +1,18 @@
 package reports
 
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
+)
+
 // Summarize aggregates the measurements into a report in the given language. The argument command
 // is the command line that reproduces the report. Counterexamples get their files later, from Write.
 func (m *Measurements) Summarize(command, lang string) *Report {

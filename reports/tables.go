@@ -1,5 +1,18 @@
 package reports
 
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/course"
+)
+
 // columns returns the headers of a table. Each name is the last part of a message ID.
 func columns(names ...string) []i18n.Message {
 	headers := make([]i18n.Message, len(names))

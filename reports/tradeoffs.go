@@ -1,5 +1,14 @@
 package reports
 
+import (
+	"fmt"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
 // minAvailability is the share of each kind of operation that must succeed within the deadline for
 // a side to count as available.
 const minAvailability = 0.8

@@ -1,14 +1,17 @@
 package reports
 
 import (
+	"bytes"
 	"context"
-	"slices"
 	"strings"
 	"testing"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
 )
 
 // newTestRow returns a report with one row that has a partition phase. The arrays give the percentages

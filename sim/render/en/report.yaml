@@ -142,7 +142,9 @@ report.placement.replicated: "every node stores all keys"
 report.placement.sharded: "each key is on one node, and each node stores about a fifth of the keys"
 
 # Violations
-report.violation.title: "✗ {{.Row}}: counterexample to {{.Models}}"
+report.violation.title:
+  one: "✗ {{.Row}} violates the model {{.Models}}"
+  other: "✗ {{.Row}} violates the models {{.Models}}"
 report.violation.size:
   one: "The counterexample has one operation."
   other: "The counterexample has {{.Count}} operations."

@@ -134,7 +134,7 @@ report.placement.replicated: "每个节点都存有所有的键"
 report.placement.sharded: "每个键只在一个节点上，每个节点约存五分之一"
 
 # Violations
-report.violation.title: "✗ {{.Row}}：违反{{.Models}}的反例"
+report.violation.title: "✗ {{.Row}}：违反{{.Models}}"
 report.violation.size: "反例包含 {{.Count}} 个操作。"
 report.violation.run: "它出现在“{{.Phase}}”阶段，种子为 {{.Seed}}。要单步查看这次运行，请在本报告的目录中执行下面的命令。"
 report.violation.replay: "跳到这一刻"

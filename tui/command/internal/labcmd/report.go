@@ -17,7 +17,9 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 	"quorumlab/reports"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -101,8 +103,14 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if interrupted {
 		return ctx.Err()
 	}
+	if report.Failure != nil && report.Failure.Deterministic { // A node panicked.
+		return cli.ExitWith(cli.ExitViolated)
+	}
+	if report.Failure != nil {
+		return cli.InternalError(report.Failure)
+	}
 	if len(report.Bugs) > 0 {
-		return cli.InternalError(errors.New(strings.Join(report.Bugs, "; ")))
+		return cli.InternalError(errors.New(render.English(i18n.Sentences(report.Bugs...))))
 	}
 	if slices.ContainsFunc(report.Rows, func(row reports.RowReport) bool { return !row.HasEvidence() }) {
 		return cli.ExitWith(cli.ExitInconclusive)
@@ -207,10 +215,14 @@ func prepareReportFolder(folder string) (undo func(), err error) {
 func (l *lab) printTradeoffs(report *reports.Report) {
 	for i := range report.Rows {
 		row := &report.Rows[i]
-		cli.PrintParagraph(l.Out, l.Paint.Strong(row.Title)+" ("+row.PACELC.Label+"): ", "    ", row.Tradeoff)
+		cli.PrintParagraph(l.Out, l.Paint.Strong(l.Text(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Text(row.Tradeoff))
 	}
 	for _, bug := range report.Bugs {
-		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", bug)
+		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", l.Text(bug))
+	}
+	if report.Failure != nil {
+		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ "), "    ", report.Failure.Error())
+		cli.PrintStack(l.Out, report.Failure.Stack)
 	}
 	l.printUnchecked(report.Unchecked, true)
 	fmt.Fprintln(l.Out, report.Command)
