@@ -21,11 +21,11 @@ func As[T Node](node Node) (t T, ok bool) {
 	return t, false
 }
 
-// Replica is a Node that keeps a copy of a state machine. The checkers compare the copies, and
-// the stepper shows them.
+// Replica is a Node that keeps a copy of a state machine. The checkers compare the copies, and the
+// interactive debugger shows them.
 type Replica interface {
 	Node
-	// StateMachine returns the node's copy, which the caller must not modify.
+	// StateMachine returns the node's copy of the state machine, which the caller must not modify.
 	StateMachine() StateMachine
 }
 
@@ -59,9 +59,9 @@ type ResultCache interface {
 // the other nodes' disks are permanently lost.
 type UncommittedLog interface {
 	ResultCache
-	// UncommittedEntries returns the unapplied entries in order, and the epoch of the log. An entry
-	// is a CommandCarrier, an internal entry of the protocol, or nil if the node lacks it. The
-	// most complete log among several is the one with the highest epoch, and then the longest.
+	// UncommittedEntries returns the unapplied log entries in order, and the epoch of the log. An
+	// entry is a client's request, an internal entry of the protocol, or nil if the node lacks it.
+	// The most complete log among several is the one with the highest epoch, and then the longest.
 	UncommittedEntries() (log []Record, epoch uint64)
 }
 
@@ -73,12 +73,12 @@ type Repairable interface {
 	Repaired() bool
 }
 
-// DurableClaim is a Message that claims that something is on its sender's stable storage, such as
-// a YES vote, a promise or an acknowledgement. The invariant "force-order" checks the claim
-// whenever such a message is sent.
+// DurableClaim is a Message that claims that something is on its sender's stable storage, such as a
+// YES vote, a promise or an acknowledgement. Whenever such a message is sent, the checker verifies
+// that the data has really been synced (the invariant "force-order").
 type DurableClaim interface {
-	// CheckDurable returns the empty message if the synced content of the sender's disk supports
-	// the claim, and otherwise describes what is missing.
+	// CheckDurable returns an empty text if the synced content of the sender's disk supports what
+	// the message claims, and otherwise describes what is missing from the disk.
 	CheckDurable(durable Disk) i18n.Message
 }
 
@@ -96,8 +96,8 @@ type Sized interface {
 	Size() int
 }
 
-// ClientRequest is a log entry or Note.Value that stands for a client's request. It lets the
-// checkers connect what the nodes do with the clients' history.
+// ClientRequest is a log entry, or a value that a node reports to the checkers, that stands for a
+// client's request. It lets the checkers connect what the nodes do with the clients' history.
 type ClientRequest interface {
 	// Origin returns the client and the number of its request.
 	Origin() (ClientID, uint64)
@@ -107,6 +107,6 @@ type ClientRequest interface {
 // applies the command, unless it has executed the same request before.
 type CommandCarrier interface {
 	ClientRequest
-	// ClientCommand returns the command.
+	// ClientCommand returns the state machine command that the client requested.
 	ClientCommand() Command
 }

@@ -19,21 +19,22 @@ type Parameter struct {
 	Help string `json:"help"`
 	// Choices lists the allowed values. It is nil if they are not a fixed set.
 	Choices []string `json:"choices,omitempty"`
-	// SwarmValues lists other values that swarm testing may choose. The protocol must give the same
-	// guarantees with each of them.
+	// SwarmValues lists values other than the default that randomized test runs (swarm testing) may
+	// choose. The protocol must give the same guarantees with each of them.
 	SwarmValues []string `json:"swarm_values,omitempty"`
 	// Fixed is true if safety requires all nodes to use the same value for the lifetime of the cluster.
 	// Other parameters may differ between nodes and between restarts.
 	Fixed bool `json:"fixed,omitempty"`
-	// TimingDependency has an entry for each value that makes safety depend on how long other nodes
-	// wait, as reads under a lease do. The entry names the parameter that sets the wait. With such a
-	// value, this parameter, the named one and Config.Tick are all treated as Fixed.
+	// TimingDependency lists the values of this parameter that make safety depend on how long other
+	// nodes wait, as reads under a lease do. It maps each such value to the name of the parameter
+	// that sets the wait. With such a value, all nodes must agree on both parameters and on the
+	// length of a tick.
 	TimingDependency map[string]string `json:"timing_dependency,omitempty"`
 }
 
 // FixedSettings returns the settings on which all nodes of a cluster must agree, such as "q1=3
-// q2=1", or "" if there are none. Parameters that are not given have their defaults. Drivers refuse
-// to start a node whose fixed settings differ from those of its cluster.
+// q2=1", or "" if there are none. Parameters that are not given have their defaults. The simulator
+// and the server refuse to start a node whose fixed settings differ from those of its cluster.
 func (p Protocol) FixedSettings(tick time.Duration, parameters map[string]string) string {
 	values := map[string]string{}
 	for _, parameter := range p.Parameters {
@@ -52,8 +53,8 @@ func (p Protocol) FixedSettings(tick time.Duration, parameters map[string]string
 	return strings.Join(terms, " ")
 }
 
-// Config is the configuration of one node. Members and the result of Protocol.FixedSettings must be
-// the same on all nodes and at every restart.
+// Config is the configuration of one node. The initial members, and the parameters on which safety
+// depends, must be the same on all nodes and at every restart.
 type Config struct {
 	// Self is the ID of this node.
 	Self NodeID
@@ -70,7 +71,7 @@ type Config struct {
 	Parameters map[string]string
 }
 
-// Voters returns Members, or all nodes if that is nil.
+// Voters returns the IDs of the cluster's initial voters: Members, or all nodes if that is nil.
 func (c Config) Voters() []NodeID {
 	if c.Members == nil {
 		return c.Nodes
@@ -119,8 +120,9 @@ type ParameterReader struct {
 	Err error
 }
 
-// ReadParameters returns a ParameterReader for c. The reader has already checked Self, Nodes and
-// Tick, and that every parameter with Choices has one of them.
+// ReadParameters returns a reader that parses the configuration's parameters and keeps the first
+// error. It has already checked the node IDs and the tick, and that each parameter with a fixed set
+// of allowed values has one of them.
 func (c Config) ReadParameters(parameters []Parameter) *ParameterReader {
 	r := &ParameterReader{Config: c}
 	r.Require(slices.Contains(c.Nodes, c.Self), "node %d is not among the nodes %v", c.Self, c.Nodes)
@@ -134,8 +136,8 @@ func (c Config) ReadParameters(parameters []Parameter) *ParameterReader {
 	return r
 }
 
-// Result returns the node, or the first error that the reader found. It is meant for the return
-// statement of Protocol.New.
+// Result returns the given node, or the first error found while reading the parameters. A
+// protocol's constructor calls it in its return statement.
 func (r *ParameterReader) Result(node Node) (Node, error) {
 	if r.Err != nil {
 		return nil, r.Err
@@ -150,15 +152,17 @@ func (r *ParameterReader) Require(ok bool, format string, about ...any) {
 	}
 }
 
-// Fail records a ParameterError for the named parameter. The arguments must and with become its
-// fields Must and With.
+// Fail records that the named parameter is invalid, unless an error is already recorded. The
+// argument must completes the sentence "must be …", and with names any other parameters that
+// conflict with the value.
 func (r *ParameterReader) Fail(name, must string, with ...string) {
 	if r.Err == nil {
 		r.Err = &ParameterError{Name: name, Value: r.Parameters[name], Must: must, With: with}
 	}
 }
 
-// Number returns the named parameter as an integer between lowest and 1<<31 - 1.
+// Number returns the named parameter as an integer. It records an error unless the value is between
+// lowest and 1<<31 - 1.
 func (r *ParameterReader) Number(name string, lowest uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 31)
 	if err != nil || number < lowest {
@@ -176,7 +180,8 @@ func (r *ParameterReader) Between(name string, least, most uint64) uint64 {
 	return number
 }
 
-// Ticks returns the named parameter, a number of ticks of at least lowest, as a duration.
+// Ticks reads the named parameter as a number of ticks, and returns it as a duration. It records an
+// error if the number is below lowest.
 func (r *ParameterReader) Ticks(name string, lowest uint64) time.Duration {
 	return time.Duration(r.Number(name, lowest)) * r.Tick
 }

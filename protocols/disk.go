@@ -8,9 +8,9 @@ import (
 // Disk is the content of one node's stable storage: a log of records, one metadata record that
 // is replaced as a whole, and one snapshot.
 type Disk struct {
-	// Serial identifies the disk among those that the node has had. It is 0 for the disk with which the
-	// cluster was bootstrapped. A replacement disk, or a disk whose metadata was lost, has a new
-	// serial, which tells the protocol that the node has forgotten its earlier promises.
+	// Serial identifies the disk among those that the node has had. It is 0 for the disk with which
+	// the cluster was bootstrapped. A replacement disk, or a disk whose metadata was lost, has a
+	// new serial, which tells the protocol that the node has forgotten its earlier promises.
 	Serial uint64
 	// Meta is the latest metadata record, or nil if none was ever written.
 	Meta Record
@@ -21,19 +21,20 @@ type Disk struct {
 	// Snapshot is the latest snapshot, or nil if there is none.
 	Snapshot Record
 	// Damaged holds, in increasing order, the indices of the log records that fail their checksum.
-	// Those records are nil in Log. A last record that was torn by a crash is not listed: the driver
-	// recognizes it by its length and drops it.
+	// Those records are nil in Log. A last record that was torn by a crash is not listed: the
+	// storage layer recognizes it by its length and drops it.
 	Damaged []uint64
 	// MetaDamaged is true if the metadata fails its checksum. Meta is then nil, and a node that took
 	// the disk for a new one would forget its promises.
 	MetaDamaged bool
 	// SnapshotDamaged is true if the snapshot fails its checksum. Snapshot is then nil.
 	SnapshotDamaged bool
-	// Label is the record that identifies the disk and its cluster, or nil if none was ever written.
-	// It belongs to package bootstrap, and the protocol inside a bootstrap node never sees it.
+	// Label is the record that identifies the disk and its cluster, or nil if none was ever
+	// written. Only package bootstrap uses it; the consensus protocol never sees it.
 	Label Record
-	// Writes grows by one with every write that reaches a disk with a label, except SetLabel and
-	// redundant snapshots. Package bootstrap uses it to recognize an older copy of the disk.
+	// Writes counts the writes since the disk got its label, the record that identifies it. Writes
+	// of the label and snapshots written in the background are not counted. Package bootstrap uses
+	// the count to recognize that the disk has been replaced by an older copy.
 	Writes uint64
 }
 
@@ -122,15 +123,17 @@ type SaveSnapshot struct {
 	Snapshot Record
 	// Before is the index of the first log record to keep. All earlier records are removed.
 	Before uint64
-	// Redundant is true if the previous snapshot and the log already hold the same state. The driver
-	// may then write the snapshot in the background: Persisted does not wait for it, and a crash may
-	// lose it while keeping later writes. The next SaveSnapshot waits until it is complete.
+	// Redundant is true if the previous snapshot and the log already hold the same state. The
+	// snapshot may then be written in the background: the write is reported as complete without
+	// waiting for it, and a crash may lose it while keeping later writes. The next SaveSnapshot
+	// waits until it is complete.
 	Redundant bool
 }
 
-// SetLabel replaces the label of the disk. Only package bootstrap writes labels.
+// SetLabel is the disk write that replaces the label, the record that identifies the disk and the
+// cluster that it belongs to. Only package bootstrap writes labels.
 type SetLabel struct {
-	// Label is the new label.
+	// Label is the new record that identifies the disk and its cluster.
 	Label Record
 }
 
@@ -144,9 +147,9 @@ func (SaveSnapshot) isWrite() {}
 // writes queued meanwhile share the next fsync. Writes are numbered from 1 in the order in which
 // they are queued.
 type GroupCommit struct {
-	// Mark is the mark of the latest Persist.
+	// Mark is the sequence number of the latest batch of writes that was sent to the disk.
 	Mark uint64
-	// Writing is true while that Persist is in flight.
+	// Writing is true while that batch of writes has not been synced yet.
 	Writing bool
 	// Waiting holds the writes for the next Persist.
 	Waiting []Write
@@ -158,7 +161,7 @@ type GroupCommit struct {
 	Durable uint64
 }
 
-// Queue adds a write to the next Persist, and returns its number.
+// Queue adds a disk write to the next batch, and returns the write's sequence number.
 func (g *GroupCommit) Queue(write Write) uint64 {
 	g.Waiting = append(g.Waiting, write)
 	g.Queued++
@@ -168,15 +171,16 @@ func (g *GroupCommit) Queue(write Write) uint64 {
 // Due reports whether writes are waiting and the disk is idle.
 func (g *GroupCommit) Due() bool { return !g.Writing && len(g.Waiting) > 0 }
 
-// Flush appends a Persist with the waiting writes. It may be called only if Due reports true.
+// Flush asks the disk, through out, to write and sync all waiting writes as one batch. It may be
+// called only if writes are waiting and the disk is idle, as Due reports.
 func (g *GroupCommit) Flush(out *Effects) {
 	g.Mark++
 	out.Persist(g.Mark, g.Waiting...)
 	g.Writing, g.Submitted, g.Waiting = true, g.Queued, nil
 }
 
-// Done records a Persisted event. It reports whether the event's mark completes the Persist in
-// flight.
+// Done records that the disk has synced the batch of writes with the sequence number mark. It
+// reports whether that is the batch in flight, and otherwise does nothing.
 func (g *GroupCommit) Done(mark uint64) bool {
 	if !g.Writing || mark != g.Mark {
 		return false

@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// Effect is an action that a node asks its driver to perform: one of Send, SetTimer, CancelTimer,
-// Persist, Reply and Note. The effects of a step are independent of each other. In particular, no
-// driver delays a Send until an earlier Persist has completed.
+// Effect is an action that a node asks the simulator or server that runs it to perform: one of
+// Send, SetTimer, CancelTimer, Persist, Reply and Note. The effects of a step are independent of
+// each other. In particular, a message is never held back until an earlier disk write has
+// completed.
 type Effect interface{ isEffect() }
 
 // Effects collects the effects of one step, in order.
@@ -21,8 +22,9 @@ type Send struct {
 	Message Message
 }
 
-// CheckAddress explains in English why node from may not send to s.To in a cluster with the given
-// number of nodes. It returns "" if the address is valid.
+// CheckAddress validates the receiver of a message, given the sender's ID and the number of nodes
+// in the cluster. It returns "" if the receiver is another node of the cluster, and otherwise says
+// in English what is wrong.
 func (s Send) CheckAddress(from NodeID, nodes int) string {
 	switch {
 	case s.To == from:
@@ -33,8 +35,9 @@ func (s Send) CheckAddress(from NodeID, nodes int) string {
 	return ""
 }
 
-// SetTimer starts or restarts a timer. The timer fires once, at an instant between Min and Max that
-// the driver chooses. Both bounds are inclusive and are measured on the node's own clock.
+// SetTimer starts or restarts a timer. The timer fires once, after a delay between Min and Max that
+// the simulator or server chooses. Both bounds are inclusive and are measured on the node's own
+// clock.
 type SetTimer struct {
 	// Timer identifies the timer.
 	Timer Timer
@@ -50,10 +53,10 @@ type CancelTimer struct {
 	Timer Timer
 }
 
-// Persist writes to the disk and syncs it. The node later receives Persisted with the same mark.
-//
-// If the node crashes before that, any prefix of the writes of all unfinished Persists survives.
-// Each write is atomic. A redundant snapshot is the exception to this order; see SaveSnapshot.
+// Persist is the effect that writes to the node's disk and syncs it. The node later receives a
+// Persisted event with the same sequence number, Mark. If the node crashes before that, any prefix
+// of the writes of all unfinished Persists survives. Each write is atomic. The only exception to
+// this order is a snapshot that is written in the background; see SaveSnapshot.
 type Persist struct {
 	// Mark is a sequence number that the node chooses. It must increase with every Persist.
 	Mark uint64
@@ -75,7 +78,8 @@ type Reply struct {
 	Refusal string
 }
 
-// The values of Reply.Refusal.
+// These are the reasons for which a node may refuse a client's request, the values of
+// Reply.Refusal.
 const (
 	// NotLeader means that the node is not the leader and does not forward requests.
 	NotLeader = "not-leader"
@@ -93,8 +97,9 @@ const (
 	// SessionExpired means that the client's session has ended, so the node no longer knows which of
 	// its requests were executed. An earlier attempt of this request may have been.
 	SessionExpired = "session-gone"
-	// Indefinite is the prefix of the only refusal that guarantees nothing: a Maelstrom program has
-	// reported that the outcome of the request is unknown.
+	// Indefinite is the prefix of the only refusal after which the request may still take effect.
+	// It is used when an external program that speaks Jepsen's Maelstrom protocol reports that the
+	// outcome is unknown.
 	Indefinite = "indefinite error"
 )
 
@@ -105,12 +110,12 @@ func (Persist) isEffect()     {}
 func (Reply) isEffect()       {}
 func (Note) isEffect()        {}
 
-// Send appends a Send.
+// Send adds the effect that sends a message to another node.
 func (e *Effects) Send(to NodeID, message Message) {
 	*e = append(*e, Send{To: to, Message: message})
 }
 
-// SendOthers appends a Send for each of the nodes except self.
+// SendOthers adds the effects that send a message to each of the given nodes except self.
 func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
 	for _, to := range nodes {
 		if to != self {
@@ -119,32 +124,36 @@ func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
 	}
 }
 
-// SetTimer appends a SetTimer.
+// SetTimer adds the effect that starts or restarts a timer, which fires once after a delay between
+// shortest and longest.
 func (e *Effects) SetTimer(timer Timer, shortest, longest time.Duration) {
 	*e = append(*e, SetTimer{Timer: timer, Min: shortest, Max: longest})
 }
 
-// CancelTimer appends a CancelTimer.
+// CancelTimer adds the effect that stops a timer, if it is set.
 func (e *Effects) CancelTimer(timer Timer) {
 	*e = append(*e, CancelTimer{Timer: timer})
 }
 
-// Persist appends a Persist.
+// Persist adds the effect that performs the disk writes and syncs them. The argument mark is an
+// increasing sequence number, which the node gets back in a Persisted event once the writes are
+// durable.
 func (e *Effects) Persist(mark uint64, writes ...Write) {
 	*e = append(*e, Persist{Mark: mark, Writes: writes})
 }
 
-// Reply appends a Reply that carries a result.
+// Reply adds the effect that answers a client's request with the result of its command.
 func (e *Effects) Reply(client ClientID, request uint64, result Result) {
 	*e = append(*e, Reply{Client: client, Request: request, Result: result})
 }
 
-// Refuse appends a Reply that carries a refusal.
+// Refuse adds the effect that tells a client why its request was not executed, such as NotLeader.
 func (e *Effects) Refuse(client ClientID, request uint64, refusal string) {
 	*e = append(*e, Reply{Client: client, Request: request, Refusal: refusal})
 }
 
-// Note appends a Note.
+// Note adds the effect that reports a protocol event, such as an election won, to the checkers and
+// the trace.
 func (e *Effects) Note(note Note) {
 	*e = append(*e, note)
 }

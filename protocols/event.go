@@ -25,7 +25,8 @@ type Received struct {
 // The simulator delivers it to test that nodes ignore such messages.
 type UnknownMessage struct{}
 
-// IsAdvisory implements Advisory, because nodes ignore the message.
+// IsAdvisory marks the message as irrelevant to safety, because nodes ignore it. The model checker
+// may then explore fewer delivery orders for it.
 func (UnknownMessage) IsAdvisory() {}
 
 // TimerFired reports that a timer started by SetTimer has fired. The timer is then no longer set.
@@ -47,7 +48,7 @@ type Requested struct {
 
 // Persisted reports that a Persist effect, and every earlier one, is on stable storage.
 type Persisted struct {
-	// Mark is the mark of the completed Persist.
+	// Mark is the sequence number that the node gave the disk write that has completed.
 	Mark uint64
 }
 
@@ -66,10 +67,10 @@ func (Requested) isEvent()    {}
 func (Persisted) isEvent()    {}
 func (Disconnected) isEvent() {}
 
-// Origin implements ClientRequest.
+// Origin returns the client that sent the request, and the client's number for the request.
 func (e Requested) Origin() (ClientID, uint64) { return e.Client, e.Request }
 
-// ClientCommand implements CommandCarrier.
+// ClientCommand returns the state machine command that the client requested.
 func (e Requested) ClientCommand() Command { return e.Command }
 
 // Reconfigure is the command that changes the voting members, in a protocol that has

@@ -16,9 +16,10 @@ type Invariant struct {
 	Statement string
 	// Source cites the paper or documentation that defines the property.
 	Source string
-	// Notes lists the kinds of note that the Watcher observes.
+	// Notes lists the kinds of protocol event, as reported by the nodes, that the check needs to
+	// see.
 	Notes []NoteKind
-	// NewWatcher returns a Watcher in its initial state.
+	// NewWatcher returns a new checker of this invariant for one run.
 	NewWatcher func() Watcher
 	// Timed is true if the property bounds a duration. Its verdict is unknown where there is no global
 	// clock, as in the model checker.
@@ -45,29 +46,30 @@ func (p Protocol) HasInvariant(name string) bool {
 	return IndexOfInvariant(p.Lab.Invariants, name) >= 0
 }
 
-// Watcher checks the notes of one run against an Invariant.
-//
-// Like a Node, a Watcher is deterministic and is a pointer to exported plain data. It is part of
-// every state that the model checker explores, so it should store only what later verdicts depend
-// on.
+// Watcher checks one run against an Invariant by observing its notes, the protocol events that
+// nodes report, such as an election won. Like a Node, a Watcher is deterministic and is a pointer
+// to exported plain data. It is part of every state that the model checker explores, so it should
+// store only what later verdicts depend on.
 type Watcher interface {
-	// Observe processes a note. It reports whether the note could have violated the invariant, and
-	// returns a description of the violation, or the empty message if there is none. Observe is not
-	// called again after a violation.
+	// Observe processes one event that a node has reported. It says whether the event could have
+	// violated the invariant, and returns a description of the violation, or an empty text if there
+	// is none. Observe is not called again after a violation.
 	Observe(note NoteEvent) (exercised bool, violation i18n.Message)
 }
 
-// LivenessWatcher is a Watcher for a property of the form "a note is eventually emitted". The
+// LivenessWatcher checks a property of the form "some node eventually reports a certain event". The
 // checker calls Pending once the cluster has been free of faults for long enough; if that never
-// happens, the verdict is vacuous. Observe only reports whether a note has created an obligation.
+// happens, the verdict is vacuous. Observe only reports whether an event has created such an
+// obligation.
 type LivenessWatcher interface {
 	Watcher
-	// Pending describes the note that is still missing, and returns the time from which it has been
-	// expected. The message is empty if nothing is missing.
+	// Pending describes the event that is still missing, and returns the time from which it has
+	// been expected. The description is empty if nothing is missing.
 	Pending() (missing i18n.Message, since time.Duration)
 }
 
-// NoteEvent is a Note together with the node that emitted it and the time.
+// NoteEvent is a Note, a protocol event that a node reports to the checkers, together with that
+// node and the time.
 type NoteEvent struct {
 	Note
 	// Node is the node that emitted the note.

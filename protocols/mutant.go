@@ -7,7 +7,7 @@ import (
 )
 
 // Mutant is a known bug, planted by a wrapper around a correct node. Finding it shows that the
-// lab's checks would notice such a bug (mutation testing). Package mutant creates the wrappers.
+// checkers would notice such a bug (mutation testing). Package mutant creates the wrappers.
 type Mutant struct {
 	// Name identifies the mutant on the command line, such as "zab-ack-before-durable".
 	Name string
@@ -19,7 +19,8 @@ type Mutant struct {
 	Source string
 	// Scenario names the scenario in which `sweep --mutants` finds the bug.
 	Scenario string
-	// Seeds is the number of seeds, counted from 1, within which the sweep must find it.
+	// Seeds is the number of random seeds, counted from 1, within which the simulator must find the
+	// bug.
 	Seeds int
 	// Seed is a seed that exposes the bug in Scenario, or 0 if none is recorded.
 	Seed uint64
@@ -28,48 +29,51 @@ type Mutant struct {
 	TortureScenario string
 	// Check says how the model checker finds the bug.
 	Check MutantCheck
-	// Rule is the faulty step function.
+	// Rule is called in place of the correct node's Step method, and introduces the bug.
 	Rule MutantRule
-	// SkipConfigCheck plants the bug in the simulated driver instead of the node: the driver starts a
-	// node with an edited configuration without comparing it with the cluster's, and treats the peers
-	// in that file as the members.
+	// SkipConfigCheck plants the bug in the simulated server's startup instead of in the node. A
+	// node then starts with an edited configuration file without comparing it with the cluster's,
+	// and treats the peers in that file as the members.
 	SkipConfigCheck bool
 
-	// Wrap wraps a node that has not yet received Recovered. It is set by mutant.Of.
+	// Wrap returns a node that behaves like the given one, but has the bug. The given node must not
+	// have started yet. The field is set by mutant.Of.
 	Wrap func(Node) Node
 	// Protocol names the protocol that the bug belongs to, or is "" if it applies to any. It is set by
 	// package catalog.
 	Protocol string
 }
 
-// MutantRule performs one step of m.Inner, and alters the event, the node or the effects to plant a
-// bug. It must be deterministic.
+// MutantRule is a function that plants a bug for mutation testing. It performs one step of the
+// correct node m.Inner, and alters the event, the node or the effects. It must be deterministic.
 type MutantRule func(m *MutantNode, now time.Duration, event Event, out *Effects)
 
-// MutantNode is the state of a mutated node: the correct node and the memory of the rule.
+// MutantNode is the state of a node with a planted bug: the correct node, plus what the code that
+// plants the bug remembers between steps.
 type MutantNode struct {
 	// Inner is the correct node.
 	Inner Node
 	// Mutant is the name of the mutant.
 	Mutant string
-	// Forged is the last Persist mark that was reported to Inner before the write was durable. This
-	// field and the next three belong to rules that skip an fsync.
+	// Forged is the sequence number of the last disk write that was reported to the correct node as
+	// synced before it was. This field and the next three serve bugs that skip an fsync.
 	Forged uint64
-	// Honest is the last Persist mark for which Inner really has to wait.
+	// Honest is the sequence number of the last disk write for which the correct node really has to
+	// wait.
 	Honest uint64
-	// Done is the last Persist mark that is really durable.
+	// Done is the sequence number of the last disk write that is really durable.
 	Done uint64
-	// Following is true if the last Role note of Inner said that it follows a leader.
+	// Following is true if the correct node last reported its role as that of a follower.
 	Following bool
-	// Numbers is scratch space for the rule.
+	// Numbers is scratch space for the code that plants the bug.
 	Numbers [2]uint64
-	// Value is scratch space for the rule. It must hold plain data.
+	// Value is scratch space for the code that plants the bug. It must hold plain data.
 	Value any
 }
 
-// MutantCheck says how `check --mutant` finds a mutant. The search starts from the protocol's
-// initial state or, if the bug needs a certain history such as a lagging follower, from a state
-// that a scenario has reached.
+// MutantCheck says how the model checker (`check --mutant`) finds a planted bug. The search starts
+// from the protocol's initial state or, if the bug needs a certain history such as a lagging
+// follower, from a state that a scenario has reached.
 type MutantCheck struct {
 	// Bounds overrides the protocol's default bounds. Fewer faults give a shorter counterexample.
 	Bounds map[string]string
@@ -85,7 +89,8 @@ type MutantCheck struct {
 	SkipReason string
 }
 
-// CheckedProtocol returns the name of the protocol in which the model checker looks for the mutant.
+// CheckedProtocol returns the name of the protocol in which the model checker looks for this
+// planted bug.
 func (m *Mutant) CheckedProtocol() string { return cmp.Or(m.Protocol, m.Check.Protocol) }
 
 // ParseSettings parses name=value pairs that are separated by spaces, such as "crashes=1 idle=2".

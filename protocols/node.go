@@ -5,8 +5,9 @@ import "time"
 // NodeID identifies a node of a cluster. IDs start at 1, and 0 means no node.
 type NodeID uint16
 
-// MaxNodeID is the highest node ID in a real cluster. A server uses the IDs above it for the
-// connections of ZooKeeper's clients, which its node sees as peers.
+// MaxNodeID is the highest node ID in a real cluster. A server gives the IDs above it to the
+// connections of ZooKeeper clients, so that the protocol can address those clients like other
+// nodes.
 const MaxNodeID NodeID = 1000
 
 // ClientID identifies a client session. IDs start at 1, and 0 means no client. A later session has
@@ -17,22 +18,24 @@ type ClientID uint32
 // clients of other nodes.
 const MaxClientID ClientID = 1<<12 - 1
 
-// Node is one participant in a protocol, written as a deterministic state machine.
+// Node is one participant in a protocol, written as a deterministic state machine. Step processes
+// one event and appends the resulting effects to out. The argument now is the reading of the node's
+// own clock.
 //
-// Step processes one event and appends the resulting effects to out. The argument now is the
-// reading of the node's own clock. Step must not read a clock, a random source, a file or a socket,
-// depend on the order of a map, or start a goroutine: the same state, time and event must give the
-// same new state and effects on every machine.
+// Step must not read a clock, a random source, a file or a socket, depend on the order of a map, or
+// start a goroutine: the same state, time and event must give the same new state and effects on
+// every machine.
 //
 // The concrete type must be a pointer to a struct of exported plain data (see package codec), so
-// that the lab can copy, encode, compare and show it. Messages, records and commands are shared and
-// not copied, so a node must not modify a value after putting it into an effect.
+// that the simulator and the model checker can copy, encode, compare and show it. Messages, records
+// and commands are shared and not copied, so a node must not modify a value after putting it into
+// an effect.
 type Node interface {
 	Step(now time.Duration, event Event, out *Effects)
 }
 
-// ContractError is the value with which the lab panics when a protocol breaks the rules of this
-// package so that the run cannot continue. Its text tells the protocol's author what to change.
+// ContractError is the panic value for a protocol implementation that breaks the rules of this
+// package so that a run cannot continue. Its text tells the protocol's author what to change.
 type ContractError string
 
 // Error implements error.

@@ -1,8 +1,8 @@
 package protocols
 
 // Note is an effect that reports a milestone of the protocol, such as an election won or a command
-// applied. Invariants are checked against notes, and the stepper shows them. A note has no
-// influence on the run.
+// applied. Invariants are checked against notes, and the interactive debugger shows them. A note
+// has no influence on the run.
 type Note struct {
 	// Kind says what happened.
 	Kind NoteKind
@@ -18,10 +18,11 @@ type Note struct {
 }
 
 // Nonce is a number that is used only once, for example to tell the requests of a restarted node
-// from its earlier ones. The narrator leaves fields of this type out of short descriptions.
+// from its earlier ones. Fields of this type are left out when a message is described briefly to
+// the user.
 type Nonce uint64
 
-// NoteKind says which milestone a Note reports.
+// NoteKind says which protocol event, such as an election won or a command applied, a Note reports.
 type NoteKind string
 
 // These are the kinds of note that the standard invariants of replicated logs read. Package notes
@@ -60,14 +61,16 @@ const (
 	MembershipChanged NoteKind = "configured"
 )
 
-// QuorumLostNote returns the Note with which a node reports that too many voters' disks are lost or
-// damaged to form a quorum. The cluster then waits for the disks of the given nodes, or for an
+// QuorumLostNote returns the event with which a node reports that too many voters' disks are lost
+// or damaged to form a quorum. The cluster then waits for the disks of the given nodes, or for an
 // operator to restore a backup.
 func QuorumLostNote(missing []NodeID) Note {
 	return Note{Kind: VotesLost, Value: missing, Text: "most voting disks are missing or damaged: the nodes wait for them"}
 }
 
-// Milestone is a pattern that matches notes.
+// Milestone is a pattern that matches the events that nodes report (notes) by kind and text. A
+// protocol lists milestones so that tests can verify that they reach each of its phases and
+// recovery paths.
 type Milestone struct {
 	// Kind is the kind of the matching notes.
 	Kind NoteKind
@@ -75,7 +78,8 @@ type Milestone struct {
 	Text string
 }
 
-// Milestones returns a Milestone for each kind of note, which matches any text.
+// Milestones returns, for each kind of protocol event, a pattern that matches all events of that
+// kind. A protocol lists such patterns to say which events its tests must reach.
 func Milestones(kinds ...NoteKind) []Milestone {
 	list := make([]Milestone, len(kinds))
 	for i, kind := range kinds {
@@ -84,7 +88,8 @@ func Milestones(kinds ...NoteKind) []Milestone {
 	return list
 }
 
-// Milestones returns a Milestone of kind k for each of the texts.
+// Milestones returns, for each of the texts, a pattern that matches the protocol events of kind k
+// with that text. A protocol lists such patterns to say which events its tests must reach.
 func (k NoteKind) Milestones(texts ...string) []Milestone {
 	list := make([]Milestone, len(texts))
 	for i, text := range texts {

@@ -35,11 +35,12 @@ type Protocol struct {
 	Sharded bool
 	// Timeouts names the parameters that set how long nodes wait for each other.
 	Timeouts Timeouts
-	// ServerDefaults holds, by name, the timeouts that are longer on a real cluster, where an fsync
-	// can take half a second. All other parameters have the same defaults in the simulator and on a
-	// server.
+	// ServerDefaults holds, by parameter name, the default timeouts that are longer on a real
+	// cluster, where an fsync can take half a second. All other parameters have the same defaults
+	// in the simulator and on a server.
 	ServerDefaults map[string]string
-	// LabOnly explains why the protocol cannot run on a real cluster. It is "" if it can.
+	// LabOnly explains why the protocol can only be simulated and model-checked, and cannot run on
+	// a real cluster. It is "" if it can.
 	LabOnly string
 	// Lab holds what only the simulator, the checkers and the reports read.
 	Lab Lab
@@ -50,33 +51,37 @@ type Protocol struct {
 type Lab struct {
 	// Invariants are the properties that every run of the protocol must have.
 	Invariants []Invariant
-	// Milestones are the notes that at least one run of a sweep must emit. If one is missing,
-	// the sweep has left a phase or a recovery path of the protocol untested.
+	// Milestones are the protocol events that must each occur at least once when a scenario is run
+	// with many random seeds. If one is missing, those runs have left a phase or a recovery path of
+	// the protocol untested.
 	Milestones []Milestone
-	// OtherNotes are the kinds of note that nodes emit besides those in Milestones.
+	// OtherNotes are the kinds of event that nodes report besides those in Milestones.
 	OtherNotes []NoteKind
-	// Mutants are known bugs that the lab must be able to find. See package mutant.
+	// Mutants are known bugs that can be planted in the protocol, and that the checkers must be
+	// able to find. See package mutant.
 	Mutants []Mutant
 	// Scenarios holds files called NAME.yaml, which are added to the library of scenarios.
 	Scenarios fs.FS
-	// CheckBounds holds the default bounds of `check NAME`, by the names that --set takes.
-	// They should cover most of the protocol within about a minute.
+	// CheckBounds holds the model checker's default limits for this protocol, such as the number of
+	// crashes, by the names that `check --set` takes. They should cover most of the protocol within
+	// about a minute.
 	CheckBounds map[string]string
 	// Variants are the configurations that `report` compares with other protocols. If it is
 	// nil, the report uses the default parameters.
 	Variants []Variant
-	// SummaryFields selects the fields of a node that the stepper shows first. Each entry is a
-	// label and the path of a field or method: "epoch=CurrentEpoch", "last zxid=History.Last()".
+	// SummaryFields selects the fields of a node that the interactive debugger shows first. Each
+	// entry is a caption and the path of a field or method: "epoch=CurrentEpoch", "last
+	// zxid=History.Last()".
 	SummaryFields []string
 	// Applications is the number of nodes, counted from the last, that are applications and
 	// use the other nodes as a service.
 	Applications int
-	// CanProgress reports whether clients are served when only the members in healthy, which
-	// are a majority, are up and connected. If it is nil, every majority suffices.
+	// CanProgress reports whether clients are served when only the nodes listed in healthy, a
+	// majority of the members, are up and connected. If it is nil, every majority suffices.
 	CanProgress func(parameters map[string]string, members, healthy []NodeID) bool
-	// CanRepair reports whether the connected members in up can recover the data that their
-	// disks lost, if only those in intact have lost nothing. If it is nil, they can whenever
-	// the intact members suffice for progress.
+	// CanRepair reports whether the nodes can recover the data that their disks lost. The argument
+	// up lists the members that are running and connected, and intact those that have lost nothing.
+	// If it is nil, they can whenever the intact members suffice for progress.
 	CanRepair func(parameters map[string]string, members, up, intact []NodeID) bool
 	// SettleTicks returns the number of ticks within which the nodes finish all pending work
 	// after the last fault has ended. If it is nil, the checker uses its default.
@@ -98,7 +103,8 @@ type Variant struct {
 	Placement string
 }
 
-// Notes returns the kinds of note that the protocol's nodes emit.
+// Notes returns the kinds of event, such as an election won, that the protocol's nodes report to
+// the checkers.
 func (p Protocol) Notes() []NoteKind {
 	var kinds []NoteKind
 	for _, m := range p.Lab.Milestones {
@@ -109,12 +115,14 @@ func (p Protocol) Notes() []NoteKind {
 	return append(kinds, p.Lab.OtherNotes...)
 }
 
-// HasLeader reports whether the protocol's nodes emit Leading notes.
+// HasLeader reports whether the protocol has a leader, which its nodes show by reporting when they
+// become one.
 func (p Protocol) HasLeader() bool { return slices.Contains(p.Notes(), Leading) }
 
 // GuaranteesProgress reports whether the protocol, with the given parameters, must serve clients
-// when only the nodes in healthy are up, undamaged and connected. It is always false if they are
-// not a majority of the members, even though some protocols then serve some requests.
+// when only the nodes listed in the argument healthy are up, undamaged and connected. It is always
+// false if they are not a majority of the members, even though some protocols then serve some
+// requests.
 func (p Protocol) GuaranteesProgress(parameters map[string]string, members, healthy []NodeID) bool {
 	healthy = intersect(members, healthy)
 	switch {
@@ -131,9 +139,9 @@ func intersect(members, nodes []NodeID) []NodeID {
 	return slices.DeleteFunc(slices.Clone(members), func(id NodeID) bool { return !slices.Contains(nodes, id) })
 }
 
-// GuaranteesRepair reports whether the protocol, with the given parameters, must restore the data
-// that the connected nodes in up have lost from their disks, when only the nodes in intact have
-// lost nothing. See Repairable.
+// GuaranteesRepair reports whether the protocol, with the given parameters, must recover the data
+// that nodes have lost from their disks. The argument up lists the nodes that are running and
+// connected, and intact lists those that have lost nothing.
 func (p Protocol) GuaranteesRepair(parameters map[string]string, members, up, intact []NodeID) bool {
 	if p.Lab.CanRepair == nil {
 		return p.GuaranteesProgress(parameters, members, intact)

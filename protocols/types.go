@@ -32,7 +32,7 @@ func (t Types) With(others ...Types) Types {
 	return all
 }
 
-// Values returns the zero values, ordered by the names of their types.
+// Values returns the zero value of each registered type, ordered by the types' names.
 func (t Types) Values() []any {
 	var values []any
 	for _, name := range slices.Sorted(maps.Keys(t)) {

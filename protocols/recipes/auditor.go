@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Auditor is a node that periodically reconciles the banks' postings, and books the missing half of
-// any transfer. A posting that is missing once may be in flight, so the auditor acts only if it is
-// missing in two consecutive rounds.
+// Auditor is a node that periodically compares the banks' ledgers, and books the missing debit or
+// credit of any half-finished transfer. An entry that is missing once may be in flight, so the
+// auditor acts only if it is missing in two consecutive rounds.
 type Auditor struct {
 	// Banks are the banks to reconcile.
 	Banks []protocols.NodeID
@@ -19,27 +19,28 @@ type Auditor struct {
 	Statements map[protocols.NodeID][]Posting
 	// Missing holds the postings that were missing in the previous round.
 	Missing []Posting
-	// Reported holds the missing postings for which a note has been emitted.
+	// Reported holds the missing debits and credits that the auditor has already reported.
 	Reported []Posting
 }
 
-// Audit is the message by which an Auditor asks a bank for its Statement.
+// Audit is the message by which an Auditor asks a bank for the list of all its debits and credits.
 type Audit struct{}
 
-// Statement is a bank's response to an Audit.
+// Statement is a bank's response to an auditor: the list of all its debits and credits.
 type Statement struct {
 	// Postings holds all postings of the bank.
 	Postings []Posting
 }
 
-// MissingPostingFound is the kind of note by which an Auditor reports that the Posting in Value is
-// missing.
+// MissingPostingFound is the kind of event by which an Auditor reports that the debit or credit of
+// a transfer is missing. The event's Value holds the missing Posting.
 const MissingPostingFound protocols.NoteKind = "found-missing"
 
-// timerAudit fires when an Auditor must start a round.
+// timerAudit fires when an Auditor must start its next comparison of the banks' ledgers.
 var timerAudit = protocols.Timer{Name: "audit"}
 
-// Step implements protocols.Node.
+// Step handles one event. The auditor periodically asks all banks for their ledgers, and compares
+// the ledgers once every bank has answered.
 func (a *Auditor) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -60,8 +61,8 @@ func (a *Auditor) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 	}
 }
 
-// compare looks for booked postings whose opposite posting is not booked, and asks the other bank
-// to book those that were also missing in the previous round.
+// compare looks for transfers of which only the debit or only the credit has been applied. If the
+// other half was also missing in the previous audit, it asks the responsible bank to apply it.
 func (a *Auditor) compare(out *protocols.Effects) {
 	var missing []Posting
 	for _, bank := range a.Banks {
@@ -87,7 +88,8 @@ func (a *Auditor) compare(out *protocols.Effects) {
 	a.Missing = missing
 }
 
-// auditorRecipe returns the recipe "auditor", whose node is an Auditor.
+// auditorRecipe returns the definition of the application "auditor", which compares the banks'
+// ledgers and completes half-finished transfers.
 func auditorRecipe() Recipe {
 	return Recipe{
 		Name: "auditor", Standalone: true, Summary: "compares the books of the banks, and books what is missing",

@@ -31,7 +31,7 @@ type Bank struct {
 	Queue []PostingRequest
 	// Writing is true while the first request in Queue waits for an fsync.
 	Writing bool
-	// Mark is the mark of the last disk write.
+	// Mark is the sequence number of the last disk write.
 	Mark uint64
 	// RetryInterval is how often the bank resends unacknowledged postings from its outbox.
 	RetryInterval time.Duration
@@ -65,8 +65,8 @@ type Posting struct {
 	Change int64
 }
 
-// DescribeAction returns what the bank did to bring the posting into its current state. The
-// narrator uses it to describe a note that carries the posting.
+// DescribeAction returns a sentence for the user that says whether the bank has reserved, applied
+// or cancelled this debit or credit.
 func (p Posting) DescribeAction() i18n.Message {
 	id := "narrate.posting.booked"
 	switch p.State {
@@ -78,10 +78,12 @@ func (p Posting) DescribeAction() i18n.Message {
 	return i18n.New(id, "Amount", fmt.Sprintf("%+d", p.Amount), "Account", p.Account, "Transfer", fmt.Sprint(p.Transfer))
 }
 
-// PostingState is a posting's progress.
+// PostingState says how far a debit or credit to an account has progressed, for example whether it
+// is reserved, applied or cancelled.
 type PostingState uint8
 
-// These are the states of a posting. An idempotent bank only moves a posting to a later state.
+// These are the states of a posting, the debit or credit that a transfer makes to one account. An
+// idempotent bank only moves a posting to a later state.
 const (
 	Unknown   PostingState = iota // The bank has no record of the posting.
 	Reserved                      // The amount is reserved, but the balance is unchanged.
@@ -95,7 +97,8 @@ func (s PostingState) String() string {
 	return display.Enum(uint8(s), "unknown", "reserved", "booked", "delivered", "cancelled")
 }
 
-// PostingRequest asks a bank to move a posting to a new state.
+// PostingRequest asks a bank to reserve, apply or cancel a posting: the debit or credit that a
+// transfer makes to one account.
 type PostingRequest struct {
 	// Posting is the posting, with the requested State.
 	Posting
@@ -106,7 +109,8 @@ type PostingRequest struct {
 	From protocols.NodeID
 }
 
-// PostingResponse is a bank's or a broker's response to a PostingRequest.
+// PostingResponse is a bank's or a message broker's response to a request to reserve, apply or
+// cancel a debit or credit.
 type PostingResponse struct {
 	// Transfer identifies the transfer.
 	Transfer TransferID
@@ -118,10 +122,13 @@ type PostingResponse struct {
 	Refused bool
 }
 
-// timerOutbox fires when a Bank must resend the unacknowledged postings in its outbox.
+// timerOutbox fires when a Bank must resend the unacknowledged debits and credits that its
+// transactional outbox holds for other banks.
 var timerOutbox = protocols.Timer{Name: "outbox"}
 
-// Step implements protocols.Node.
+// Step handles one event. The bank queues requests to debit or credit an account, and answers each
+// once its change is synced to disk. It also answers audits, and resends the messages in its
+// outbox.
 func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -147,7 +154,7 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 }
 
 // boot replays the journal on the bank's disk, or halts the bank if the journal is lost. The last
-// record may have been synced just before a crash, so its note is emitted again.
+// record may have been synced just before a crash, so it is reported to the checkers again.
 func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	if disk.Serial != 0 || disk.DescribeDamage() != "" {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the bank has lost its journal"})
@@ -162,7 +169,7 @@ func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	b.sendOutbox(out)
 }
 
-// apply stores a posting's new state and adjusts the account's balance to match.
+// apply stores the new state of a debit or credit, and adjusts the account's balance to match.
 func (b *Bank) apply(p Posting) {
 	at := b.find(p.Transfer, p.Account, false)
 	if at < 0 {
@@ -173,8 +180,9 @@ func (b *Bank) apply(p Posting) {
 	b.Postings[at] = p
 }
 
-// find returns the index in b.Postings of a transfer's posting, or -1 if there is none. It compares
-// account with OtherAccount if other is true, and with Account otherwise.
+// find returns the index in b.Postings of the debit or credit that a transfer makes to the given
+// account, or -1 if there is none. If other is true, the given account is instead the transfer's
+// opposite account.
 func (b *Bank) find(transfer TransferID, account string, other bool) int {
 	return slices.IndexFunc(b.Postings, func(p Posting) bool {
 		return p.Transfer == transfer && (p.Account == account && !other || p.OtherAccount == account && other)
@@ -196,8 +204,9 @@ func (b *Bank) processQueue(out *protocols.Effects) {
 	}
 }
 
-// evaluate returns the posting to write to the journal for a request. It returns the zero Posting
-// if the request is refused or is a duplicate.
+// evaluate decides how to handle a request to reserve, apply or cancel a debit or credit, and
+// returns the record to write to the journal. It returns the zero Posting if the request is refused
+// or is a duplicate.
 func (b *Bank) evaluate(o *PostingRequest) (posting Posting, refused bool) {
 	state, change := Unknown, int64(0)
 	if at := b.find(o.Transfer, o.Account, false); at >= 0 {
@@ -223,7 +232,7 @@ func (b *Bank) evaluate(o *PostingRequest) (posting Posting, refused bool) {
 	return posting, false
 }
 
-// isBooked reports whether a posting in this state has changed the balance.
+// isBooked reports whether a debit or credit in this state has changed the account's balance.
 func (s PostingState) isBooked() bool { return s == Booked || s == Delivered }
 
 // withState returns a copy of the posting with the given state.
@@ -232,8 +241,8 @@ func (p Posting) withState(state PostingState) Posting {
 	return p
 }
 
-// counterRequest returns the request that books the opposite posting of the transfer. The argument
-// at is the bank that stores p.
+// counterRequest returns the request that applies the other half of a transfer: the credit if p is
+// the debit, and vice versa. The last argument is the bank that stores p's account.
 func (p Posting) counterRequest(at protocols.NodeID) PostingRequest {
 	return PostingRequest{Posting: Posting{Transfer: p.Transfer, Account: p.OtherAccount, Amount: -p.Amount, OtherAccount: p.Account, OtherBank: at, State: Booked}}
 }
@@ -249,7 +258,8 @@ func (b *Bank) availableBalance(account string) int64 {
 	return free
 }
 
-// onPersisted applies the posting that has just been synced, and responds to its request.
+// onPersisted applies the debit or credit whose journal record has just been synced, and responds
+// to its request.
 func (b *Bank) onPersisted(out *protocols.Effects) {
 	o := b.Queue[0]
 	b.apply(o.Posting)
@@ -261,8 +271,9 @@ func (b *Bank) onPersisted(out *protocols.Effects) {
 	}
 }
 
-// notePosting emits the note for a posting's new state: a yes vote if it is reserved, a commit if
-// it is booked, and an abort if it is cancelled.
+// notePosting reports the new state of a debit or credit to the checkers, in the terms of atomic
+// commit: a yes vote if the amount is reserved, a commit if it is applied, and an abort if it is
+// cancelled.
 func notePosting(p Posting, out *protocols.Effects) {
 	n := protocols.Note{Kind: notes.Decided, Slot: uint64(p.Transfer), Text: notes.Commit, Value: p}
 	switch p.State {
@@ -289,8 +300,8 @@ func (b *Bank) respond(refused bool, out *protocols.Effects) {
 	}
 }
 
-// sendOutbox sends the opposite posting of every unacknowledged outbox posting, and sets the timer
-// to send them again.
+// sendOutbox sends the other half of each transfer in the bank's transactional outbox to the bank
+// that must apply it, unless it has been acknowledged. It sets a timer to send them again.
 func (b *Bank) sendOutbox(out *protocols.Effects) {
 	for _, p := range b.Postings {
 		if !p.Outbox || p.State != Booked {
@@ -309,10 +320,12 @@ func (b *Bank) sendOutbox(out *protocols.Effects) {
 // balances and reservations.
 func (b *Bank) Resource() commit.Resource { return b }
 
-// Locked returns the number of reservations that the transfer has at this bank.
+// Locked returns the number of amounts that the transfer has reserved at this bank. The checkers of
+// atomic commit treat them as locks.
 func (b *Bank) Locked(transfer uint64) int { return len(b.reservations(transfer)) }
 
-// reservations returns the transfer's postings that are in the state Reserved.
+// reservations returns the transfer's debits and credits at this bank whose amounts are reserved,
+// but neither applied nor cancelled yet.
 func (b *Bank) reservations(transfer uint64) []Posting {
 	return slices.DeleteFunc(slices.Clone(b.Postings), func(p Posting) bool { return p.State != Reserved || uint64(p.Transfer) != transfer })
 }
@@ -333,8 +346,8 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 	return sum
 }
 
-// accounts returns the bank and the initial balance of each account. The keys of the initial state
-// are assigned to the banks round-robin, in name order.
+// accounts returns the bank and the initial balance of each account. The accounts are the keys of
+// the scenario's initial data, and are assigned to the banks round-robin, in name order.
 func (p *Environment) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
 	banks, balances = map[string]protocols.NodeID{}, map[string]int64{}
 	store, ok := p.Machine.(*kv.KV)
@@ -347,7 +360,8 @@ func (p *Environment) accounts() (banks map[string]protocols.NodeID, balances ma
 	return banks, balances
 }
 
-// bankRecipe returns the recipe "bank", whose nodes are Banks.
+// bankRecipe returns the definition of the application "bank", which stores accounts and applies
+// the debits and credits of transfers.
 func bankRecipe() Recipe {
 	return Recipe{
 		Name: "bank", Standalone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names",

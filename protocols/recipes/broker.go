@@ -14,28 +14,29 @@ type Broker struct {
 	RedeliveryInterval time.Duration
 	// Queue holds the messages that their consumers have not acknowledged.
 	Queue Backlog
-	// Mark is the mark of the last disk write.
+	// Mark is the sequence number of the last disk write.
 	Mark uint64
 }
 
 // Backlog is the record that a Broker keeps on its disk: the unacknowledged messages.
 type Backlog []Publish
 
-// Publish asks a Broker to deliver a PostingRequest to a bank.
+// Publish is the message that asks a Broker to deliver a request for a debit or credit to a bank.
 type Publish struct {
 	// To is the bank that receives the request.
 	To protocols.NodeID
 	// Request is the request to deliver.
 	Request PostingRequest
-	// Mark is set by the broker to the mark of the write that stores the message, and to 0 once the
-	// message is synced.
+	// Mark is the sequence number of the broker's disk write that stores the message. It is reset
+	// to 0 once that write is synced.
 	Mark uint64
 }
 
 // timerRedeliver fires when a Broker must deliver its unacknowledged messages again.
 var timerRedeliver = protocols.Timer{Name: "redeliver"}
 
-// Step implements protocols.Node.
+// Step handles one event. The broker writes a published message to disk, acknowledges and delivers
+// it once it is synced, and redelivers it on a timer until the receiving bank responds.
 func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	due := func(*Publish) bool { return true }
 	switch e := event.(type) {
@@ -77,7 +78,8 @@ func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// sendPosting sends a PostingRequest to a bank through a broker, or directly if broker is 0.
+// sendPosting sends a request for a debit or credit to a bank through a message broker, or directly
+// if broker is 0.
 func sendPosting(broker, bank protocols.NodeID, o PostingRequest, out *protocols.Effects) {
 	if broker == 0 {
 		out.Send(bank, o)
@@ -86,7 +88,8 @@ func sendPosting(broker, bank protocols.NodeID, o PostingRequest, out *protocols
 	out.Send(broker, Publish{To: bank, Request: o})
 }
 
-// brokerRecipe returns the recipe "broker", whose node is a Broker.
+// brokerRecipe returns the definition of the application "broker", a message queue that delivers
+// the credit of a transfer at least once.
 func brokerRecipe() Recipe {
 	return Recipe{
 		Name: "broker", Standalone: true, Summary: "is a message queue that delivers the credit of a transfer at least once",

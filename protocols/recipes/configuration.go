@@ -20,7 +20,8 @@ import (
 // watch it (disconf), poll it (Diamond), or use long polling, in which a server responds only when
 // there is a change (Apollo, Nacos). Here the configuration's only content is its version number.
 
-// ConfigSource is an application's access to the shared configuration.
+// ConfigSource is the client through which an application reads or publishes versions of a shared
+// configuration, which is stored in a key or a znode.
 type ConfigSource interface {
 	// Step handles an event. If the event reports a version of the configuration, Step returns that
 	// version and true.
@@ -30,7 +31,8 @@ type ConfigSource interface {
 	Request(publishes bool, now time.Duration, out *protocols.Effects)
 }
 
-// KeySource is a ConfigSource that uses a key in a key-value service or in a ConfigCache.
+// KeySource reads and publishes a shared configuration through a key, either in a replicated
+// key-value store or in a caching server in front of it.
 type KeySource struct {
 	// Client sends the commands.
 	Client ServiceClient
@@ -47,7 +49,9 @@ type KeySource struct {
 // configKey is the key in which a KeySource stores the configuration's version.
 const configKey = "setting"
 
-// Step implements Setting.
+// Step handles an event of the application's node. If the event is the response to a read or a
+// write of the configuration, it returns the version that was read or written, and true. With long
+// polling it then starts the next read.
 func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool) {
 	result, _ := k.Client.Step(now, event, out)
 	r, hasVersion := result.(kv.Result)
@@ -76,7 +80,8 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 	return version, hasVersion
 }
 
-// Request implements Setting.
+// Request sends the command that reads the configuration or, if publishes is true, creates its next
+// version. It does nothing while an earlier command is in flight.
 func (k *KeySource) Request(publishes bool, _ time.Duration, out *protocols.Effects) {
 	next := fmt.Sprint(configKey, " ", k.Version+1)
 	switch {
@@ -94,7 +99,7 @@ func (k *KeySource) Request(publishes bool, _ time.Duration, out *protocols.Effe
 	}
 }
 
-// ZnodeSource is a ConfigSource that uses a znode of the coordination service. A reader sets a
+// ZnodeSource reads and publishes a shared configuration through a ZooKeeper znode. A reader sets a
 // one-time watch and reads again when it fires, so it may skip versions.
 type ZnodeSource struct {
 	// Session is the application's session with the coordination service.
@@ -108,7 +113,9 @@ type ZnodeSource struct {
 // configPath is the znode in which a ZnodeSource stores the configuration.
 const configPath = "/setting"
 
-// Step implements Setting.
+// Step handles an event of the application's node. If the event is the response to a read or a
+// write of the configuration's znode, it returns the configuration's version and true. It reads the
+// znode again when the watch fires.
 func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool) {
 	what, _ := z.Session.Step(now, event, out)
 	for _, w := range what {
@@ -142,7 +149,8 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 	return version, hasVersion
 }
 
-// Request implements Setting.
+// Request reads the configuration's znode and sets a watch on it or, if publishes is true, writes
+// its next version. It does nothing while a request is in flight or a watch is set.
 func (z *ZnodeSource) Request(publishes bool, now time.Duration, out *protocols.Effects) {
 	switch {
 	case z.Xid != 0 || z.HasWatch:
@@ -161,8 +169,9 @@ type ConfigClient struct {
 	Interval time.Duration
 	// ChangesLeft is the number of versions that a publisher has yet to create.
 	ChangesLeft uint64
-	// NoteKind selects the role and its notes: notes.ConfigPublished for a publisher,
-	// notes.ConfigLearned for a subscriber, and "" inside a ConfigCache.
+	// NoteKind is the kind of event that the client reports to the checkers, and so selects its
+	// role: notes.ConfigPublished for a publisher, notes.ConfigLearned for a subscriber, and ""
+	// inside a ConfigCache.
 	NoteKind protocols.NoteKind
 	// MaxStaleness is the promised delay, in milliseconds, within which a subscriber learns of a
 	// change. It is 0 if there is no promise.
@@ -172,7 +181,8 @@ type ConfigClient struct {
 	Version uint64
 }
 
-// Step implements protocols.Node.
+// Step handles one event. On a timer, a publisher creates the next version of the configuration and
+// a subscriber polls for it. Each version that is published or learned is reported to the checkers.
 func (f *ConfigClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	version, hasVersion := f.Source.Step(now, event, out)
 	_, boots := event.(protocols.Recovered)
@@ -197,8 +207,8 @@ func (f *ConfigClient) Step(now time.Duration, event protocols.Event, out *proto
 	out.SetTimer(timerPoll, least, f.Interval)
 }
 
-// ConfigCache is a server that periodically copies the configuration from the service, and answers
-// subscribers from its copy.
+// ConfigCache is a server that periodically copies the shared configuration from the key-value
+// store, and answers subscribers from its copy.
 type ConfigCache struct {
 	// Client polls the service and holds the copy.
 	Client ConfigClient
@@ -209,10 +219,13 @@ type ConfigCache struct {
 	Waiting []protocols.Requested
 }
 
-// timerLongPoll names the timers that end long polls at a ConfigCache. The key is the client ID.
+// timerLongPoll names the timers after which a ConfigCache answers a long poll although the
+// configuration has not changed. Each timer's Key is the waiting client's ID.
 const timerLongPoll = "long poll"
 
-// Step implements protocols.Node.
+// Step handles one event. The cache refreshes its copy of the configuration periodically, and
+// answers each subscriber's read once it has a newer version than the subscriber, or when the long
+// poll times out.
 func (d *ConfigCache) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	d.Client.Step(now, event, out)
 	if e, asks := event.(protocols.Requested); asks {
@@ -233,7 +246,9 @@ func (d *ConfigCache) Step(now time.Duration, event protocols.Event, out *protoc
 	})
 }
 
-// newConfigSource returns the ConfigSource that suits the service and the parameter "versions".
+// newConfigSource returns the client through which an application reads or publishes the shared
+// configuration: one that uses a znode if the servers run ZooKeeper, and one that uses keys
+// otherwise.
 func (p *Environment) newConfigSource() ConfigSource {
 	each := p.Parameters["versions"] == "each"
 	switch dumped := p.firstNode("dump") != 0; {
@@ -247,8 +262,9 @@ func (p *Environment) newConfigSource() ConfigSource {
 	return &KeySource{Client: p.newClient(), KeepsEveryVersion: each}
 }
 
-// configRecipes returns the recipes "dump", whose nodes are ConfigCaches, and "publisher" and
-// "subscriber", whose nodes are ConfigClients.
+// configRecipes returns the definitions of the three applications that share a configuration:
+// "dump", a caching server; "publisher", which changes the configuration; and "subscriber", which
+// follows the changes.
 func configRecipes() (dump, publisher, subscriber Recipe) {
 	every := protocols.Parameter{Name: "publish", Default: "20", Help: "ticks between two changes of the configuration"}
 	changes := protocols.Parameter{Name: "changes", Default: "5", Help: "number of times that each publisher changes the configuration"}
@@ -299,7 +315,8 @@ func configRecipes() (dump, publisher, subscriber Recipe) {
 	return dump, publisher, subscriber
 }
 
-// These are the names of the invariants that a VersionWatcher checks.
+// These are the names of the invariants about the configuration versions that a subscriber sees: it
+// never goes back, it misses none, and its version is never too stale.
 const (
 	versionsMonotone = "versions-monotone"
 	versionsAll      = "versions-all"
@@ -321,8 +338,8 @@ func subscriberInvariants() []protocols.Invariant {
 	}
 }
 
-// latestVersionInvariant returns the invariant "versions-latest", which every kind of subscriber
-// must satisfy.
+// latestVersionInvariant returns the invariant "versions-latest": once all faults are repaired,
+// every subscriber learns the latest version of the configuration.
 func latestVersionInvariant() protocols.Invariant {
 	return protocols.Invariant{
 		Name: "versions-latest", Statement: "Once all faults are repaired, each subscriber learns the latest version of the configuration.",
@@ -341,7 +358,9 @@ type VersionWatcher struct {
 	PublishedAt map[uint64]time.Duration
 }
 
-// Observe implements protocols.Watcher.
+// Observe records that a version of the configuration was published, or checks a version that a
+// subscriber has learned against its previous one. It reports whether the check applied, and
+// describes any violation.
 func (v *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == notes.ConfigPublished {
 		if v.Invariant == versionsFresh {
@@ -381,7 +400,8 @@ type LatestVersionWatcher struct {
 	InUse map[string]uint64
 }
 
-// Observe implements protocols.Watcher.
+// Observe records that a version of the configuration was published or that a subscriber learned
+// one. It never finds a violation itself; Pending later reports subscribers that lag behind.
 func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == notes.ConfigPublished {
 		if note.Slot > l.Version {
@@ -393,7 +413,8 @@ func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool
 	return false, i18n.Message{}
 }
 
-// Pending implements protocols.LivenessWatcher.
+// Pending describes a subscriber that has not learned the latest version of the configuration, and
+// returns when that version was published. The description is empty if all are up to date.
 func (l *LatestVersionWatcher) Pending() (missing i18n.Message, since time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(l.InUse)) {
 		if l.InUse[name] < l.Version {

@@ -12,10 +12,12 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ServiceDiscovery wraps a web server, which it registers in ZooKeeper, or a Proxy, whose backends
-// it looks up there. Each instance has an ephemeral znode below registryPath, so it is listed as
-// long as its session lasts, and a proxy watches the list. Dubbo and Curator's service discovery
-// work like this. For the invariants, the list is a configuration whose version is a zxid.
+// ServiceDiscovery adds ZooKeeper-based service discovery to a node. It registers a wrapped web
+// server under an ephemeral znode, so that the server is listed as long as its session lasts. For a
+// wrapped load balancer, it watches that list and updates the backends. Dubbo and Curator's service
+// discovery work like this.
+//
+// The checkers treat the list as a shared configuration whose version is a zxid.
 type ServiceDiscovery struct {
 	// Node is the wrapped node.
 	Node protocols.Node
@@ -35,10 +37,13 @@ type ServiceDiscovery struct {
 // registryPath is the parent of the ephemeral znodes of the registered instances.
 const registryPath = "/services"
 
-// Discovered is the kind of note by which a proxy reports, in Slot, how many instances it found.
+// Discovered is the kind of event by which a load balancer reports how many web servers it found in
+// the registry. The event's Slot field holds the number.
 const Discovered protocols.NoteKind = "discovered"
 
-// Step implements protocols.Node.
+// Step handles one event. It keeps a web server registered in ZooKeeper, or keeps a load balancer's
+// backends equal to the registered servers. Events that do not concern the ZooKeeper session go to
+// the wrapped node.
 func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	proxy, isProxy := l.Node.(*Proxy)
 	events, consumed := l.Session.Step(now, event, out)
@@ -96,7 +101,8 @@ func parseInstances(names []string) (instances []protocols.NodeID) {
 	return slices.Compact(instances)
 }
 
-// withDiscovery wraps a node in a ServiceDiscovery, unless the parameter "registry" is off.
+// withDiscovery wraps a web server or a load balancer so that it registers itself, or finds its
+// backends, in ZooKeeper. It returns the node unchanged if the parameter "registry" is off.
 func (p *Environment) withDiscovery(node protocols.Node) protocols.Node {
 	registry := p.Parameters["registry"]
 	if registry == "off" {
@@ -108,7 +114,8 @@ func (p *Environment) withDiscovery(node protocols.Node) protocols.Node {
 	return &ServiceDiscovery{Node: node, Session: p.newSession(20 * p.Tick), KeepLastList: registry == "keep-last"}
 }
 
-// registryParameter is a parameter of web servers and balancers.
+// registryParameter is the setting that says whether web servers register in ZooKeeper and load
+// balancers look them up there.
 var registryParameter = protocols.Parameter{
 	Name: "registry", Default: "off", Choices: []string{"off", "on", "keep-last"},
 	Help: "whether a balancer finds the web servers in a registry; with keep-last it ignores an empty list and keeps the previous one",

@@ -7,19 +7,21 @@ import (
 	"quorumlab/protocols"
 )
 
-// ServiceRequest is the message that carries an application's request to a Gateway.
+// ServiceRequest is a client request in the form of a message between nodes, so that an application
+// node can be a client of another node.
 type ServiceRequest protocols.Requested
 
 // ServiceResponse is the message that carries the reply to a ServiceRequest.
 type ServiceResponse protocols.Reply
 
-// Gateway wraps a node so that applications can be its clients. It turns each ServiceRequest into a
-// client request, and sends the node's reply back as a ServiceResponse.
+// Gateway wraps a node, such as a replica of a key-value store, so that application nodes can be
+// its clients. It turns each ServiceRequest message into a client request, and sends the node's
+// reply back as a ServiceResponse message.
 type Gateway struct {
 	// Service is the wrapped node.
 	Service protocols.Node
-	// Servers is the highest node ID of the service. Service is not told when a higher node
-	// disconnects.
+	// Servers is the highest node ID among the servers; higher IDs belong to applications. The
+	// wrapped node is not told when an application disconnects.
 	Servers protocols.NodeID
 	// Applications maps each client ID to the application that uses it.
 	Applications map[protocols.ClientID]protocols.NodeID
@@ -28,7 +30,8 @@ type Gateway struct {
 // Unwrap returns the node that the gateway wraps.
 func (d *Gateway) Unwrap() protocols.Node { return d.Service }
 
-// Step implements protocols.Node.
+// Step passes an event to the wrapped node. It turns an application's request message into a client
+// request, and the node's reply into a message to that application.
 func (d *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
@@ -50,8 +53,8 @@ func (d *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.
 	}
 }
 
-// ServiceClient sends an application's commands to the service, one at a time. It tries the
-// service's nodes in turn until one responds.
+// ServiceClient sends an application's commands to the replicated store, one at a time. It tries
+// the store's servers in turn until one responds.
 type ServiceClient struct {
 	// Self is the application's node ID.
 	Self protocols.NodeID
@@ -73,14 +76,15 @@ type ServiceClient struct {
 	// ServerIndex is the index in Servers of the node that was tried last.
 	ServerIndex int
 
-	// ZooKeeper is a zookeeper.Client if the service is the coordination service, and nil otherwise.
-	// It stores the keys in znodes, and uses a session instead of Incarnation.
+	// ZooKeeper is the ZooKeeper client that executes the commands on znodes, or nil if the servers
+	// run another protocol. It uses a session instead of Incarnation.
 	ZooKeeper protocols.Node
 	// Now is the time of the last event that was passed to ZooKeeper.
 	Now time.Duration
 }
 
-// IncarnationRecord is the record that a ServiceClient keeps on its application's disk.
+// IncarnationRecord is the disk record that counts an application's starts, so that the application
+// has a new client ID after each restart.
 type IncarnationRecord struct {
 	// Count is the number of the latest incarnation.
 	Count uint32
@@ -119,8 +123,9 @@ func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *prot
 	return nil, ready
 }
 
-// stepZooKeeper implements Step for the coordination service. It passes the event to c.ZooKeeper,
-// and takes that node's reply from the effects as the result.
+// stepZooKeeper handles an event when the servers run ZooKeeper. It passes the event to the
+// embedded ZooKeeper client, and returns the command's result if that client has produced it. It
+// also reports whether a new command may now be submitted.
 func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	c.Now = now
 	ready, c.Ready = !c.Ready, true
@@ -142,8 +147,9 @@ func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, 
 	return nil, ready
 }
 
-// boot increments the incarnation and writes it to disk. A replaced disk has lost the count, so it
-// starts far above the numbers that earlier disks can have used.
+// boot increments the count of the application's starts, which is part of its client ID, and writes
+// it to disk. A replaced disk has lost the count, so it starts far above the numbers that earlier
+// disks can have used.
 func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	lives, known := disk.Meta.(IncarnationRecord)
 	if !known {
@@ -154,14 +160,14 @@ func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	out.Persist(1, protocols.SetMeta{Meta: lives})
 }
 
-// clientID returns the application's client ID at the service. It is higher than the IDs of all
-// users and of the application's earlier incarnations.
+// clientID returns the ID under which the application sends its commands. It is higher than the IDs
+// of the scenario's own clients, and than the application's IDs before earlier restarts.
 func (c *ServiceClient) clientID() protocols.ClientID {
 	return protocols.ClientID(c.Incarnation)*(protocols.MaxClientID+1) + protocols.ClientID(c.Self)
 }
 
-// Submit sends a command to the service, and retries until Step returns its result. The client must
-// be idle.
+// Submit sends a command to the replicated store, and retries until Step returns its result. No
+// other command may be in flight.
 func (c *ServiceClient) Submit(command protocols.Command, out *protocols.Effects) {
 	c.Request++
 	c.InFlight, c.Command = true, command

@@ -24,7 +24,9 @@ import (
 // The row also holds the history of recent runs, and an operator's commands to pause or rerun the
 // job. The worker that records a failure raises an alert.
 
-// Worker is a node that runs a job whenever the job is due by the worker's own clock.
+// Worker is a node of a distributed job scheduler. It runs a periodic job whenever the job is due
+// by the worker's own clock, and coordinates with other workers through one record ("row") per
+// shard of the job in a replicated store.
 type Worker struct {
 	// Client reads and writes the shards' rows in the service.
 	Client ServiceClient
@@ -87,7 +89,8 @@ func (e FixedInterval) Next(after time.Duration) time.Duration {
 	return (max(after, 0)/time.Duration(e) + 1) * time.Duration(e)
 }
 
-// Shard is a worker's view of one part of a job.
+// Shard is a worker's view of one part of a scheduled job: the record in the replicated store that
+// says who runs that part, as the worker last saw it.
 type Shard struct {
 	// Key is the key of the shard's row in the service.
 	Key string
@@ -99,7 +102,8 @@ type Shard struct {
 	Stale bool
 }
 
-// Row is the state of one shard of a job, which the service stores as JSON.
+// Row is the record through which workers coordinate one shard of a scheduled job: who runs it, for
+// which due time, and how recent runs ended. The replicated store holds it as JSON.
 type Row struct {
 	// Instant is the last scheduled instant that a worker has claimed.
 	Instant time.Duration `json:"instant"`
@@ -117,7 +121,7 @@ type Row struct {
 	Runs []Run `json:"runs,omitempty"`
 }
 
-// Run records one finished attempt to run a shard.
+// Run records one finished attempt to run a shard of a scheduled job.
 type Run struct {
 	// Instant is when the run was due.
 	Instant time.Duration `json:"instant"`
@@ -129,24 +133,25 @@ type Run struct {
 	Failure string `json:"failure,omitempty"`
 }
 
-// maxRuns is the number of recent runs that a Row keeps.
+// maxRuns is the number of recent runs that are kept in the history of each shard of a job.
 const maxRuns = 20
 
-// ParseRow decodes a row from JSON. The empty string gives the zero Row.
+// ParseRow decodes the stored state of a job's shard from JSON. The empty string gives the zero
+// Row.
 func ParseRow(text string) (r Row, err error) {
 	err = json.Unmarshal([]byte(cmp.Or(text, "{}")), &r)
 	return r, err
 }
 
-// Text returns the row as JSON.
+// Text returns the state of the job's shard as JSON, the form in which it is stored.
 func (r *Row) Text() string {
 	text, _ := json.Marshal(r) // Numbers and strings always encode.
 	return string(text)
 }
 
-// ApplyCommand applies an operator's command "pause", "resume" or "trigger" to the row, and returns
-// false for any other. A trigger reruns the latest instant that failed and has not succeeded since,
-// or else the latest instant.
+// ApplyCommand applies an operator's command "pause", "resume" or "trigger" to the state of a job's
+// shard, and returns false for any other command. "trigger" requests a rerun for the latest due
+// time that failed and has not succeeded since, or else for the latest due time.
 func (r *Row) ApplyCommand(order string) (known bool) {
 	switch order {
 	case "pause", "resume":
@@ -165,13 +170,15 @@ func (r *Row) ApplyCommand(order string) (known bool) {
 	return true
 }
 
-// endRun appends the current run to the row's history and releases the shard.
+// endRun appends the current run to the history of the job's shard, and frees the shard for any
+// worker.
 func (r *Row) endRun(now time.Duration, failure string) {
 	r.Runs = append(r.Runs, Run{r.Running, now, r.Worker, failure})
 	r.Runs, r.Worker = r.Runs[max(len(r.Runs)-maxRuns, 0):], ""
 }
 
-// RunRequest is the message by which a Worker makes its target execute a shard of the job.
+// RunRequest is the message by which a Worker makes the external system execute one shard of a
+// scheduled job.
 type RunRequest struct {
 	// Shard is the index of the shard.
 	Shard int
@@ -179,7 +186,8 @@ type RunRequest struct {
 	Instant time.Duration
 }
 
-// RunResult is the target's response to a RunRequest.
+// RunResult is the external system's response to a worker's request to execute one shard of a
+// scheduled job.
 type RunResult struct {
 	// Request repeats the request.
 	Request RunRequest
@@ -188,21 +196,26 @@ type RunResult struct {
 }
 
 const (
-	// Alerted is the kind of note for a late or failed run. Term is the shard's number, starting at
-	// 1, Slot is the due time in milliseconds, and Text says what is wrong.
+	// Alerted is the kind of event by which a worker reports a late or failed run. Its Term field
+	// holds the shard's number, starting at 1, Slot the due time in milliseconds, and Text what is
+	// wrong.
 	Alerted protocols.NoteKind = "alerted"
-	// CommandApplied is the kind of note for an operator's command that has been written to the row
-	// of the shard in Term. Text lists the shard's recent runs.
+	// CommandApplied is the kind of event by which a worker reports that it has stored an
+	// operator's command for a shard. Its Term field holds the shard's number, and Text lists the
+	// shard's recent runs.
 	CommandApplied protocols.NoteKind = "command-applied"
 )
 
-// shardName returns the key of a shard's row, which is also its name in notes, such as "job 1".
+// shardName returns the name of a job's shard, such as "job 1". It is also the key under which the
+// shard's state is stored.
 func shardName(shard int) string { return fmt.Sprint("job ", shard+1) }
 
 // timerRun fires when a Worker must send, or resend, the RunRequest for its current run.
 var timerRun = protocols.Timer{Name: "run"}
 
-// Step implements protocols.Node.
+// Step handles one event. At every tick the worker reads the stored state of a shard of the job,
+// and claims the shard if it is due or abandoned. It then has the external system execute the
+// shard, writes heartbeats meanwhile, and records the outcome.
 func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if result, ready := w.Client.Step(now, event, out); ready {
 		if result != nil {
@@ -239,9 +252,9 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// advance takes the worker's next action, unless a command is in flight. It records the end of a
-// run, writes a heartbeat, applies an operator's command, claims a shard that is due or abandoned,
-// or reads a row.
+// advance takes the worker's next action, unless a request to the store is in flight. It records
+// the end of a run, writes a heartbeat, applies an operator's command, claims a shard of the job
+// that is due or abandoned, or reads a shard's state.
 func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	if w.Running != 0 && w.AlertAfter != 0 && now-w.Running > w.AlertAfter && !w.Alerted {
 		w.Alerted = true
@@ -289,7 +302,8 @@ func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	w.replaceRow(row, out)
 }
 
-// dueInstant returns the scheduled instant after last that must be run now, or 0 if none is due.
+// dueInstant returns the scheduled time for which the job must be run now, or 0 if none is due. The
+// argument last is the latest scheduled time that a worker has already claimed.
 func (w *Worker) dueInstant(last, now time.Duration) (due time.Duration) {
 	for next := w.Schedule.Next(cmp.Or(last, w.BootedAt)); next <= now && (due == 0 || w.SkipMissed); next = w.Schedule.Next(next) {
 		due = next
@@ -297,8 +311,9 @@ func (w *Worker) dueInstant(last, now time.Duration) (due time.Duration) {
 	return due
 }
 
-// startCommand writes the first operator's command to its shard's row. A command is a Put of
-// "pause", "resume" or "trigger" to the shard's key; anything else is refused.
+// startCommand writes the oldest queued operator's command into the stored state of the job's
+// shard. A command is a Put of "pause", "resume" or "trigger" to the shard's key; anything else is
+// refused.
 func (w *Worker) startCommand(out *protocols.Effects) {
 	o := w.Commands[0]
 	command, _ := o.Command.(kv.Command)
@@ -314,9 +329,9 @@ func (w *Worker) startCommand(out *protocols.Effects) {
 	out.Refuse(o.Client, o.Request, protocols.Unsupported)
 }
 
-// replaceRow replaces the current shard's row by compare-and-swap, and restarts the worker's lease
-// timer. Other workers start their timeout only when they see the change, so this worker stops
-// before they take over.
+// replaceRow replaces the stored state of the current shard by compare-and-swap, and restarts the
+// worker's lease timer. Other workers start their timeout only when they see the change, so this
+// worker stops before they take over.
 func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.LeaseExpired = false
 	out.SetTimer(timerLeaseExpiry, w.TTL/2, w.TTL/2)
@@ -324,8 +339,9 @@ func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.Client.Submit(kv.Command{Op: kv.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
 }
 
-// onResult updates the current shard from the result of the last command. The worker starts a run
-// if it has written its name into the row, and stops if the row no longer names it.
+// onResult handles the store's response to a read or a compare-and-swap of a shard's state. The
+// worker starts a run if it has just claimed the shard, and stops its run if the stored state no
+// longer names it as the owner.
 func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
 	s, asked, text := &w.Shards[w.Shard], w.Client.Command.(kv.Command), r.Value
 	if r.Swapped {
@@ -364,28 +380,30 @@ func (r *Row) describeRuns() string {
 	return strings.Join(runs, ", ")
 }
 
-// start begins a run of the current shard for the given scheduled instant.
+// start begins a run of the current shard of the job. The argument instant is the time at which the
+// run was due.
 func (w *Worker) start(instant time.Duration, out *protocols.Effects) {
 	w.Running, w.Alerted = instant, false
 	out.SetTimer(timerRun, w.RunTime, w.RunTime)
 }
 
-// stop ends the current run and makes the worker idle. If the row does not record the end, another
-// worker will run the shard again.
+// stop ends the current run and makes the worker idle. If the shard's stored state does not record
+// the end, another worker will run the shard again.
 func (w *Worker) stop(out *protocols.Effects) {
 	w.Running, w.Finished, w.Failure = 0, false, ""
 	out.CancelTimer(timerRun)
 	out.CancelTimer(timerLeaseExpiry)
 }
 
-// alert emits an Alerted note for the current run with the given text.
+// alert reports that the current run of the job is late or has failed. The first argument says what
+// is wrong.
 func (w *Worker) alert(wrong string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Alerted, Term: uint64(w.Shard) + 1, Slot: uint64(w.Running.Milliseconds()), Text: wrong})
 }
 
-// JobTarget is a node that models the external system on which jobs take effect. It notes when a
-// job is due and when it is done, so that the invariant "job" can compare the two. A target that
-// must remember earlier attempts halts after a crash.
+// JobTarget is a node that models the external system on which scheduled jobs take effect. It
+// reports to the checkers when a job is due and when it takes effect, so that they can detect
+// missed and repeated runs. A target that must remember earlier attempts halts after a crash.
 type JobTarget struct {
 	// Interval is the job's schedule.
 	Interval FixedInterval
@@ -406,7 +424,8 @@ type JobTarget struct {
 // timerDue fires at a JobTarget when the job is due.
 var timerDue = protocols.Timer{Name: "due"}
 
-// Step implements protocols.Node.
+// Step handles one event. The simulated external system reports each time at which the job becomes
+// due, and executes and answers the workers' requests to run it, failing some if configured to.
 func (o *JobTarget) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, boots := event.(protocols.Recovered); boots && (o.Idempotent || o.FailEvery != 0) {
 		if o.Halted = !e.Disk.IsEmpty(); o.Halted {
@@ -445,13 +464,15 @@ func (o *JobTarget) Step(now time.Duration, event protocols.Event, out *protocol
 	}
 }
 
-// scheduleParameters are the parameters that workers and the job target share.
+// scheduleParameters are the settings for a job's interval and its number of shards. Both the
+// workers and the external system that executes the job read them.
 var scheduleParameters = []protocols.Parameter{
 	{Name: "every", Default: "5", Help: "ticks between two instants at which a job is due"},
 	{Name: "shards", Default: "1", Help: "parts of the job, which different workers can run"},
 }
 
-// jobRecipe returns the recipe "job", whose nodes are Workers.
+// jobRecipe returns the definition of the application "job", whose nodes are workers that run a
+// scheduled job, alone or in turn with others.
 func jobRecipe() Recipe {
 	parameters := append(slices.Clone(scheduleParameters), []protocols.Parameter{
 		{Name: "schedule", Default: "shared", Choices: []string{"shared", "alone"}, Help: "whether a row in the service decides who runs the job, or each worker runs it on its own, as with crontab"},
@@ -486,7 +507,8 @@ func jobRecipe() Recipe {
 	}
 }
 
-// jobTargetRecipe returns the recipe "outside", whose node is a JobTarget.
+// jobTargetRecipe returns the definition of the application "outside", which models the external
+// system on which scheduled jobs take effect.
 func jobTargetRecipe() Recipe {
 	parameters := append(slices.Clone(scheduleParameters), []protocols.Parameter{
 		{Name: "once", Default: "off", Choices: []string{"on", "off"}, Help: "whether each scheduled run takes effect only once, however often it is repeated"},

@@ -62,10 +62,12 @@ var (
 	timerHold = protocols.Timer{Name: "hold"}
 )
 
-// lockName is the Text of the notes about the lock.
+// lockName is the name under which clients report to the checkers that they acquire or release the
+// lock.
 const lockName = "lock"
 
-// Step implements protocols.Node.
+// Step handles one event. The client acquires the lock, writes to the resources at every tick while
+// it holds the lock, releases it after a while, and waits before it acquires it again.
 func (h *LockClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	h.Lock.Step(now, event, out)
 	switch e := event.(type) {
@@ -108,11 +110,11 @@ func (h *LockClient) writeResources(out *protocols.Effects) {
 	out.SetTimer(timerWork, h.Tick, h.Tick)
 }
 
-// Lease is a Lock that is stored in one key of the service. The value holds the owner, its token,
-// and a heartbeat counter that the owner increments. A client that has seen no change for TTL takes
-// the lock over, and an owner that cannot renew it gives up before then. Kubernetes' leader
-// election
-// (client-go) works like this; locks in Redis and in databases take fewer precautions.
+// Lease is a distributed lock that is stored in one key of a replicated store. The value holds the
+// owner, its fencing token, and a heartbeat counter that the owner increments. A client that has
+// seen no change for TTL takes the lock over, and an owner that cannot renew it gives up before
+// then. Kubernetes' leader election (client-go) works like this; locks in Redis and in databases
+// take fewer precautions.
 type Lease struct {
 	// Client sends the commands to the service.
 	Client ServiceClient
@@ -142,19 +144,21 @@ type Lease struct {
 }
 
 var (
-	// timerPoll fires when an application must read or renew its key in the service.
+	// timerPoll fires when an application must read or renew its key in the replicated store.
 	timerPoll = protocols.Timer{Name: "poll"}
-	// timerStale fires when a lease or a job's row has not changed for its TTL.
+	// timerStale fires when a lease, or the stored state of a job's shard, has not changed for its
+	// TTL, so that another node may take it over.
 	timerStale = protocols.Timer{Name: "stale"}
 	// timerLeaseExpiry fires when an owner must assume that it has lost its lock or job. It runs
 	// from the sending of a renewal, so it fires before timerStale does at other nodes.
 	timerLeaseExpiry = protocols.Timer{Name: "lease expiry"}
 )
 
-// leaseKey is the key in which the service stores the lease.
+// leaseKey is the key under which the lease-based lock is kept in the replicated store.
 const leaseKey = "lock"
 
-// Step implements Lock.
+// Step handles an event of the application's node. It reads or renews the lease at every tick,
+// processes the store's responses, and gives the lease up if a renewal is not confirmed in time.
 func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if result, ready := l.Client.Step(now, event, out); ready {
 		if result != nil {
@@ -176,13 +180,14 @@ func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Ef
 	}
 }
 
-// SetWanted implements Lock.
+// SetWanted starts acquiring the lease if wanted is true, and releases it otherwise.
 func (l *Lease) SetWanted(wanted bool, _ time.Duration, out *protocols.Effects) {
 	l.Wanted = wanted
 	l.poll(out)
 }
 
-// Status implements Lock.
+// Status returns the fencing token, and reports whether the application believes that it holds the
+// lease.
 func (l *Lease) Status() (token uint64, held bool) { return l.Token, l.Token != 0 && l.Wanted }
 
 // poll sends the next command for the lease, unless one is in flight: it renews, releases, reads or
@@ -216,7 +221,8 @@ func (l *Lease) poll(out *protocols.Effects) {
 	l.Client.Submit(command, out)
 }
 
-// onResult updates the lease's state from the result of the last command.
+// onResult handles the store's response to a read or a write of the lease's key. It updates whether
+// this client owns the lease, and restarts the expiry timer if the value has changed.
 func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 	value, asked := r.Value, l.Client.Command.(kv.Command)
 	wrote := r.Swapped || asked.Op == kv.Put
@@ -255,13 +261,13 @@ type Mutex struct {
 	Locked bool
 }
 
-// Step implements Lock.
+// Step does nothing, because a lock in local memory needs no messages or timers.
 func (m *Mutex) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
-// SetWanted implements Lock.
+// SetWanted acquires the in-memory lock at once if wanted is true, and releases it otherwise.
 func (m *Mutex) SetWanted(wanted bool, _ time.Duration, _ *protocols.Effects) { m.Locked = wanted }
 
-// Status implements Lock.
+// Status reports whether the in-memory lock is held. It has no fencing token, so the token is 0.
 func (m *Mutex) Status() (token uint64, held bool) { return 0, m.Locked }
 
 // ZnodeLock is ZooKeeper's lock recipe with Apache Curator's znode names, so the two exclude each
@@ -293,7 +299,9 @@ type ZnodeLock struct {
 	Xid int32
 }
 
-// Step implements Lock.
+// Step handles an event of the application's node: a response, a watch event, or the loss of the
+// ZooKeeper connection or session. It updates whether the lock is held, and sends the next request
+// to acquire or release it.
 func (l *ZnodeLock) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	safeUntil := l.Session.LastHeard + time.Duration(l.Session.Timeout)*time.Millisecond*2/3
 	events, _ := l.Session.Step(now, event, out)
@@ -321,13 +329,15 @@ func (l *ZnodeLock) Step(now time.Duration, event protocols.Event, out *protocol
 	l.advance(now, out)
 }
 
-// SetWanted implements Lock.
+// SetWanted starts acquiring the lock if wanted is true, and otherwise releases it by deleting the
+// client's znode.
 func (l *ZnodeLock) SetWanted(wanted bool, now time.Duration, out *protocols.Effects) {
 	l.Wanted = wanted
 	l.advance(now, out)
 }
 
-// Status implements Lock.
+// Status returns the fencing token, which is the zxid that created the client's znode, and reports
+// whether the client believes that it holds the lock.
 func (l *ZnodeLock) Status() (token uint64, held bool) { return l.Token, l.HasLock }
 
 // advance sends the next request, unless the client is waiting: it lists the lock znodes if the lock
@@ -402,7 +412,8 @@ func queuePosition(name string) uint64 {
 	return number + 1
 }
 
-// lockRecipe returns the recipe "lock", whose nodes are LockClients.
+// lockRecipe returns the definition of the application "lock", whose nodes compete for a
+// distributed lock and write to resources while they hold it.
 func lockRecipe() Recipe {
 	parameters := []protocols.Parameter{
 		{Name: "lock", Default: "renewed", Choices: []string{"renewed", "once", "blind", "mutex"}, Help: "kind of lock: a lease that its holder renews (renewed), a lease that is never renewed (once), the same but released without checking its owner (blind), or a variable in the holder's memory (mutex)"},
@@ -427,7 +438,8 @@ func lockRecipe() Recipe {
 	}
 }
 
-// newLock returns the Lock that the parameters "lock" and "ttl" specify.
+// newLock returns the kind of lock that the parameters "lock" and "ttl" ask for: an in-memory
+// mutex, a ZooKeeper lock, or a lease in a key-value store.
 func (p *Environment) newLock() Lock {
 	ttl, kind := p.Ticks("ttl", 0), p.Parameters["lock"]
 	switch {

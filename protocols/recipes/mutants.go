@@ -10,17 +10,18 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// mutantSet gives package mutant access to the mutants of this package.
+// mutantSet provides the deliberate bugs that mutation testing plants in this package's
+// applications.
 type mutantSet struct{}
 
-// Mutants returns the mutants of the applications.
+// Mutants returns the deliberate bugs that mutation testing plants in this package's applications.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // Mutants returns the known bugs that mutation testing plants in applications.
 func Mutants() []protocols.Mutant { return mutant.Of[mutantSet]() }
 
-// mutants lists the known bugs of applications, which apply with any service. Some scenarios enable
-// the same bugs through parameters.
+// mutants lists the deliberate bugs that mutation testing plants in the applications, whichever
+// protocol the servers run. Some scenarios enable the same bugs through parameters.
 var mutants = []protocols.Mutant{
 	{
 		Name: "resource-without-fence", Property: "fencing",
@@ -151,8 +152,9 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 	},
 }
 
-// forgetCancel is a mutant rule that makes a bank acknowledge the cancellation of an unknown
-// posting without recording it.
+// forgetCancel plants a bug for mutation testing: a bank acknowledges the cancellation of a debit
+// or credit that it has not seen yet, without recording it. The delayed original request then still
+// takes effect.
 func forgetCancel(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	b, ok := m.Inner.(*Bank)
 	received, _ := event.(protocols.Received)

@@ -39,7 +39,9 @@ type ForwardedRequest struct {
 // the backend's node ID.
 const timerFailTimeout = "fail timeout"
 
-// Step implements protocols.Node.
+// Step handles one event. The proxy forwards a client's request to a backend and relays the
+// response. When a backend disconnects, the proxy avoids it for a while and sends its unanswered
+// requests to others.
 func (r *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:
@@ -89,8 +91,8 @@ func (p *Environment) newProxy(behind []protocols.NodeID) *Proxy {
 	return &Proxy{Backends: behind, FailTimeout: 5 * p.Tick}
 }
 
-// balancerRecipe returns the recipe "balancer", whose nodes are Proxies in front of the web
-// servers.
+// balancerRecipe returns the definition of the application "balancer", whose nodes are load
+// balancers in front of the web servers.
 func balancerRecipe() Recipe {
 	parameters := []protocols.Parameter{{
 		Name: "list", Default: "down", Choices: []string{"down", "removed"},
@@ -124,7 +126,8 @@ type Throttle struct {
 	Waiting []protocols.Requested
 }
 
-// Degraded is the kind of note by which a Throttle reports that it shed a read.
+// Degraded is the kind of event by which an overloaded server reports that it answered a read with
+// an empty result instead of queueing it.
 const Degraded protocols.NoteKind = "degraded"
 
 // timerServed fires when a Throttle has spent ServiceTime on the first request in its queue.
@@ -133,7 +136,8 @@ var timerServed = protocols.Timer{Name: "served"}
 // Unwrap returns the node that the throttle wraps.
 func (g *Throttle) Unwrap() protocols.Node { return g.Service }
 
-// Step implements protocols.Node.
+// Step queues a client's request, or answers a read with an empty result if the queue is full. It
+// passes one queued request to the wrapped node per ServiceTime, and all other events at once.
 func (g *Throttle) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:

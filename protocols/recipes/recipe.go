@@ -11,7 +11,8 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// Recipe describes one kind of application and creates its nodes.
+// Recipe defines one kind of application that a scenario can run next to the servers, such as a
+// lock client or a bank, and creates its nodes.
 type Recipe struct {
 	// Name is the recipe's key under "applications" in a scenario.
 	Name string
@@ -23,35 +24,37 @@ type Recipe struct {
 	Types protocols.Types
 	// Invariants must hold in every run with such applications.
 	Invariants []protocols.Invariant
-	// Notes lists the kinds of note that the application emits.
+	// Notes lists the kinds of event that the application reports to the checkers.
 	Notes []protocols.NoteKind
 	// SummaryFields names the fields that are shown first, as in protocols.Lab.SummaryFields.
 	SummaryFields []string
 	// New creates a node. It reports an invalid configuration in the Environment's Err.
 	New func(*Environment) protocols.Node
-	// Standalone is true if the application needs no service.
+	// Standalone is true if the application can run without a replicated store.
 	Standalone bool
 }
 
-// Environment is what a Recipe needs to create a node: its parameters and the other nodes.
+// Environment holds what is needed to create an application's node: its parameters, and the IDs of
+// the servers and of the other applications.
 type Environment struct {
 	// ParameterReader reads the parameters and collects the first error.
 	protocols.ParameterReader
-	// Servers are the nodes of the service.
+	// Servers are the nodes of the replicated store that the applications use.
 	Servers []protocols.NodeID
 	// Applications holds all other nodes by the name of their recipe.
 	Applications map[string][]protocols.NodeID
-	// IsZooKeeper is true if the service is the coordination service of package zookeeper.
+	// IsZooKeeper is true if the servers run the ZooKeeper-compatible service.
 	IsZooKeeper bool
 }
 
-// All returns all recipes, in the order of their names.
+// All returns the definitions of all kinds of application, in the order of their names.
 func All() []Recipe {
 	dump, publisher, subscriber := configRecipes()
 	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, jobRecipe(), lockRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
 }
 
-// Names returns the names of all recipes in alphabetical order.
+// Names returns the names of all kinds of application that a scenario can use, in alphabetical
+// order.
 func Names() (names []string) {
 	for _, r := range All() {
 		names = append(names, r.Name)
@@ -59,9 +62,9 @@ func Names() (names []string) {
 	return names
 }
 
-// WithApplications returns a protocol whose first nodes run the service and whose other nodes are
-// applications. The map counts gives the number of nodes per recipe name; the applications are
-// numbered in the order of those names.
+// WithApplications returns a protocol whose first nodes run the given service protocol and whose
+// other nodes are applications that use it. The map counts gives the number of nodes for each kind
+// of application; their IDs are assigned in alphabetical order of the kinds.
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
@@ -90,13 +93,15 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 	return p
 }
 
-// isZooKeeper reports whether a protocol is the coordination service.
+// isZooKeeper reports whether a protocol is the ZooKeeper-compatible service, whichever consensus
+// protocol replicates it.
 func isZooKeeper(service protocols.Protocol) bool {
 	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
-// newNode creates the node config.Self, which is a node of the service unless it is one of the last
-// count nodes, the applications.
+// newNode creates the node with the ID config.Self. The last count nodes of the cluster are
+// applications, with counts giving the number of each kind. All other nodes are servers that run
+// the service protocol.
 func newNode(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
 	place := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
@@ -126,8 +131,9 @@ func newNode(service protocols.Protocol, counts map[string]int, count int, confi
 	return node, place.Err
 }
 
-// newServiceNode creates a node of the service that sees only the servers as its cluster. Except
-// for the coordination service, the node is wrapped in a Gateway.
+// newServiceNode creates a server of the service protocol, which sees only the given servers as its
+// cluster. The server is wrapped so that application nodes can be its clients, unless znodes is
+// true: a ZooKeeper server accepts them itself.
 func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, znodes bool) (protocols.Node, error) {
 	config.Nodes = servers
 	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })
@@ -144,8 +150,8 @@ func newServiceNode(service protocols.Protocol, config protocols.Config, servers
 	return &Gateway{Service: node, Servers: slices.Max(servers)}, nil
 }
 
-// Types returns the nodes, messages, records and note values of all recipes by their stable names,
-// for registration with a codec.
+// Types returns the Go types of all applications' nodes, messages, disk records and reported values
+// by their stable names, for registration with a codec.
 func Types() protocols.Types {
 	types := protocols.Types{
 		"recipes.Gateway":           (*Gateway)(nil),
@@ -159,8 +165,8 @@ func Types() protocols.Types {
 	return types
 }
 
-// newClient returns a ServiceClient through which the application sends key-value commands to the
-// service.
+// newClient returns the client through which an application sends key-value commands to the
+// replicated store.
 func (p *Environment) newClient() ServiceClient {
 	c := ServiceClient{Self: p.Self, Servers: p.Servers, Timeout: 3 * p.Tick}
 	if p.IsZooKeeper {
@@ -169,9 +175,8 @@ func (p *Environment) newClient() ServiceClient {
 	return c
 }
 
-// newSession returns a session with the coordination service that has the given timeout. The
-// timeout is raised to the service's minimum, because it also limits the wait for the first
-// connection.
+// newSession returns a ZooKeeper client session with the given timeout. The timeout is raised to
+// the servers' minimum, because it also limits the wait for the first connection.
 func (p *Environment) newSession(lasts time.Duration) zookeeper.Session {
 	if p.IsZooKeeper {
 		lasts = max(lasts, p.Ticks("minSessionTimeout", 1))
@@ -179,7 +184,8 @@ func (p *Environment) newSession(lasts time.Duration) zookeeper.Session {
 	return zookeeper.Session{Self: p.Self, Servers: p.Servers, Timeout: int32(lasts.Milliseconds())}
 }
 
-// firstNode returns the first node of the named recipe, or 0 if there is none.
+// firstNode returns the ID of the first node that runs the named kind of application, or 0 if there
+// is none.
 func (p *Environment) firstNode(recipe string) protocols.NodeID {
 	return cmp.Or(p.Applications[recipe]...)
 }

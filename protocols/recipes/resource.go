@@ -13,9 +13,9 @@ type Write struct {
 	Token uint64
 }
 
-// Resource is a node outside the service that a lock protects, such as a file server. A fenced
-// resource rejects tokens below the highest it has seen, and syncs a new highest token to its disk
-// before it accepts the write.
+// Resource is a node that a distributed lock protects, such as a file server. If it checks fencing
+// tokens, it rejects tokens below the highest it has seen, and syncs a new highest token to its
+// disk before it accepts the write.
 type Resource struct {
 	// Fenced is true if the resource checks fencing tokens.
 	Fenced bool
@@ -23,23 +23,28 @@ type Resource struct {
 	HighestToken uint64
 	// UnsyncedTokens holds the tokens of the writes that wait for an fsync, in order.
 	UnsyncedTokens []uint64
-	// Mark is the mark of the last disk write.
+	// Mark is the sequence number of the last disk write.
 	Mark uint64
 }
 
-// Fence is the record that a Resource keeps on its disk.
+// Fence is the disk record in which a lock-protected resource keeps the highest fencing token that
+// it has seen.
 type Fence struct {
 	// HighestToken is the highest token that the resource has seen.
 	HighestToken uint64
 }
 
-// TokenRejected is the kind of note by which a Resource reports that it rejected the token in Term.
+// TokenRejected is the kind of event by which a lock-protected resource reports that it rejected a
+// write with an outdated fencing token. The event's Term field holds the token.
 const TokenRejected protocols.NoteKind = "token-rejected"
 
-// resourceName is the Text of a Resource's notes.
+// resourceName is the name under which a lock-protected resource reports accepted and rejected
+// writes to the checkers.
 const resourceName = "resource"
 
-// Step implements protocols.Node.
+// Step handles one event. The resource accepts writes from lock holders. If it checks fencing
+// tokens, it rejects an outdated token, and syncs a new highest token to disk before it accepts the
+// write.
 func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -67,12 +72,14 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// accept emits the note that the resource has accepted a write with the given token.
+// accept reports to the checkers that the resource has accepted a write with the given fencing
+// token.
 func (r *Resource) accept(token uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: notes.TokenAccepted, Text: resourceName, Term: token})
 }
 
-// resourceRecipe returns the recipe "resource", whose nodes are Resources.
+// resourceRecipe returns the definition of the application "resource", whose nodes are protected by
+// a distributed lock and may check fencing tokens.
 func resourceRecipe() Recipe {
 	return Recipe{
 		Name: "resource", Standalone: true, Summary: "is what a lock protects, outside the service",

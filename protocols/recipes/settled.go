@@ -11,8 +11,9 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// transferInvariants returns the invariants "booked-once" and "settled", the weaker form of
-// atomicity that transfers have without a distributed transaction.
+// transferInvariants returns the weaker form of atomicity that bank transfers have without a
+// distributed transaction: a transfer changes each account at most once ("booked-once"), and
+// eventually changes both accounts or neither ("settled").
 func transferInvariants() []protocols.Invariant {
 	const source = "Helland: Life beyond Distributed Transactions, CIDR 2007; Garcia-Molina, Salem: Sagas, SIGMOD 1987"
 	return []protocols.Invariant{{
@@ -30,15 +31,17 @@ func transferInvariants() []protocols.Invariant {
 	}}
 }
 
-// BookedOnceWatcher checks the invariant "booked-once": a posting changes its account at most once,
-// and never after it was cancelled.
+// BookedOnceWatcher checks that a transfer debits or credits an account at most once, and never
+// after the transfer was cancelled.
 type BookedOnceWatcher struct {
 	// Cancelled is the set of cancelled postings. A key is the transfer ID, a space and the
 	// account.
 	Cancelled map[string]bool
 }
 
-// Observe implements protocols.Watcher.
+// Observe checks a debit or credit that a bank has reported: it must change the account by exactly
+// its amount or not at all, and must not follow its cancellation. It reports whether the check
+// applied, and describes any violation.
 func (b *BookedOnceWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	p, ok := note.Value.(Posting)
 	if !ok {
@@ -61,15 +64,16 @@ func (b *BookedOnceWatcher) Observe(note protocols.NoteEvent) (exercised bool, v
 // signed formats an amount with its sign, such as "+20".
 func signed(amount int64) string { return fmt.Sprintf("%+d", amount) }
 
-// SettlementWatcher checks the invariant "settled": eventually the two postings of each transfer
-// sum to zero, and no amount stays reserved.
+// SettlementWatcher checks that the debit and the credit of each transfer eventually sum to zero,
+// and that no amount stays reserved.
 type SettlementWatcher struct {
 	// Postings holds the latest state of each posting. A key is the transfer ID, a space and the
 	// account.
 	Postings map[string]TimedPosting
 }
 
-// TimedPosting is a posting together with the time at which it entered its state.
+// TimedPosting is a debit or credit together with the time at which it was last reserved, applied
+// or cancelled.
 type TimedPosting struct {
 	// Posting is the posting in its latest state.
 	Posting
@@ -77,7 +81,8 @@ type TimedPosting struct {
 	Since time.Duration
 }
 
-// Observe implements protocols.Watcher.
+// Observe records the latest state of a debit or credit that a bank has reported. It never finds a
+// violation itself; Pending later reports unfinished transfers.
 func (s *SettlementWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	p, ok := note.Value.(Posting)
 	if ok {
@@ -86,7 +91,8 @@ func (s *SettlementWatcher) Observe(note protocols.NoteEvent) (exercised bool, v
 	return ok, i18n.Message{}
 }
 
-// Pending implements protocols.LivenessWatcher.
+// Pending describes a transfer that still has an amount reserved, or whose debit and credit do not
+// sum to zero, and returns since when. The description is empty if there is none.
 func (s *SettlementWatcher) Pending() (missing i18n.Message, since time.Duration) {
 	for _, key := range slices.Sorted(maps.Keys(s.Postings)) {
 		h := s.Postings[key]

@@ -25,7 +25,7 @@ type Teller struct {
 
 	// Transfers holds the transfers in progress.
 	Transfers []Transfer
-	// Mark is the mark of the last disk write.
+	// Mark is the sequence number of the last disk write.
 	Mark uint64
 }
 
@@ -55,7 +55,8 @@ type Transfer struct {
 	Legs [2]Leg
 	// Outcome is Booked or Cancelled once the teller has decided, and Unknown before.
 	Outcome PostingState
-	// Mark is the mark of the disk write that the transfer waits for, or 0 if there is none.
+	// Mark is the sequence number of the disk write that the transfer waits for, or 0 if there is
+	// none.
 	Mark uint64
 }
 
@@ -69,7 +70,8 @@ type Leg struct {
 	Done bool
 }
 
-// TellerRecord is the record that a durable Teller keeps on its disk.
+// TellerRecord is the disk record in which a Teller keeps its unfinished transfers, so that it can
+// resume them after a crash.
 type TellerRecord struct {
 	// Transfers holds the transfers in progress.
 	Transfers []Transfer
@@ -79,7 +81,9 @@ type TellerRecord struct {
 // key is the TransferID.
 const timerTransfer = "transfer"
 
-// Step implements protocols.Node.
+// Step handles one event. The teller starts the transfers that clients request, and advances each
+// when a bank responds, a disk write completes or a timeout fires. After a restart it resumes the
+// transfers on its disk.
 func (t *Teller) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -138,8 +142,8 @@ func (t *Teller) find(number TransferID) int {
 	return slices.IndexFunc(t.Transfers, func(x Transfer) bool { return x.ID == number })
 }
 
-// persist writes the transfers in progress to disk; the given transfer proceeds after the fsync. A
-// teller that is not durable proceeds at once.
+// persist writes the transfers in progress to disk; the given transfer proceeds after the fsync. If
+// the teller's strategy keeps nothing on disk, the transfer proceeds at once.
 func (t *Teller) persist(number TransferID, out *protocols.Effects) {
 	if !t.Strategy.Durable {
 		t.proceed(number, out)
@@ -150,7 +154,8 @@ func (t *Teller) persist(number TransferID, out *protocols.Effects) {
 	out.Persist(t.Mark, protocols.SetMeta{Meta: TellerRecord{slices.Clone(t.Transfers)}})
 }
 
-// decide records a transfer's outcome, and resets both legs so that the banks can be told of it.
+// decide records whether a transfer commits or is cancelled. It marks both the debit and the credit
+// as unanswered, so that the banks can be told of the decision.
 func (t *Teller) decide(x *Transfer, outcome PostingState, out *protocols.Effects) {
 	x.Outcome, x.Legs[0].Done, x.Legs[1].Done = outcome, false, false
 	t.persist(x.ID, out)
@@ -180,8 +185,8 @@ func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
 	t.sendRequests(x, out)
 }
 
-// targetState returns the state to request for a transfer's postings, and the state that they are
-// assumed to have now.
+// targetState returns the state (reserved, booked or cancelled) into which the banks must next move
+// a transfer's debit and credit, and the state that the teller assumes them to have now.
 func (t *Teller) targetState(x *Transfer) (state, presumed PostingState) {
 	switch {
 	case x.Outcome != Unknown && t.Strategy.Reserves:
@@ -194,7 +199,8 @@ func (t *Teller) targetState(x *Transfer) (state, presumed PostingState) {
 	return Booked, Unknown
 }
 
-// sendRequests sends a PostingRequest for the legs of a transfer that are not done.
+// sendRequests asks the banks to carry out the current phase of a transfer, for its debit and its
+// credit, unless they have already answered.
 func (t *Teller) sendRequests(x *Transfer, out *protocols.Effects) {
 	state, presumed := t.targetState(x)
 	for _, leg := range x.Legs {
@@ -269,7 +275,8 @@ func (t *Teller) forget(number TransferID, out *protocols.Effects) {
 	}
 }
 
-// tellerRecipe returns the recipe "teller", whose nodes are Tellers.
+// tellerRecipe returns the definition of the application "teller", which coordinates transfers
+// between banks, for example with try-confirm-cancel, a saga or an outbox.
 func tellerRecipe() Recipe {
 	parameters := []protocols.Parameter{{
 		Name: "transfers", Default: "tcc", Choices: []string{"steps", "credit-first", "tcc", "saga", "outbox"},

@@ -25,13 +25,16 @@ type SessionUpdate struct {
 	Command protocols.Command
 }
 
-// Copied is the kind of note by which a WebServer reports that it has applied a SessionUpdate.
+// Copied is the kind of event by which a WebServer reports that it has applied a peer's change to a
+// web session.
 const Copied protocols.NoteKind = "copied"
 
-// StateMachine implements protocols.Replica.
+// StateMachine returns the server's in-memory store of web sessions, so that the checkers can
+// compare it with those of its peers.
 func (w *WebServer) StateMachine() protocols.StateMachine { return w.Sessions }
 
-// Step implements protocols.Node.
+// Step executes a user's read or write on the in-memory web sessions and replies at once. It sends
+// each write to the server's peers, and applies the writes that they send.
 func (w *WebServer) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:
@@ -51,7 +54,8 @@ func (w *WebServer) Step(_ time.Duration, event protocols.Event, out *protocols.
 	}
 }
 
-// webRecipe returns the recipe "web", whose nodes keep web sessions in memory or in the service.
+// webRecipe returns the definition of the application "web", whose nodes are web servers that keep
+// their users' sessions in memory or in a replicated store.
 func webRecipe() Recipe {
 	parameters := []protocols.Parameter{
 		{

@@ -8,8 +8,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Client is a node that executes key-value commands by storing the keys in znodes, as an
-// application would. See ReadOperation and WriteOperation.
+// Client is a node that acts as an application of ZooKeeper: it executes its users' key-value
+// commands on znodes, one per key. For each command it reads the keys, and then writes any changes
+// in one multi that fails if the versions it read are out of date.
 type Client struct {
 	// Session is the client's session with the service.
 	Session Session
@@ -19,13 +20,14 @@ type Client struct {
 	Pending []PendingCommand
 }
 
-// PendingCommand is a key-value command that a Client is executing.
+// PendingCommand is a user's key-value command that a Client is executing, first as a read of
+// znodes and then, if it changes anything, as a conditional write.
 type PendingCommand struct {
 	// Client is the user who sent the command.
 	Client protocols.ClientID
 	// Request is the user's number for the command.
 	Request uint64
-	// Command is the command.
+	// Command is the key-value operation or transaction that the user requested.
 	Command protocols.Command
 	// Xid identifies the request in flight. It is 0 if the command waits for a connection.
 	Xid int32
@@ -35,7 +37,8 @@ type PendingCommand struct {
 	Result protocols.Result
 }
 
-// Step implements protocols.Node.
+// Step handles one event. It keeps the session alive, accepts users' key-value commands, and
+// continues each command when a server responds or the connection is lost.
 func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	events, _ := c.Session.Step(now, event, out)
 	for _, sessionEvent := range events {

@@ -2,8 +2,9 @@ package zookeeper
 
 import "quorumlab/protocols"
 
-// ClientObserver reconstructs the notes of real clients from the messages that servers received and
-// sent, because real clients leave no trace of their own. The zero value is ready to use.
+// ClientObserver lets the ordering guarantees be checked for real ZooKeeper clients, which record
+// no trace. From the messages in the servers' traces it reconstructs the notes (the events that
+// invariants check) that a simulated client would emit. The zero value is ready to use.
 //
 // A message that was sent may not have arrived, so each connection is treated as a session of its
 // own that begins at the last zxid that the client reported. The observer does not track watches,
@@ -19,8 +20,9 @@ type ClientObserver struct {
 // client. A server reuses that ID for later connections.
 type connectionKey struct{ server, client protocols.NodeID }
 
-// Notes returns the notes that a simulated client would emit for a message between it and a server,
-// in either direction. The Term of each note is the number of the connection.
+// Notes returns the notes (events for the invariants to check) that a simulated client would emit
+// when it exchanges this message with a server, in either direction. Each note's Term field, which
+// normally holds the session ID, holds the connection's number.
 func (a *ClientObserver) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
 	at := connectionKey{server, client}
 	switch m := message.(type) {

@@ -59,8 +59,9 @@ func (s *Server) onConnectRequest(now time.Duration, id protocols.NodeID, connec
 	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
 }
 
-// enqueueConnect queues the CreateSession or ReopenSession operation for a ConnectRequest. The
-// argument attachment is the session's current tree.Session.Attachment.
+// enqueueConnect queues for replication the operation that creates or reopens a client's session.
+// The argument attachment is the number of the session's latest connection; reopening fails if
+// another connection has taken over the session in the meantime.
 func (s *Server) enqueueConnect(connect ConnectRequest, attachment uint64) {
 	operation := tree.Operation{
 		Op: tree.CreateSession, Secret: connect.Secret, Timeout: connect.Timeout, Identities: connect.Identities,
@@ -127,15 +128,16 @@ func (s *Server) processRequest(now time.Duration, id protocols.NodeID, c *Conne
 	s.Connections[id] = *c
 }
 
-// IsWrite reports whether a request with this opcode must go through the log.
+// IsWrite reports whether a request with this opcode is queued for the replicated log. It is false
+// for reads, pings, watch requests and reconfig requests.
 func IsWrite(op tree.Op) bool { return !isServerOp(op) && op.IsWrite() }
 
-// maxCheapListBytes is the largest Result.Size of a list of children that IsExpensive still regards
-// as cheap.
+// maxCheapListBytes is the size in bytes above which a response that lists a znode's children
+// counts as expensive, and may be delayed in favor of other clients' requests.
 const maxCheapListBytes = 32 << 10
 
-// IsExpensive reports whether a read may take much time or have a large response. A driver delays
-// such requests in favor of other clients' requests.
+// IsExpensive reports whether a read may take much time or have a large response. The code that
+// serves client sockets delays such requests in favor of other clients' requests.
 func (s *Server) IsExpensive(op tree.Op, path string) bool {
 	if op == tree.GetChildren || op == tree.GetChildrenStat {
 		return s.tree().ListExceeds(path, maxCheapListBytes)
@@ -143,7 +145,8 @@ func (s *Server) IsExpensive(op tree.Op, path string) bool {
 	return op.IsListing()
 }
 
-// enqueue gives a pending request the connection's next number and queues it for replication.
+// enqueue queues a client's request for replication. It gives the request the connection's next
+// sequence number, by which the tree detects duplicates and gaps.
 func (s *Server) enqueue(c *Connection, w *PendingRequest) {
 	c.Number++
 	w.Number = c.Number
@@ -152,8 +155,8 @@ func (s *Server) enqueue(c *Connection, w *PendingRequest) {
 	})
 }
 
-// respondToCommitted responds to the connection's oldest pending request if o is that request's
-// outcome.
+// respondToCommitted sends a client the result of a committed operation, given as o, if that
+// operation is the client's oldest unanswered request.
 func (s *Server) respondToCommitted(id protocols.NodeID, o *tree.Outcome, out *protocols.Effects) {
 	c := s.Connections[id]
 	if c.Attachment != o.Attachment || len(c.Pending) == 0 || c.Pending[0].Number != o.Number {

@@ -33,10 +33,10 @@ func formatMillis(milliseconds int32) string {
 	return (time.Duration(milliseconds) * time.Millisecond).String()
 }
 
-// Describe returns a short description of the message.
+// Describe returns the text that stands for a CloseConnection message in the narration of a run.
 func (CloseConnection) Describe() string { return "close the connection" }
 
-// Describe returns a short description of the message.
+// Describe returns the text that stands for a Backlogged message in the narration of a run.
 func (Backlogged) Describe() string { return "the client's requests are being throttled" }
 
 // Describe returns a short description of the requested operation.
@@ -69,7 +69,8 @@ func (s ForwardEntries) Describe() string {
 	return "replicate: " + strings.Join(parts, "; ")
 }
 
-// opNames holds the words that describe each operation. The operation's path follows them.
+// opNames maps each opcode to the phrase that describes it to a user, such as "read the ACL of".
+// The znode's path is appended to the phrase.
 var opNames = map[tree.Op]string{
 	tree.Create: "create", tree.CreateStat: "create", tree.CreateContainer: "create", tree.CreateTTL: "create",
 	tree.Delete: "delete", tree.Exists: "stat", tree.GetData: "read", tree.SetData: "write", tree.Sync: "sync",

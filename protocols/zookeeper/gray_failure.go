@@ -9,16 +9,17 @@ import (
 // replicator cannot notice that large batches never arrive. The server reports this gray failure to
 // it.
 
-// watchSubmittedBatch tells the replicator's gray-failure detector the size of the batch in flight.
-// A follower calls it at every tick.
+// watchSubmittedBatch helps to detect a leader that sends heartbeats but does not commit this
+// follower's writes. A follower calls it at every tick, to tell the replication protocol how many
+// bytes of its forwarded writes are still waiting.
 func (s *Server) watchSubmittedBatch() {
 	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
 		reporter.ForwardedWrites().OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight]))
 	}
 }
 
-// recordApplied tells the replicator's gray-failure detector that entries submitted by this server
-// have been applied.
+// recordApplied tells the replication protocol that writes submitted by this server have been
+// applied, so that the protocol does not suspect the leader of ignoring them.
 func (s *Server) recordApplied(entries []tree.Entry) {
 	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok && len(entries) > 0 {
 		reporter.ForwardedWrites().OnApplied(sizeOfEntries(entries))

@@ -9,37 +9,44 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// These are the kinds of note that clients of the service emit. A note's Term is the session ID
-// unless stated otherwise.
+// These are the kinds of note that ZooKeeper clients emit. A note is an event that a node reports
+// for the invariants to check, and has the general-purpose fields Term, Slot, Text and Value. Here
+// Term is the session ID unless stated otherwise.
 const (
-	// ResponseReceived notes a response with the zxid in Slot. Text is the path on which the request
-	// set a watch, or "".
+	// ResponseReceived is the event that a client has received a response. Its Slot field holds the
+	// response's zxid, and Text the path on which the request set a watch, or "".
 	ResponseReceived protocols.NoteKind = "response-received"
-	// WatchTriggered notes a watch event. Text is the path, Value the tree.ChangeKind, and Slot the
-	// zxid of the change, or 0 if it happened while the client was disconnected.
+	// WatchTriggered is the event that a client has received a watch notification. Its Text field
+	// holds the path, Value the tree.ChangeKind, and Slot the zxid of the change, or 0 if the
+	// change happened while the client was disconnected.
 	WatchTriggered protocols.NoteKind = "watch-triggered"
-	// WatchMissed notes that the response with the zxid in Slot shows the creation or deletion of
-	// the watched znode in Text, although no watch event has reported it.
+	// WatchMissed is the event that a response has shown a client the creation or deletion of a
+	// watched znode before any watch notification did. Its Text field holds the znode's path, and
+	// Slot the response's zxid.
 	WatchMissed protocols.NoteKind = "watch-missed"
-	// RecursiveWatchSet notes that the client now has a recursive watch on the path in Text.
+	// RecursiveWatchSet is the event that a client has set a recursive watch. Its Text field holds
+	// the watched path.
 	RecursiveWatchSet protocols.NoteKind = "recursive-watch-set"
-	// VersionRead notes a read of the znode in Text. Slot is the znode's version plus one, or 0 if
-	// the znode does not exist.
+	// VersionRead is the event that a client has read a znode. Its Text field holds the path, and
+	// Slot the znode's version plus one, or 0 if the znode does not exist.
 	VersionRead protocols.NoteKind = "version-read"
-	// SequentialCreated notes the creation of a sequential znode. Text is the parent's path, Slot
-	// the zxid, and Term the sequence number.
+	// SequentialCreated is the event that a client has created a sequential znode. Its Text field
+	// holds the parent's path, Slot the zxid, and Term the sequence number.
 	SequentialCreated protocols.NoteKind = "sequential-created"
-	// Connected notes that a server has accepted the session. Slot is its timeout in milliseconds.
+	// Connected is the event that a server has accepted a client's session. Its Slot field holds
+	// the session timeout in milliseconds.
 	Connected protocols.NoteKind = "connected"
-	// Suspended notes that the client has lost its connection, like Curator's state SUSPENDED.
+	// Suspended is the event that a client has lost its connection, like Curator's state SUSPENDED.
 	Suspended protocols.NoteKind = "suspended"
-	// ExpiryLearned notes that a server has told the client that its session has expired.
+	// ExpiryLearned is the event that a server has told a client that its session has expired.
 	ExpiryLearned protocols.NoteKind = "expiry-learned"
-	// LockOwnerFound notes that the client saw the session in Term own the lock at the path in Text.
+	// LockOwnerFound is the event that a client has seen which session owns a lock. Its Term field
+	// holds the owner's session ID, and Text the lock's path.
 	LockOwnerFound protocols.NoteKind = "lock-owner-found"
 )
 
-// guaranteesSource is the source that the invariants about order and watches cite.
+// guaranteesSource is the literature reference shown with the invariants about the order of
+// responses and watch events.
 const guaranteesSource = "Apache ZooKeeper: Programmer's Guide, Consistency Guarantees and What ZooKeeper Guarantees about Watches"
 
 // invariants returns the guarantees that the service gives its clients.
@@ -85,7 +92,9 @@ func invariants() []protocols.Invariant {
 
 // OrderWatcher checks that the zxids that each session sees never go back.
 type OrderWatcher struct {
-	// ChecksEvents selects the invariant: watch-first if true, and single-system-image if false.
+	// ChecksEvents selects what is checked. If true, watch events must arrive in order and before
+	// any response that shows the change. If false, no response may show an older state than the
+	// client has already seen.
 	ChecksEvents bool
 	// ResponseZxid holds the highest zxid in a response, by session.
 	ResponseZxid map[uint64]uint64
@@ -93,7 +102,9 @@ type OrderWatcher struct {
 	EventZxid map[uint64]uint64
 }
 
-// Observe implements protocols.Watcher.
+// Observe checks the zxid of a response or watch event that a client has received against the zxids
+// that its session saw before. It reports whether the ordering rule applied, and describes any
+// violation.
 func (s *OrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	lastResponse, lastEvent := s.ResponseZxid[note.Term], s.EventZxid[note.Term]
 	switch {
@@ -115,15 +126,16 @@ func (s *OrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violat
 	return s.ChecksEvents, i18n.Message{}
 }
 
-// OneTimeWatcher checks the invariant watch-once: every watch event uses up a watch that the
-// session has set.
+// OneTimeWatcher checks that a one-time watch fires at most once: every watch event must use up a
+// watch that the session has set.
 type OneTimeWatcher struct {
 	// Paths holds the paths on which each session has a watch. The path "" stands for a recursive
 	// watch, which permits any event.
 	Paths map[uint64]map[string]bool
 }
 
-// Observe implements protocols.Watcher.
+// Observe records a watch that a client has set, or checks that a watch event uses one up. It
+// reports whether an event was checked, and describes any violation.
 func (w *OneTimeWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	waits := w.Paths[note.Term]
 	switch {
@@ -143,16 +155,18 @@ func (w *OneTimeWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	return false, i18n.Message{}
 }
 
-// VersionWatcher checks the invariant watch-all. For a client with a recursive watch, the version
-// that it reads must equal the version that it read before plus the number of watch events since
-// then.
+// VersionWatcher checks that a client with a recursive watch misses no change. The version of a
+// znode that the client reads must equal the version that it read before plus the number of watch
+// events for that znode since then.
 type VersionWatcher struct {
 	// Versions holds the expected version of each path by session. A version is stored plus one,
 	// and 0 means that the znode does not exist.
 	Versions map[uint64]map[string]uint64
 }
 
-// Observe implements protocols.Watcher.
+// Observe advances a znode's expected version when a client receives a watch event, and compares it
+// with the actual version when the client reads the znode. It reports whether it made a comparison,
+// and describes any mismatch.
 func (f *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	versions := f.Versions[note.Term]
 	version, known := versions[note.Text]
@@ -178,8 +192,8 @@ func (f *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	return known && note.Kind == VersionRead, i18n.Message{}
 }
 
-// SequenceWatcher checks the invariant sequence: the numbers of sequential znodes with the same
-// parent increase with their zxids.
+// SequenceWatcher checks that, of two sequential znodes with the same parent, the one created with
+// the higher zxid has the higher sequence number.
 type SequenceWatcher struct {
 	// Assigned holds the sequence numbers below each parent path, in order of zxid.
 	Assigned map[string][]SequenceNumber
@@ -193,7 +207,9 @@ type SequenceNumber struct {
 	Number uint64
 }
 
-// Observe implements protocols.Watcher.
+// Observe records the creation of a sequential znode, and checks that its number lies between those
+// of the siblings created before and after it. It reports whether there was a sibling to compare
+// with, and describes any violation.
 func (s *SequenceWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	given := s.Assigned[note.Text]
 	at, _ := slices.BinarySearchFunc(given, note.Slot, func(g SequenceNumber, zxid uint64) int { return cmp.Compare(g.Zxid, zxid) })
@@ -207,14 +223,16 @@ func (s *SequenceWatcher) Observe(note protocols.NoteEvent) (exercised bool, vio
 	return len(given) > 0, i18n.Message{}
 }
 
-// EphemeralWatcher checks the invariant ephemeral: a client that knows that its session has expired
-// never sees a lock znode of that session.
+// EphemeralWatcher checks that ephemeral znodes do not outlive their session: a client that knows
+// that its session has expired must never see that session own a lock.
 type EphemeralWatcher struct {
 	// Expired maps each session that is known to have expired to its client.
 	Expired map[uint64]protocols.NodeID
 }
 
-// Observe implements protocols.Watcher.
+// Observe records that a client has learned of its session's expiry, or checks that a lock owner
+// that the client sees is not that expired session. It reports whether the check applied, and
+// describes any violation.
 func (g *EphemeralWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == ExpiryLearned {
 		put(&g.Expired, note.Term, note.Node)

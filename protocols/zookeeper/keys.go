@@ -36,8 +36,10 @@ func commandKeys(command protocols.Command) (list []string) {
 	return list
 }
 
-// ReadOperation returns the MultiRead that reads the values of a command's keys. Unless the command
-// is a Get, it also reads guardPath and finds out which ancestors of the keys' znodes exist.
+// ReadOperation returns the first of the two requests that execute a key-value command on znodes: a
+// MultiRead of the command's keys. Unless the command is a Get, it also reads what the following
+// write needs: which ancestors of the znodes exist, and the version of the znode that counts
+// deletions.
 func ReadOperation(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
 	if one, single := command.(kv.Command); single && one.Op == kv.Get {
@@ -58,9 +60,10 @@ func ReadOperation(command protocols.Command) tree.Operation {
 	return read
 }
 
-// WriteOperation executes a command on the results of the parts of its ReadOperation. It returns
-// the Multi that stores the changes, and the command's result. If changes is false, the Multi only
-// verifies the versions that were read, and a client that read all parts atomically can skip it.
+// WriteOperation returns the second of the two requests that execute a key-value command on znodes.
+// Given the znodes as first read, it computes the command's result and a Multi that stores the
+// changes if the versions are still the same. If changes is false, the Multi only verifies
+// versions, and a client that read all znodes atomically can skip it.
 func WriteOperation(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
 	w := multiBuilder{exists: map[string]bool{"/": true}}
 	before, after := kv.NewKV(), kv.NewKV()
@@ -106,13 +109,14 @@ func WriteOperation(command protocols.Command, read []tree.Result) (write tree.O
 	return tree.Operation{Op: tree.Multi, Parts: w.parts}, result, changes
 }
 
-// multiBuilder collects the parts of a Multi, and tracks which znodes exist after those parts.
+// multiBuilder builds the list of operations of a Multi, ZooKeeper's atomic transaction. It tracks
+// which znodes will exist after the operations added so far.
 type multiBuilder struct {
 	parts  []tree.Operation
 	exists map[string]bool
 }
 
-// create adds the parts that create a znode and its missing ancestors.
+// create adds to the Multi the operations that create a znode and its missing ancestors.
 func (w *multiBuilder) create(path, value string) {
 	if above := parent(path); !w.exists[above] {
 		w.create(above, "")
@@ -135,8 +139,8 @@ func (w *multiBuilder) checkAbsent(path string) {
 	w.parts = append(w.parts, tree.Operation{Op: tree.Delete, Path: path, Version: -1})
 }
 
-// IsConflict reports whether an error code in a part of a WriteOperation means that another client
-// has written since the ReadOperation.
+// IsConflict reports whether an error code from a conditional write means that another client has
+// changed, created or deleted the znode since it was read, so that the command should be retried.
 func IsConflict(code tree.Code) bool {
 	return code == tree.BadVersion || code == tree.NodeExists || code == tree.NoNode
 }

@@ -19,13 +19,15 @@ type ConnectRequest struct {
 	Secret string
 	// ReadOnly is true if the client accepts a read-only server.
 	ReadOnly bool
-	// Identities are established by the connection itself, such as the client's IP address.
+	// Identities are the client's identities for ACL checks that follow from the connection itself,
+	// such as its IP address.
 	Identities []tree.Identity
 }
 
 // ConnectResponse is a server's response to a ConnectRequest.
 type ConnectResponse struct {
-	// Secret repeats the Secret of the ConnectRequest.
+	// Secret repeats the random string from the ConnectRequest, so that the response can be matched
+	// to its connection.
 	Secret string
 	// Timeout is the negotiated session timeout in milliseconds.
 	Timeout int32
@@ -118,7 +120,7 @@ type CloseConnection struct {
 	Reason Reason
 }
 
-// Backlogged tells a server that the driver is holding back requests of a live client. The client's
-// pings wait behind those requests, so this message keeps the session alive in their place. The
-// driver sends it on the client's behalf, and it has no answer.
+// Backlogged tells a server that a client is alive although its requests are being throttled. The
+// client's pings wait behind those requests, so the code that reads the client's socket sends this
+// message in their place to keep the session alive. It has no response.
 type Backlogged struct{}

@@ -10,16 +10,17 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// mutantSet gives package mutant access to the mutants of this package.
+// mutantSet provides the deliberate bugs that mutation testing plants in the ZooKeeper servers.
 type mutantSet struct{}
 
-// Mutants returns the mutants of the coordination service.
+// Mutants returns the deliberate bugs that mutation testing plants in the ZooKeeper servers.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists the known bugs that mutation testing plants in the servers.
 var mutants = slices.Concat(writeMutants, sessionMutants, watchMutants)
 
-// writeMutants lists the bugs in executing writes and reads.
+// writeMutants lists the deliberate bugs, for mutation testing, in how servers execute writes and
+// reads.
 var writeMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-versions-ignored", Property: "linearizable",
@@ -97,7 +98,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, ticks: 1, crashes: 1}
 	},
 }
 
-// sessionMutants lists the bugs in session handling.
+// sessionMutants lists the deliberate bugs, for mutation testing, in how servers handle sessions.
 var sessionMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-behind-client", Property: "single-system-image",
@@ -173,7 +174,7 @@ check: {from: 550ms, timers: 2, idle: 0, crashes: 0, ticks: 2}
 	},
 }
 
-// watchMutants lists the bugs in watch handling.
+// watchMutants lists the deliberate bugs, for mutation testing, in how servers handle watches.
 var watchMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-event-late", Property: "watch-first",
@@ -207,8 +208,8 @@ check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
 	},
 }
 
-// splitMulti is a mutant rule that makes a server execute each part of a multi as a separate
-// request. The client receives only the response to the last part.
+// splitMulti plants a bug for mutation testing: the server executes each operation of a multi as a
+// separate request. The client receives only the response to the last one.
 func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const unanswered = -77
 	first := len(*out)
@@ -234,16 +235,16 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 	*out = (*out)[:first+len(rest)]
 }
 
-// stampByOwnClock is a mutant rule that advances the tree's time to the server's own clock before
-// each step.
+// stampByOwnClock plants a bug for mutation testing: before each step the server advances the
+// tree's time to its own clock, so replicas give znodes different timestamps.
 func stampByOwnClock(s *Server, step mutant.Step) {
 	own := s.Replicator.StateMachine().(*Replica)
 	own.Time = max(own.Time, step.Now.Milliseconds())
 	step.Run()
 }
 
-// postponeExpiries is a mutant rule that renews, before each tick, the overdue sessions that do not
-// fit into one batch.
+// postponeExpiries plants a bug for mutation testing: at each tick the leader expires only one
+// batch of overdue sessions, and gives the others a full new timeout.
 func postponeExpiries(s *Server, step mutant.Step) {
 	if fired, _ := step.Event.(protocols.TimerFired); fired.Timer.Name == timerTick {
 		overdue := slices.DeleteFunc(sortedKeys(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
@@ -252,8 +253,8 @@ func postponeExpiries(s *Server, step mutant.Step) {
 	step.Run()
 }
 
-// countChildren is a mutant rule that numbers an ephemeral sequential znode by its parent's current
-// number of children.
+// countChildren plants a bug for mutation testing: an ephemeral sequential znode gets its parent's
+// current number of children as its sequence number, so numbers are reused.
 func countChildren(s *Server, event protocols.Event) protocols.Event {
 	return mutant.ForgeReceived(event, func(c *Request) {
 		if c.Operation.Flags != tree.EphemeralSequential {
@@ -265,8 +266,8 @@ func countChildren(s *Server, event protocols.Event) protocols.Event {
 	})
 }
 
-// resumeWithoutLog is a mutant rule that makes a server resume any session in its own tree at once,
-// without checking the client's last zxid and without going through the log.
+// resumeWithoutLog plants a bug for mutation testing: the server at once resumes any session that
+// it knows, without checking the client's last zxid and without going through the log.
 func resumeWithoutLog(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
 	connect, _ := received.Message.(ConnectRequest)
@@ -300,7 +301,8 @@ func isEvent(effect protocols.Effect, kind tree.ChangeKind) bool {
 	return ok && (kind == 0 || event.Change.Kind == kind)
 }
 
-// delayEvents is a mutant rule that moves watch events behind all other effects of a step.
+// delayEvents plants a bug for mutation testing: the server sends the watch events of a step last,
+// after responses that already show the change.
 func delayEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	rank := func(effect protocols.Effect) int {
 		if isEvent(effect, 0) {
@@ -311,8 +313,8 @@ func delayEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	slices.SortStableFunc(*effects, func(a, b protocols.Effect) int { return rank(a) - rank(b) })
 }
 
-// duplicateDeleteEvents is a mutant rule that makes a server send each watch event for a deletion
-// twice.
+// duplicateDeleteEvents plants a bug for mutation testing: the server sends each watch event for a
+// deletion twice.
 func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	var result protocols.Effects
 	for _, effect := range *effects {
@@ -326,14 +328,15 @@ func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effe
 // needsRealTime explains why the model checker skips the mutants that depend on session timeouts.
 const needsRealTime = "session expiry depends on real time, which the model checker does not model"
 
-// oneServer is the beginning of a scenario with one server and two clients.
+// oneServer is a YAML fragment that sets up one server and two clients. The scenarios in which the
+// model checker looks for planted bugs begin with it.
 const oneServer = `
 applications: {web: [u1, u2]}
 cluster: {nodes: [s1]}
 clients: [{name: a, at: u1}, {name: b, at: u2}]`
 
-// threeServers is a cluster in which each client is connected to its own server. With seed 1, the
-// server of client b is the leader.
+// threeServers is a YAML fragment for scenarios that sets up three servers and two clients, which
+// connect to different servers. With random seed 1, client b's server is the leader.
 const threeServers = `
 applications: {web: [u1, u2]}
 cluster: {nodes: [s1, s2, s3]}

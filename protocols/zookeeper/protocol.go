@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Protocol returns the coordination service, under the given name, on top of a replication
-// protocol.
+// Protocol returns the definition of a ZooKeeper-compatible service with the given name, whose
+// znodes are replicated by the given consensus protocol, such as Zab or Raft.
 func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p := replicator
 	p.Name = name
@@ -82,7 +82,8 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	return p
 }
 
-// parametersWith returns the replicator's parameters followed by those of the service.
+// parametersWith returns the parameters of the underlying consensus protocol followed by those that
+// the ZooKeeper service adds.
 func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 	all := append(slices.Clone(replicator.Parameters), parameters()...)
 	for i := range all {
@@ -96,10 +97,11 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 	return all
 }
 
-// latencies returns a function that adds the session timeouts to the replicator's table of how many
-// message delays each timeout must cover. A client that sends a write just before its next ping is
-// due waits only a third of its session timeout for the response. That write may have to wait for
-// the previous batch, and a follower's batch takes two round trips.
+// latencies returns a function that says how many commit latencies (a round trip plus two fsyncs)
+// each timeout must cover: the consensus protocol's own timeouts, plus the session timeouts. A
+// client that sends a write just before its next ping is due waits only a third of its session
+// timeout for the response. That write may have to wait for the previous batch, and a follower's
+// batch takes two round trips.
 func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
 	if replicator.Timeouts.Latencies == nil {
 		return nil
@@ -113,7 +115,8 @@ func latencies(replicator protocols.Protocol) func(map[string]string) map[string
 	}
 }
 
-// parameters returns the parameters that the service adds to those of the replicator.
+// parameters returns the parameters that the ZooKeeper service adds to those of the underlying
+// consensus protocol.
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{Name: "minSessionTimeout", Default: "10", Help: "minimum session timeout in ticks, whatever the client asks for"},

@@ -77,13 +77,14 @@ func closingReason(op tree.Op, code tree.Code) Reason {
 	return ""
 }
 
-// SessionExpired is the kind of note by which the leader reports an expired session. The note's
-// Term is the session ID, and its Value is the number of ephemeral znodes that were deleted, as an
-// int.
+// SessionExpired is the kind of the note (an event for logs and checkers) by which the leader
+// reports an expired session. The note's Term field holds the session ID, and its Value the number
+// of ephemeral znodes that were deleted, as an int.
 const SessionExpired protocols.NoteKind = "session-expired"
 
-// noteExpiry emits a SessionExpired note if the outcome expired a session. Only the leader emits
-// it, so a server that replays its log does not report the session again.
+// noteExpiry reports a SessionExpired event for logs and checkers if the applied operation o
+// expired a session. Only the leader reports it, so a server that replays its log does not report
+// the session again.
 func (s *Server) noteExpiry(o *tree.Outcome, out *protocols.Effects) {
 	if o.Result.Op != tree.ExpireSession || len(o.ClosedSessions) == 0 || s.Leader != s.Self {
 		return

@@ -28,7 +28,7 @@ type ReconfigRequest struct {
 
 // ForwardReconfig is a follower's message that passes a client's reconfig request to the leader.
 type ForwardReconfig struct {
-	// Entry identifies the client's request by session, attachment and number.
+	// Entry identifies the client's request by its session, connection and sequence number.
 	Entry tree.Entry
 	// Change is the requested change.
 	Change ReconfigRequest
@@ -42,22 +42,23 @@ type ReconfigRejected struct {
 	Code tree.Code
 }
 
-// PendingReconfig is a client's membership change that the leader has passed to the replicator.
+// PendingReconfig is a client's membership change that the leader has asked the consensus protocol
+// to make, and that has not finished yet.
 type PendingReconfig struct {
-	// Request is the ID of the request to the replicator, or 0 if no change is in progress.
+	// Request is the ID of the request to the consensus protocol, or 0 if no change is in progress.
 	Request uint64
 	// From is the server that the client is connected to.
 	From protocols.NodeID
 	// Entry writes the new configuration to /zookeeper/config once the change has succeeded.
 	Entry tree.Entry
-	// HasReply is true once the replicator has replied.
+	// HasReply is true once the consensus protocol has made or refused the change.
 	HasReply bool
-	// Refusal is the replicator's reason for refusing the change, or "" if it succeeded.
+	// Refusal is the consensus protocol's reason for refusing the change, or "" if it succeeded.
 	Refusal string
 }
 
-// codeByRefusal maps the replicator's reasons for refusing a membership change to ZooKeeper's error
-// codes.
+// codeByRefusal maps the consensus protocol's reasons for refusing a membership change to
+// ZooKeeper's error codes.
 var codeByRefusal = map[string]tree.Code{
 	protocols.Conflict: tree.ReconfigInProgress, protocols.NoQuorum: tree.NewConfigNoQuorum, protocols.Aborted: tree.BadArguments,
 }
@@ -90,9 +91,9 @@ func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Co
 	}
 }
 
-// startReconfig validates a reconfig request and asks the replicator to change the voters. It does
-// nothing on a server that is not the leader; the client's server closes the connection when it
-// learns of the new leader.
+// startReconfig validates a reconfig request and asks the consensus protocol to change the voters.
+// It does nothing on a server that is not the leader; the client's server closes the connection
+// when it learns of the new leader.
 func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *ForwardReconfig, out *protocols.Effects) {
 	if s.Leader != s.Self {
 		return
@@ -125,8 +126,8 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: protocols.Reconfigure{Members: voters}}, out)
 }
 
-// finishReconfig completes the pending membership change once the replicator has replied: it
-// proposes the new configuration, or reports the refusal.
+// finishReconfig completes the pending membership change once the consensus protocol has replied:
+// it proposes the new content of /zookeeper/config, or reports the refusal.
 func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 	if !s.Reconfig.HasReply {
 		return

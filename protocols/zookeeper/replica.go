@@ -5,8 +5,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Replica is the replicator's state machine: the data tree, plus the outcomes that the enclosing
-// Server has not processed yet. Its snapshots contain only the tree.
+// Replica is the state machine that the consensus protocol replicates: the tree of znodes. It also
+// buffers the outcomes of applied operations until the server has turned them into responses and
+// watch events. Its snapshots contain only the tree.
 type Replica struct {
 	// Tree is the replicated data tree.
 	tree.Tree
@@ -17,8 +18,8 @@ type Replica struct {
 	Restores uint64
 }
 
-// Apply implements protocols.StateMachine. For a tree.Batch it returns nil and appends the outcomes
-// to r.Outcomes.
+// Apply executes a committed command on the tree. For a batch of operations it returns nil, and
+// appends their outcomes to r.Outcomes for the server to deliver.
 func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	if batch, ok := command.(tree.Batch); ok {
 		r.Outcomes = r.Execute(batch, r.Outcomes)
@@ -32,7 +33,8 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	return result
 }
 
-// Restore implements protocols.StateMachine.
+// Restore replaces the tree with a snapshot, and discards the outcomes of earlier operations that
+// the server has not delivered yet.
 func (r *Replica) Restore(snapshot protocols.Record) {
 	r.Tree.Restore(snapshot)
 	r.onStateReplaced()
@@ -45,11 +47,12 @@ func (r *Replica) onStateReplaced() {
 	r.Outcomes = nil
 }
 
-// minReusedOutcomes is the smallest capacity at which a slice of outcomes is kept for reuse.
+// minReusedOutcomes is the smallest capacity at which a buffer of operation results is kept for the
+// next batch instead of being left to the garbage collector.
 const minReusedOutcomes = 16
 
-// recycle reuses the memory of processed outcomes for the next ones. The caller must not use the
-// slice afterwards.
+// recycle keeps done, a slice of operation outcomes that have been delivered, as the buffer for the
+// next ones. The caller must not use the slice afterwards.
 func (r *Replica) recycle(done tree.Outcomes) {
 	if clear(done); r.Outcomes == nil && cap(done) >= minReusedOutcomes {
 		r.Outcomes = done[:0]

@@ -12,7 +12,9 @@ import (
 // timerTick is the name of the periodic timer that makes a server maintain its sessions.
 const timerTick = "sessions"
 
-// Step implements protocols.Node.
+// Step handles one event. The server deals with clients and sessions itself, and passes other
+// events to the consensus node that it wraps. It then delivers the results of newly committed
+// operations and submits queued writes.
 func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -67,10 +69,11 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 	}
 }
 
-// onDriverRequest handles a request that comes from the driver instead of a client connection: the
-// wall clock, or an operator's command to change the voters or the leader, to restore a backup, or
-// to mark the tree. Any other request with client ID 0 is a health check and becomes a probe of the
-// leader. Requests of other clients are refused, because clients must open a session.
+// onDriverRequest handles a request from the program that hosts the server, not from a ZooKeeper
+// client. That is the wall clock's offset, or an operator's command to change the voters or the
+// leader, to restore a backup, or to take snapshots for comparing replicas. Any other request with
+// client ID 0 is a health check, which asks whether the leader has a quorum. Requests of other
+// clients are refused, because clients must open a session.
 func (s *Server) onDriverRequest(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch c := e.Command.(type) {
 	case WallClock:
@@ -93,9 +96,9 @@ func (s *Server) isServer(id protocols.NodeID) bool {
 	return found
 }
 
-// stepReplicator passes an event to the replicating node. Replies to the server's own requests are
-// removed from the effects and given to onOwnReply. The results of batches do not come as replies,
-// but as the Replica's outcomes, which are in log order.
+// stepReplicator passes an event to the wrapped consensus node. Replies to requests that this
+// server made for itself are removed from out and handled here. The results of clients' operations
+// do not come as replies: the state machine collects them, in log order.
 func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
 	s.Replicator.Step(now, event, out)
@@ -113,7 +116,8 @@ func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *p
 	*out = (*out)[:first+len(kept)]
 }
 
-// onOwnReply records the replicator's reply to a request that the server made for itself.
+// onOwnReply handles the consensus node's reply to a request that the server made for itself: a
+// membership change, a batch of deletions, or a check that the leader has a quorum.
 func (s *Server) onOwnReply(reply protocols.Reply) {
 	switch reply.Request {
 	case s.Reconfig.Request:
@@ -158,8 +162,9 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 	s.processOutcomes(now, out) // A single server has already committed the batch.
 }
 
-// processOutcomes delivers the outcomes of the operations that were applied since its last call,
-// removes their entries from the queue, and continues with the requests that waited for them.
+// processOutcomes sends the responses and watch events for the operations applied since its last
+// call, and removes those operations from the replication queue. It then processes the client
+// requests that waited for them.
 func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	replica := s.replica()
 	outcomes, applied := replica.Outcomes, 0
@@ -222,7 +227,8 @@ type ForwardEntries struct {
 	Entries []tree.Entry
 }
 
-// proposeBatch asks the replicator to replicate entries as one batch with the current time.
+// proposeBatch asks the consensus protocol to replicate the operations in entries as one log entry,
+// stamped with the current time.
 func (s *Server) proposeBatch(now time.Duration, entries []tree.Entry, out *protocols.Effects) {
 	s.stepReplicator(now, s.batchRequest(now, entries), out)
 }
@@ -234,15 +240,15 @@ func (s *Server) batchRequest(now time.Duration, entries []tree.Entry) protocols
 	}}
 }
 
-// nextRequestID returns a new ID for a request to the replicator. The ID contains the server's node
-// ID in its top 16 bits, which makes it unique in the ensemble.
+// nextRequestID returns a new ID for a request to the consensus protocol. The ID contains the
+// server's node ID in its top 16 bits, which makes it unique in the ensemble.
 func (s *Server) nextRequestID() uint64 {
 	s.RequestCount++
 	return uint64(s.Self)<<48 | s.RequestCount
 }
 
-// WallClock is a command by which a driver gives a server the offset from the node's monotonic
-// clock to Unix time. The command has no reply. In simulations the offset is 0.
+// WallClock is a command that tells a server the offset from its monotonic clock to Unix time. The
+// program that hosts the server sends it, and gets no reply. In simulations the offset is 0.
 type WallClock time.Duration
 
 // wallMillis converts a time of the node's clock to Unix time in milliseconds.
@@ -274,7 +280,8 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 	}
 }
 
-// isOutcomeOf reports whether o is the outcome of the entry e.
+// isOutcomeOf reports whether o is the result of executing the queued operation e. It compares the
+// identifiers of the connection and of the request.
 func isOutcomeOf(e *tree.Entry, o *tree.Outcome) bool {
 	if o.Secret != "" {
 		return e.Operation.Secret == o.Secret

@@ -264,8 +264,8 @@ func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *p
 	return nil
 }
 
-// noteResponse emits the notes from which the service's invariants learn what a response showed the
-// client.
+// noteResponse reports to the invariant checkers what a response showed the client: its zxid, the
+// watches it set, and any versions, sequence numbers or missed watch events.
 func (s *Session) noteResponse(request *Request, a *Response, out *protocols.Effects) {
 	saw := protocols.Note{Kind: ResponseReceived, Term: uint64(s.ID), Slot: uint64(a.Zxid)}
 	if request.Watch {
@@ -300,7 +300,8 @@ func (s *Session) noteResponse(request *Request, a *Response, out *protocols.Eff
 }
 
 // registerWatch records the watch that a request has set, so that it can be restored after
-// reconnecting. A watch on a missing znode is recorded under kind 0.
+// reconnecting. A watch on a missing znode is recorded separately from data and child watches,
+// under the key 0.
 func (s *Session) registerWatch(request *Request, code tree.Code) {
 	kind := request.watchKind(code)
 	if kind == 0 {

@@ -77,9 +77,10 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	s.probeLeader(now, out)
 }
 
-// SentProbe records a probe of the leader that has not been answered yet.
+// SentProbe records an unanswered probe: a query by which a server checks that the leader still has
+// a quorum.
 type SentProbe struct {
-	// Request is the ID of the probe's request to the replicator.
+	// Request is the ID under which the probe was given to the consensus protocol.
 	Request uint64
 	// SentAt is when the probe was sent.
 	SentAt time.Duration
@@ -96,8 +97,9 @@ func (s *Server) probeLeader(now time.Duration, out *protocols.Effects) {
 	s.stepReplicator(now, protocols.Requested{Request: request, Command: tree.Probe{}}, out)
 }
 
-// onProbeReply handles a reply of the replicator if it answers a probe. A confirmation makes
-// the earlier probes unnecessary.
+// onProbeReply handles the reply to a probe, a query that checks whether the leader still has a
+// quorum. A successful reply records that the leader was alive when the probe was sent, and
+// discards all earlier probes. Replies to other requests are ignored.
 func (s *Server) onProbeReply(reply protocols.Reply) {
 	at := slices.IndexFunc(s.Probes, func(p SentProbe) bool { return p.Request == reply.Request })
 	switch {
@@ -169,8 +171,9 @@ func (s *Server) findDeletions(now time.Duration) {
 	}
 }
 
-// requestDeletions replicates the queued deletions. There may be millions, so each batch waits
-// for the reply to the one before it, and clients' writes get their turn in between.
+// requestDeletions replicates the queued deletions of empty containers and expired TTL znodes.
+// There may be millions, so each batch waits for the reply to the one before it, and clients'
+// writes get their turn in between.
 func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 	for len(s.Deletions) > 0 && s.DeletionRequest == 0 {
 		length := s.batchLength(s.Deletions)

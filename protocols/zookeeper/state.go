@@ -7,30 +7,33 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Server is one server of the ensemble. It sits between its connected clients and the replicating
-// node that it wraps.
+// Server is one server of a ZooKeeper ensemble. It handles the connections, sessions and watches of
+// its clients, and wraps a consensus node, such as Zab's, that replicates their writes.
 type Server struct {
 	// Self is the server's node ID.
 	Self protocols.NodeID
 	// Servers lists all servers in increasing order. Any other sender is a client.
 	Servers []protocols.NodeID
-	// Options holds the server's parameters.
+	// Options holds the server's settings, such as the limits on session timeouts.
 	Options Options
-	// Replicator is the wrapped node that replicates the tree.
+	// Replicator is the wrapped consensus node, such as Zab's, that replicates the tree of znodes.
 	Replicator protocols.Replicator
 
-	// Leader is the leader that the replicator reported in the last step, or 0 if there is none.
+	// Leader is the leader that the consensus node reported in the last step, or 0 if there is
+	// none.
 	Leader protocols.NodeID
 	// LeaderLostAt is when the server booted or last lost its leader. It is recorded only if
 	// Options.ReadOnly is set.
 	LeaderLostAt time.Duration
 	// ReadOnly is true if the server was in read-only mode at its last tick.
 	ReadOnly bool
-	// Probes are the unanswered probes of the leader, oldest first.
+	// Probes are the unanswered queries that check whether the leader has a quorum, oldest first.
 	Probes []SentProbe
-	// LeaderConfirmedAt is when the server sent the latest probe that has been answered.
+	// LeaderConfirmedAt is when the server sent the latest query whose reply confirmed that the
+	// leader has a quorum.
 	LeaderConfirmedAt time.Duration
-	// Restores is the value of Replica.Restores at the end of the last step.
+	// Restores is how often a snapshot or a backup had replaced the tree by the end of the last
+	// step. When that count rises, the server closes all connections.
 	Restores uint64
 	// WallClockOffset is added to the node's clock to get Unix time.
 	WallClockOffset WallClock
@@ -39,9 +42,11 @@ type Server struct {
 	Connections map[protocols.NodeID]Connection
 	// ConnectionBySession maps a session ID to the session's connection at this server.
 	ConnectionBySession map[int64]protocols.NodeID
-	// ConnectionBySecret maps a secret to the connection whose ConnectRequest is being replicated.
+	// ConnectionBySecret finds a connection that has no session yet by the random string in its
+	// ConnectRequest, while that request is being replicated.
 	ConnectionBySecret map[string]protocols.NodeID
-	// Queue holds the entries of this server's clients that have not been applied yet, in order.
+	// Queue holds the operations of this server's clients that wait to be replicated and applied,
+	// in order.
 	Queue []tree.Entry
 	// InFlight is the number of leading entries of Queue that are in the submitted batch.
 	InFlight int
@@ -63,9 +68,10 @@ type Server struct {
 	// DeletionCandidates are the paths of the empty containers and expired TTL znodes that the
 	// leader found in its last check.
 	DeletionCandidates []string
-	// NextContainerCheck is when the leader next looks for such znodes.
+	// NextContainerCheck is when the leader next looks for empty containers and expired TTL znodes.
 	NextContainerCheck time.Duration
-	// Deletions are the deletions of such znodes that the leader has yet to propose.
+	// Deletions are the deletions of empty containers and expired TTL znodes that the leader has
+	// yet to propose.
 	Deletions []tree.Entry
 	// DeletionRequest is the request ID of the batch of deletions in flight, or 0 if there is none.
 	DeletionRequest uint64
@@ -97,9 +103,10 @@ type Options struct {
 type Connection struct {
 	// Session is the session ID, or 0 while the ConnectRequest is being replicated.
 	Session int64
-	// Attachment is this connection's number among the session's connections. See tree.Session.
+	// Attachment is this connection's number among the session's successive connections, starting
+	// at 1. Operations that carry an older number are not executed.
 	Attachment uint64
-	// Secret identifies the connection while Session is 0.
+	// Secret is the random string that identifies the connection until it has a session.
 	Secret string
 	// ConnectRequest is kept while Session is 0, in case it must be submitted again.
 	ConnectRequest ConnectRequest
@@ -109,7 +116,8 @@ type Connection struct {
 	ConnectedAt time.Duration
 	// LastHeard is when the client's last message arrived.
 	LastHeard time.Duration
-	// Number is the tree.Entry.Number of the last operation that was queued for replication.
+	// Number is the sequence number, within this connection, of the last operation that was queued
+	// for replication.
 	Number uint64
 	// Pending holds the requests that have no response yet, in order.
 	Pending []PendingRequest
@@ -122,16 +130,18 @@ type Connection struct {
 
 // PendingRequest is a client's request that the server has not responded to yet.
 type PendingRequest struct {
-	// Request is a Request. It stays in the interface value because the struct is large to copy.
+	// Request is the client's message, of type Request. It is kept as an interface value because
+	// the struct is large to copy.
 	Request protocols.Message
 	// Op is the request's opcode.
 	Op tree.Op
-	// Number is the tree.Entry.Number under which the request is replicated, or 0 if the request
-	// is waiting for earlier requests and has not been queued.
+	// Number is the sequence number, within its connection, under which the request is replicated.
+	// It is 0 if the request is waiting for earlier requests and has not been queued.
 	Number uint64
 }
 
-// replica returns the replicator's state machine.
+// replica returns the state machine that the consensus node replicates: the tree of znodes, with
+// the results that the server has yet to deliver.
 func (s *Server) replica() *Replica { return s.Replicator.StateMachine().(*Replica) }
 
 // tree returns this server's copy of the data tree.
@@ -140,5 +150,5 @@ func (s *Server) tree() *tree.Tree { return &s.replica().Tree }
 // StateMachine returns this server's copy of the data tree. It implements protocols.Replica.
 func (s *Server) StateMachine() protocols.StateMachine { return s.tree() }
 
-// Unwrap returns the replicating node that the server wraps.
+// Unwrap returns the consensus node, such as Zab's, that the server wraps.
 func (s *Server) Unwrap() protocols.Node { return s.Replicator }

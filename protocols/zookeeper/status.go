@@ -34,7 +34,7 @@ type Status struct {
 	DataBytes int64
 }
 
-// syncReporter is a replicator that can count the followers and observers that are synchronized
+// syncReporter is a consensus node that can count the followers and observers that are synchronized
 // with it while it leads.
 type syncReporter interface {
 	CountSyncedLearners() (followers, observers int)

@@ -102,7 +102,8 @@ func (w *WatchManager) remove(id protocols.NodeID, path string, kinds WatchKinds
 	return had
 }
 
-// release records that a connection no longer watches a path in any way.
+// release removes a path from the set that a connection watches, and subtracts the watch's memory
+// from the connection's total. The caller updates the path's list of watches.
 func (w *WatchManager) release(id protocols.NodeID, path string) {
 	delete(w.ByConnection[id], path)
 	w.Bytes[id] -= watchBytes + len(path)

@@ -39,8 +39,8 @@ type znode struct {
 	aclUnknown bool
 }
 
-// ZooKeeper marks containers and TTL znodes with the first two values in the ephemeralOwner field.
-// configPath is the znode that lists the servers.
+// These are the values by which ZooKeeper marks containers and TTL znodes in a znode's
+// ephemeralOwner field, and the path of the znode that lists the servers.
 const (
 	containerOwner int64 = -1 << 63
 	ttlOwner       int64 = -1 << 56 // The bits of ttlMask hold the TTL in milliseconds.

@@ -23,7 +23,8 @@ func (d *CorruptionError) Error() string {
 	return fmt.Sprintf("%s is damaged at byte %d: %s", d.File, d.Offset, d.Reason)
 }
 
-// input reads records from a file, or from a part of one. After an error every read returns zero.
+// input decodes the fields of a ZooKeeper snapshot or log file, or of a part of one, from memory.
+// After an error every read returns zero.
 type input struct {
 	file string
 	rest []byte

@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// Read returns these errors for directories that hold only part of a server's data. A server writes
-// a snapshot when it starts and a log with its first transaction, and a snapshot alone is
-// incomplete.
+// These errors report that a ZooKeeper data directory lacks its snapshots or its transaction logs.
+// Both are needed: a server writes a snapshot when it starts and a log with its first transaction,
+// and a snapshot alone is incomplete.
 var (
 	ErrNoSnapshot = errors.New("there is no snapshot")
 	ErrNoLog      = errors.New("there is no log")

@@ -43,8 +43,8 @@ func (c *coder) fail(format string, args ...any) {
 	c.in = ""
 }
 
-// take consumes and returns the next length bytes. If fewer remain, it records an error that names
-// the field with what, and returns "".
+// take consumes and returns the next length bytes. If fewer remain, it returns "" and records an
+// error, in which the argument what names the field being decoded.
 func (c *coder) take(length int, what string) string {
 	if length > len(c.in) {
 		c.fail("%s of %d bytes, and only %d are left", what, length, len(c.in))

@@ -29,8 +29,8 @@ func isAllowed(acl []ACL, wanted Permissions, identities []Identity) bool {
 	})
 }
 
-// matches reports whether i, an identity in an ACL, matches a client's identity. In the scheme ip,
-// i may be a network.
+// matches reports whether i, an identity in an ACL, matches one identity of a client. In the "ip"
+// scheme, i may be a whole network.
 func (i Identity) matches(identities Identity) bool {
 	if i.Scheme != "ip" || identities.Scheme != "ip" {
 		return i == identities
@@ -52,13 +52,13 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 }
 
 // isAuthenticated reports whether the identity requires credentials, unlike an IP address. The
-// scheme auth in an ACL expands to such identities.
+// "auth" scheme in a requested ACL stands for all such identities of the client.
 func (i Identity) isAuthenticated() bool {
 	return i.Scheme == "digest" || i.Scheme == "x509" || i.Scheme == "sasl"
 }
 
 // maxACLBytes limits an ACL to about a thousand users. Every operation on a znode reads its ACL,
-// and the scheme auth can expand a few bytes of a request into kilobytes.
+// and the "auth" scheme can expand a few bytes of a request into kilobytes.
 const maxACLBytes = 64 << 10
 
 // size returns the approximate memory that the identity uses, in bytes.
@@ -73,8 +73,8 @@ func aclSize(acl []ACL) (bytes int) {
 }
 
 // expandACL returns a requested ACL in its stored form: without duplicates, with the client's
-// identities in place of the scheme auth, and nil if it is the open ACL. It returns false if the
-// ACL is invalid or too large.
+// identities in place of the "auth" scheme, and nil if it allows everybody everything. It returns
+// false if the ACL is invalid or too large.
 func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
 	if len(acl) == 1 && acl[0] == (ACL{Permissions: All, Identity: anyone}) { // This is the common case.
 		return nil, true

@@ -66,7 +66,7 @@ type Load struct {
 // maxBackupNameBytes is the maximum length of Load.Backup.
 const maxBackupNameBytes = 32
 
-// Size implements protocols.Sized.
+// Size returns the approximate size in bytes of this part of the backup.
 func (l Load) Size() int {
 	bytes := 0
 	for i := range l.Nodes {
@@ -129,16 +129,16 @@ func (t *Tree) load(l Load) LoadStatus {
 	return t.LoadStatus
 }
 
-// clear removes all znodes except the built-in ones, and all sessions. It keeps the zxid, the time
-// and the marked snapshot.
+// clear removes all znodes except the built-in ones, and all sessions. It keeps the zxid, the time,
+// and any snapshot that was taken for comparing replicas.
 func (t *Tree) clear() {
 	empty := New()
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
 	*t = *empty
 }
 
-// addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid, has
-// a zxid above limit, lacks its parent or already exists.
+// addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid,
+// lacks its parent, already exists, or has a higher zxid than the last argument allows.
 func (t *Tree) addZnodes(nodes []Znode, most int64) error {
 	above, parent := "", node{} // Siblings are adjacent, so their parent is written once.
 	end := func() {
@@ -242,23 +242,26 @@ func (t *Tree) CountQuotas() {
 // Mark is the command that makes every replica take a snapshot at the same log position, so that
 // the replicas can be compared.
 type Mark struct {
-	// Name identifies the mark.
+	// Name identifies this comparison of replicas, and is stored with each snapshot.
 	Name string
 }
 
-// MarkedSnapshot is the snapshot that the last Mark command took.
+// MarkedSnapshot is a snapshot that every replica took at the same log position, on a Mark command,
+// so that the replicas can be compared.
 type MarkedSnapshot struct {
-	// Name is the name of the mark, or "" if there is none.
+	// Name is the name given in the command that requested the snapshot, or "" if there is no
+	// snapshot.
 	Name string
-	// Snapshot is the tree's state at the mark.
+	// Snapshot is the tree's state at the log position of the Mark command.
 	Snapshot Snapshot
 }
 
-// maxMarkAge is the number of operations after which a MarkedSnapshot is dropped to save memory.
+// maxMarkAge is the number of operations after which a snapshot that was taken for comparing
+// replicas is dropped to save memory.
 const maxMarkAge = 1024
 
 // Entries returns the snapshot's contents as pairs of strings. Two snapshots yield the same pairs
-// if and only if their trees are equal, however their pages are split.
+// if and only if their trees are equal, regardless of how the trees are laid out in memory.
 func (s *Snapshot) Entries() iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		if !yield("numbers", fmt.Sprint(s.Zxid, s.Time, s.LoadStatus)) {

@@ -38,9 +38,11 @@ const (
 	DeleteContainer Op = 20
 	// CreateSession opens a session. The Result holds its ID and password.
 	CreateSession Op = -10
-	// ReopenSession moves a session to a new connection, if Operation.Attachment is still current.
+	// ReopenSession moves a session to a new connection, unless another connection has taken over
+	// the session since the operation was proposed.
 	ReopenSession Op = -20
-	// ExpireSession ends a session, if Operation.Attachment is still current.
+	// ExpireSession ends a session, unless it has moved to a new connection since the operation was
+	// proposed.
 	ExpireSession Op = -21
 )
 
@@ -68,7 +70,8 @@ type Operation struct {
 	Session int64
 	// Password is the password of the session to reopen.
 	Password string
-	// Attachment is the attachment that the session to reopen or expire must have.
+	// Attachment is the number of the latest connection of the session to reopen or expire. The
+	// operation fails if the session has moved to a newer connection.
 	Attachment uint64
 	// Timeout is the session timeout in milliseconds, for CreateSession and ReopenSession.
 	Timeout int32
@@ -202,7 +205,8 @@ type Result struct {
 	Password string
 	// Timeout is the session timeout in milliseconds.
 	Timeout int32
-	// Attachment is the session's current attachment.
+	// Attachment is the number of the session's current connection. Each reconnection increments
+	// it.
 	Attachment uint64
 }
 
@@ -272,8 +276,9 @@ type Batch struct {
 // Probe is a query that reads nothing. A reply to it proves that there is a leader with a quorum.
 type Probe struct{}
 
-// Entry is one operation in a Batch. A session's entry takes effect at most once, however often it
-// is in the log: only if Attachment is the session's current one and Number is the next in line.
+// Entry is one operation in a replicated Batch, with the session, connection and sequence number
+// that identify it. A client's entry takes effect at most once, however often it is in the log:
+// only if its connection is the session's current one and its sequence number is the next in line.
 type Entry struct {
 	// Session is the ID of the requesting session, or 0 for an operation that a server proposes.
 	Session int64
@@ -285,19 +290,19 @@ type Entry struct {
 	Operation Operation
 }
 
-// Outcomes is the result of a Batch, in the order of its entries.
+// Outcomes lists the results and changes of the operations of a replicated Batch, in order.
 type Outcomes []Outcome
 
 // Outcome is the effect of one Entry. Every server triggers watches from it, and the server that
 // submitted the entry responds to the client. A duplicate entry has no Outcome.
 type Outcome struct {
-	// Session repeats Entry.Session.
+	// Session is the ID of the requesting session, or 0 for an operation that a server proposed.
 	Session int64
-	// Attachment repeats Entry.Attachment.
+	// Attachment is the number of the session's connection on which the request arrived.
 	Attachment uint64
-	// Number repeats Entry.Number.
+	// Number is the request's sequence number within its connection.
 	Number uint64
-	// Secret repeats Operation.Secret for CreateSession and ReopenSession.
+	// Secret identifies the connection that requested a CreateSession or ReopenSession.
 	Secret string
 	// Zxid is the zxid that the operation got.
 	Zxid int64

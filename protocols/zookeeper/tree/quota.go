@@ -91,8 +91,8 @@ func (c *txn) recountUsage(path string) {
 	c.setUsage(path, n, int64(nodes), int64(bytes))
 }
 
-// setUsage writes the numbers of znodes and bytes to n, the zookeeper_stats znode of the quota at
-// path.
+// setUsage stores the numbers of znodes and bytes as the usage of the quota on path. The argument n
+// is the quota's zookeeper_stats znode, which holds the usage.
 func (c *txn) setUsage(path string, n node, nodes, bytes int64) {
 	n.Data, n.NoData = fmt.Sprintf("count=%d,bytes=%d", nodes, bytes), false
 	c.update(quotaRoot+path+statsNode, n)

@@ -114,8 +114,8 @@ func (t *Tree) ListExceeds(path string, limit int) bool {
 	return false
 }
 
-// walkDescendants calls each with the packed form of every descendant of path, and returns the
-// number of descendants.
+// walkDescendants calls the given function with the encoded form of every znode below path, and
+// returns the number of those znodes.
 func (t *Tree) walkDescendants(path string, each func(packed string)) int {
 	if path == "/" {
 		path = ""

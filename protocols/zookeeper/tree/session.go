@@ -14,7 +14,7 @@ type Session struct {
 	// Attachment is the number of the session's current connection. It starts at 1, and each
 	// ReopenSession increments it.
 	Attachment uint64
-	// Number is the Entry.Number of the last operation executed for the current connection.
+	// Number is the sequence number of the last operation executed for the current connection.
 	Number uint64
 	// Identities are the client's identities on the current connection, for ACL checks.
 	Identities []Identity
@@ -124,8 +124,8 @@ func (c *txn) closeSession(session int64) {
 	delete(c.Sessions, session)
 }
 
-// ownedKey returns a znode's key in Tree.Owned: the owner in eight big-endian bytes, followed by
-// the path.
+// ownedKey returns a znode's key in the index of ephemeral, container and TTL znodes: its
+// ephemeralOwner value in eight big-endian bytes, followed by its path.
 func ownedKey(owner int64, path string) string {
 	return string(binary.BigEndian.AppendUint64(nil, uint64(owner))) + path
 }

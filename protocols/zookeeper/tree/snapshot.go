@@ -18,42 +18,43 @@ type Snapshot struct {
 	Time int64
 	// Sessions holds the open sessions by ID.
 	Sessions map[int64]Session
-	// Nodes is a copy of Tree.Nodes.
+	// Nodes holds all znodes in encoded form, keyed by parent path and name.
 	Nodes pages.Map
-	// Owned is a copy of Tree.Owned.
+	// Owned is the index of the ephemeral, container and TTL znodes, keyed by owner and path.
 	Owned pages.Map
 	// LoadStatus says how much of a backup the tree had loaded.
 	LoadStatus LoadStatus
 }
 
-// SnapshotPart is one chunk of a Snapshot, with some of its sessions or some of its pages. Every
-// chunk repeats the snapshot's zxid, time, counts and load status.
+// SnapshotPart is one chunk of a Snapshot that is split for transfer or storage. It holds some of
+// the sessions or some of the znodes, and repeats the snapshot's zxid, time, counts and progress in
+// loading a backup.
 type SnapshotPart struct {
-	// Zxid repeats Snapshot.Zxid.
+	// Zxid is the zxid of the last operation in the whole snapshot.
 	Zxid int64
-	// Time repeats Snapshot.Time.
+	// Time is the tree's time in Unix milliseconds.
 	Time int64
-	// NodeCount is the number of keys in Snapshot.Nodes.
+	// NodeCount is the number of znodes in the whole snapshot.
 	NodeCount int
-	// OwnedCount is the number of keys in Snapshot.Owned.
+	// OwnedCount is the number of ephemeral, container and TTL znodes in the whole snapshot.
 	OwnedCount int
 	// Sessions is a subset of Snapshot.Sessions.
 	Sessions map[int64]Session
-	// Nodes holds some pages of Snapshot.Nodes.
+	// Nodes holds this chunk's share of the encoded znodes.
 	Nodes pages.Part
-	// Owned holds some pages of Snapshot.Owned.
+	// Owned holds this chunk's share of the index of ephemeral, container and TTL znodes.
 	Owned pages.Part
-	// LoadStatus repeats Snapshot.LoadStatus.
+	// LoadStatus says how much of a backup the tree had loaded.
 	LoadStatus LoadStatus
 }
 
-// Snapshot implements protocols.StateMachine.
+// Snapshot returns a copy of the tree's znodes and sessions that later changes do not affect.
 func (t *Tree) Snapshot() protocols.Record {
 	return Snapshot{Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(), LoadStatus: t.LoadStatus}
 }
 
-// Restore implements protocols.StateMachine. A nil record resets the tree, and a record that is not
-// a Snapshot causes a panic.
+// Restore replaces the tree's state with a snapshot. A nil record resets the tree, and a record
+// that is not a Snapshot causes a panic.
 func (t *Tree) Restore(snapshot protocols.Record) {
 	if snapshot == nil {
 		snapshot = New().Snapshot()
@@ -67,10 +68,12 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus}
 }
 
-// partHeaderBytes is the maximum encoded size of a SnapshotPart without its sessions and pages.
+// partHeaderBytes is the maximum encoded size of one chunk of a snapshot, not counting the sessions
+// and znodes in it.
 const partHeaderBytes = 80 + maxBackupNameBytes + 20
 
-// SplitSnapshot implements kv.SnapshotSplitter.
+// SplitSnapshot splits a snapshot of the tree into chunks of about size bytes, so that a large tree
+// can be sent in several messages.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	full := snapshot.(Snapshot)
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
@@ -105,7 +108,8 @@ func (s Session) size() int {
 	return size
 }
 
-// JoinSnapshot implements kv.SnapshotSplitter.
+// JoinSnapshot reassembles a snapshot from the chunks that SplitSnapshot returned. It returns an
+// error if they do not form a valid snapshot.
 func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {
 	if len(parts) == 0 {
 		return nil, errors.New("tree: the snapshot has no parts")
@@ -128,10 +132,10 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 	return full, errors.Join(errNodes, errOwned)
 }
 
-// Size implements protocols.Sized.
+// Size returns the approximate size in bytes of the snapshot's znodes.
 func (s Snapshot) Size() int { return s.Nodes.Size() }
 
-// Size implements protocols.Sized.
+// Size returns the approximate memory that the batch's operations use, in bytes.
 func (b Batch) Size() int {
 	bytes := 0
 	for _, entry := range b.Entries {

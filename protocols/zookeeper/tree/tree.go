@@ -15,17 +15,18 @@ type Tree struct {
 	// Zxid is the zxid of the last operation. Every operation gets the next zxid, even if it fails.
 	// Loading a backup makes it jump (see zxidsPerCluster).
 	Zxid int64
-	// Time is the time of the latest Batch in Unix milliseconds. See maxClockSkew.
+	// Time is the time of the latest Batch in Unix milliseconds. It does not go back for small
+	// differences between leaders' clocks.
 	Time int64
-	// Nodes maps the nodeKey of each znode to its packed form.
+	// Nodes holds all znodes, each encoded as a string and keyed by its parent's path and its name.
 	Nodes pages.Map
-	// Owned is the set of the ownedKeys of all ephemeral, container and TTL znodes.
+	// Owned is the index of all ephemeral, container and TTL znodes, keyed by owner and path.
 	Owned pages.Map
 	// Sessions holds the open sessions by ID.
 	Sessions map[int64]Session
 	// LoadStatus says how much of a backup has been loaded.
 	LoadStatus LoadStatus
-	// Marked is the snapshot that the last Mark command took.
+	// Marked is the last snapshot that all replicas took at the same log position for comparison.
 	Marked MarkedSnapshot
 }
 
@@ -55,8 +56,9 @@ func isBuiltin(path string) bool {
 	return path == "/" || path == "/zookeeper" || path == quotaRoot || path == configPath
 }
 
-// Apply implements protocols.StateMachine. It returns Outcomes for a Batch, a LoadStatus for a
-// Load, and nil for a Mark. It ignores other commands.
+// Apply executes a committed command. It returns Outcomes for a Batch of operations, a LoadStatus
+// for a part of a backup, and nil for a Mark, which takes a snapshot for comparing replicas. It
+// ignores other commands.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
@@ -92,7 +94,8 @@ func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
 	return done
 }
 
-// Query implements protocols.StateMachine. Its only query is Probe; clients' reads use Tree.Read.
+// Query answers a read-only command and reports whether it knows the command. It knows only Probe,
+// an empty query that checks the leader; clients' reads use Tree.Read.
 func (t *Tree) Query(command protocols.Command) (protocols.Result, bool) {
 	_, probe := command.(Probe)
 	return nil, probe
@@ -208,8 +211,9 @@ func (c *txn) executeServerOp(o Operation) Result {
 	return Result{Code: SessionExpired} // A client's operation needs a session.
 }
 
-// set stores a value under a key of Tree.Nodes or Tree.Owned, or removes the key if keep is false.
-// During a Multi it records the old value for rollBack.
+// set stores a value under a key in the tree's map of znodes or in its index of owners, or removes
+// the key if keep is false. During a Multi it records the old value, so that the change can be
+// undone.
 func (c *txn) set(of *pages.Map, key, value string, keep bool) {
 	if c.atomic {
 		before, found := of.Get(key)
@@ -251,7 +255,8 @@ func (c *txn) update(path string, n node) {
 	c.large[normalizeRoot(path)] = n
 }
 
-// flush packs and stores the large znodes whose changes update has deferred.
+// flush encodes and stores the large znodes that the operation has changed. Their encoding was
+// deferred because one operation may change them many times.
 func (c *txn) flush() {
 	if len(c.large) == 0 {
 		return
