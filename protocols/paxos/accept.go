@@ -38,7 +38,9 @@ func (n *Node) propose(out *protocols.Effects) (sent bool) {
 	return sent
 }
 
-// lastProposableSlot returns the last slot that the leader may propose now in configuration c.
+// lastProposableSlot returns the last slot that the leader may propose now to the members of
+// configuration c. The limit is set by the window of Alpha slots beyond the applied ones, by the
+// start of the next configuration, and by any maximum length of the log.
 func (n *Node) lastProposableSlot(c *Configuration) uint64 {
 	last := n.Chosen + n.Options.Alpha
 	if later := n.configurationsFrom(c.From)[1:]; len(later) > 0 {
@@ -50,8 +52,9 @@ func (n *Node) lastProposableSlot(c *Configuration) uint64 {
 	return last
 }
 
-// takeBatch returns the values to propose from the slot Proposer.Next up to at most last. It
-// removes them from the inherited votes and from the queue.
+// takeBatch returns the values for the leader's next Accept message, from its next free slot up to
+// at most the slot last. It takes the values that phase 1 reported first, with no-ops for the holes
+// between them, and then queued client commands. The returned values are removed from both lists.
 func (n *Node) takeBatch(last uint64) []protocols.Record {
 	proposer := &n.Proposer
 	var values []protocols.Record
@@ -93,8 +96,8 @@ func sizeOf(value protocols.Record) int {
 	return 0
 }
 
-// proposalReason returns the text of the Proposed note for a value. It is empty for a client's new
-// command.
+// proposalReason returns the text that explains in the trace why value is proposed: it is a no-op,
+// or an earlier leader left its slot open. The text is empty for a client's new command.
 func (proposer *Proposer) proposalReason(value protocols.Record) string {
 	switch _, noop := value.(Noop); {
 	case noop:
@@ -187,8 +190,8 @@ func (n *Node) raisePromise(ballot Ballot) {
 // observeBallot raises HighestSeen to ballot, so that the node's next own ballot is higher.
 func (n *Node) observeBallot(ballot Ballot) { n.HighestSeen = max(n.HighestSeen, ballot) }
 
-// sendWhenDurable sends a promise or an Accepted as soon as all writes queued so far are on disk.
-// The argument values holds the values to which an Accepted refers.
+// sendWhenDurable sends a promise or an Accepted to n.Nodes[to] as soon as all writes queued so far
+// are on disk. For an Accepted, values holds the accepted values, for the trace.
 func (n *Node) sendWhenDurable(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	if n.Storage.Durable < n.Storage.Queued {
 		n.deferMessage(to, message, values)
@@ -198,8 +201,9 @@ func (n *Node) sendWhenDurable(to int, message protocols.Message, values []proto
 	out.Send(n.Nodes[to], message)
 }
 
-// noteDurable emits the Promised or Accepted notes for a message whose content has reached the
-// disk.
+// noteDurable reports to the trace and the checkers that a promise, or the acceptance of values,
+// has reached the disk. The argument message is the Promise, PromisePart or Accepted that is about
+// to be sent.
 func (n *Node) noteDurable(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	switch m := message.(type) {
 	case PromisePart:
@@ -215,7 +219,8 @@ func (n *Node) noteDurable(message protocols.Message, values []protocols.Record,
 	}
 }
 
-// onPersisted handles a completed disk write, and releases the messages that were waiting for it.
+// onPersisted handles the completion of the disk write with the sequence number mark, and sends the
+// messages that were waiting for it.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
 	if !s.Done(mark) {
@@ -238,8 +243,9 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	}
 }
 
-// coalesceAccepted returns the message of held. If that is an Accepted, it is extended by the
-// deferred Accepted messages for the following slots that are ready for the same node.
+// coalesceAccepted returns the message to send for held, a message whose disk write has completed.
+// If that is an Accepted, it is merged with the other Accepted messages that are ready for the same
+// node and cover the following slots.
 func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
 	accepted, ok := held.Message.(Accepted)
 	if !ok {
@@ -284,8 +290,8 @@ func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Ef
 	}
 }
 
-// advanceChosen applies the leader's chosen slots up to the first open slot, announces them, and
-// proposes further values. A leader that is no longer a member steps down.
+// advanceChosen makes the leader apply the chosen slots up to the first undecided one, announce
+// them, and propose further values. A leader that is no longer a member steps down.
 func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	first := n.Chosen + 1
@@ -313,8 +319,8 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 	n.establish(now, out)
 }
 
-// informLearners sends the values chosen from the slot first on to the nodes that are not acceptors
-// of that slot.
+// informLearners sends newly chosen values to the non-voting nodes, which receive no proposals. The
+// argument first is the first slot to send.
 func (n *Node) informLearners(first uint64, out *protocols.Effects) {
 	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(first).Voters &^ bit(n.Position); learners != 0 && first >= n.Log.First {
 		n.broadcast(learners, n.newLearn(first), out)
@@ -327,10 +333,11 @@ func (n *Node) broadcastCommit(out *protocols.Effects) {
 	n.broadcast(n.openSlotVoters(), Commit{Ballot: n.Proposer.Ballot, Chosen: n.Chosen, Lineage: n.Lineage}, out)
 }
 
-// allNodes is the bit set of all positions.
+// allNodes is the bit set that contains every node. Bit i stands for Node.Nodes[i].
 const allNodes = ^uint64(0)
 
-// broadcast sends a message to every node in a bit set of positions, except this node.
+// broadcast sends a message to every node in the bit set receivers, except this node. Bit i stands
+// for n.Nodes[i].
 func (n *Node) broadcast(receivers uint64, message protocols.Message, out *protocols.Effects) {
 	for p, id := range n.Nodes {
 		if p != n.Position && receivers&bit(p) != 0 {
@@ -339,8 +346,8 @@ func (n *Node) broadcast(receivers uint64, message protocols.Message, out *proto
 	}
 }
 
-// resendAccepts proposes open slots again to the acceptors that have not voted for them within a
-// half tick.
+// resendAccepts proposes the undecided slots again to the acceptors that have not voted for them
+// within a half tick.
 func (n *Node) resendAccepts(out *protocols.Effects) {
 	proposer := &n.Proposer
 	for i := range proposer.Open {
@@ -366,7 +373,8 @@ func (n *Node) resendAccepts(out *protocols.Effects) {
 	}
 }
 
-// needsResend reports whether it is time to propose an open slot again to the acceptor at position.
+// needsResend reports whether it is time to send the proposal for an undecided slot again to the
+// acceptor n.Nodes[position]. The argument open holds the votes and the age of that proposal.
 func (n *Node) needsResend(position int, open *OpenSlot, slot uint64) bool {
 	return open.Age > 1 && !open.Chosen && open.Votes&bit(position) == 0 && n.configurationAt(slot).Voters&bit(position) != 0 &&
 		open.Age%resendInterval(sizeOf(n.Log.entryAt(slot).Value)) == 0
@@ -380,8 +388,8 @@ func (n *Node) needsResend(position int, open *OpenSlot, slot uint64) bool {
 // given the time it needs.
 
 const (
-	// maxOpenBytes is the total size of the values in open slots at which the leader stops
-	// proposing.
+	// maxOpenBytes limits the total size of the values that are proposed but not yet applied. At
+	// this size the leader stops proposing.
 	maxOpenBytes = 16 << 20
 	// minBytesPerHalfTick is the throughput that disks and links are assumed to reach in the worst
 	// case.
@@ -406,7 +414,7 @@ func (n *Node) shouldForward(w *PendingWrite) bool {
 	return w.Client != 0 && (w.Age%pause == 0 || pause > 1 && w.ForwardedTo != n.Leader)
 }
 
-// openBytes returns the total size of the values that this node's log holds for open slots.
+// openBytes returns the total size of the values that this node has accepted but not yet applied.
 func (n *Node) openBytes() (bytes int) {
 	for slot := max(n.Chosen+1, n.Log.First); slot < n.Log.nextSlot(); slot++ {
 		if e := n.Log.entryAt(slot); e != nil {
@@ -416,14 +424,16 @@ func (n *Node) openBytes() (bytes int) {
 	return bytes
 }
 
-// stageTimeout returns the number of half ticks that a stage of an attempt to lead may last. It
-// grows with the size of the open values.
+// stageTimeout returns how many half ticks a candidate may spend on one stage of becoming the
+// leader (pre-vote, phase 1, or finishing earlier leaders' slots). It grows with the size of the
+// values that are accepted but not yet applied.
 func (n *Node) stageTimeout() uint64 {
 	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }
 
-// onValueApplied subtracts an applied value from OpenBytes. If the value is large, the timeout of
-// the current stage starts again.
+// onValueApplied subtracts an applied value from the leader's count of bytes in flight. If the
+// value is large, a leader that is still finishing earlier leaders' slots gets its full timeout
+// again.
 func (n *Node) onValueApplied(value protocols.Record) {
 	proposer := &n.Proposer
 	bytes := sizeOf(value)

@@ -86,7 +86,8 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	n.proposeIfLeader(out)
 }
 
-// outOfSlots reports whether the final slot has been chosen.
+// outOfSlots reports whether the log has a fixed number of slots, as in single-decree Paxos, and
+// all of them are chosen.
 func (n *Node) outOfSlots() bool { return n.Options.MaxSlot > 0 && n.Chosen >= n.Options.MaxSlot }
 
 // isPending reports whether the request is already among the node's pending writes.
@@ -111,8 +112,9 @@ func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 	return w
 }
 
-// submit queues a pending write if this node leads, and otherwise forwards it to the leader. With
-// proposers=all the node starts a ballot of its own instead of forwarding.
+// submit queues a client's write for proposal if this node leads, and otherwise forwards it to the
+// leader. If all nodes are configured to propose (proposers=all), the node starts a ballot of its
+// own instead of forwarding.
 func (n *Node) submit(now time.Duration, w *PendingWrite, out *protocols.Effects) {
 	switch {
 	case w.ReplyAfter > 0:
@@ -216,8 +218,8 @@ func (n *Node) replyToWrite(c *Command, result protocols.Result, fresh bool, out
 	}
 }
 
-// finishWrites replies to membership changes that have come into force, and refuses commands for
-// which no slot is left.
+// finishWrites replies to the clients whose membership changes have come into force. If the log has
+// a fixed number of slots and is full, it also refuses the other waiting commands.
 func (n *Node) finishWrites(out *protocols.Effects) {
 	n.Writes = slices.DeleteFunc(n.Writes, func(w PendingWrite) bool {
 		switch {

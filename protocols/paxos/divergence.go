@@ -26,8 +26,9 @@ func (n *Node) lineageAt(slot uint64) protocols.Nonce {
 	return 0
 }
 
-// detectDivergence reports whether this node's log up to slot differs from the log of the node at
-// position from. If so, it requests that node's snapshot.
+// detectDivergence reports whether this node's log up to slot differs from that of n.Nodes[from],
+// whose checksum for those slots is lineage. That can happen only after a disk was rolled back. If
+// the logs differ, it requests the other node's snapshot.
 func (n *Node) detectDivergence(from int, slot uint64, lineage protocols.Nonce, out *protocols.Effects) bool {
 	if own := n.lineageAt(slot); own == lineage || own == 0 || lineage == 0 {
 		return false
@@ -40,16 +41,16 @@ func (n *Node) detectDivergence(from int, slot uint64, lineage protocols.Nonce, 
 	return true
 }
 
-// shouldHandle reports whether the node processes a message. A node with a diverged log processes
-// only the parts of the snapshot that will replace the log.
+// shouldHandle reports whether the node processes a message. A node whose log was found to conflict
+// with a peer's processes only the parts of the snapshot that will replace that log.
 func (n *Node) shouldHandle(e protocols.Received) bool {
 	_, part := e.Message.(SnapshotPart)
 	return n.DivergedFrom == 0 || part && e.From == n.DivergedFrom
 }
 
-// divergedOnTick repeats the request for the snapshot that replaces a diverged log. After an
-// election timeout without progress the node resumes with its old log, and will detect the
-// divergence again.
+// divergedOnTick runs every half tick on a node whose log was found to conflict with a peer's. It
+// repeats the request for that peer's snapshot. After an election timeout without progress the node
+// resumes with its old log, and will detect the conflict again.
 func (n *Node) divergedOnTick(out *protocols.Effects) {
 	r := &n.Incoming
 	r.Age++
@@ -63,8 +64,9 @@ func (n *Node) divergedOnTick(out *protocols.Effects) {
 	}
 }
 
-// rejoin ends a divergence after a snapshot was restored. It rewrites the votes for the slots after
-// the snapshot, because the old records on disk claim that some of those slots are chosen.
+// rejoin returns a node to normal operation after a peer's snapshot has replaced its conflicting
+// log. It rewrites the votes for the slots after the snapshot, because the old records on disk
+// claim that some of those slots are chosen.
 func (n *Node) rejoin() {
 	first, entries := n.Log.First, n.Log.Entries
 	if first > n.Chosen+1 {

@@ -28,8 +28,8 @@ func (n *Node) attemptTimeout() uint64 {
 	return n.Options.ElectionTimeout << (max(min(n.FailedAttempts, maxBackoffDoublings), enough) - enough)
 }
 
-// follow makes the node at position from the leader. The caller has checked that its ballot is not
-// lower than the promised ballot.
+// follow makes this node treat n.Nodes[from] as the leader, and restarts the election timeout. The
+// caller has checked that the leader's ballot is not lower than the promised ballot.
 func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
 	if n.Proposer.Stage == PreVoting || n.Proposer.Stage != 0 && n.Proposer.Ballot < ballot {
 		n.stepDown("heard another leader", out)
@@ -73,8 +73,8 @@ func (n *Node) stepDown(reason string, out *protocols.Effects) {
 	n.Proposer = Proposer{}
 }
 
-// transferLeadership handles an operator's request to hand over to the member to, or to any member
-// if to is 0.
+// transferLeadership handles an operator's request e to transfer leadership, and answers it. The
+// argument to names the new leader, or is 0 for any member.
 func (n *Node) transferLeadership(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case !n.isLeader():
@@ -89,9 +89,10 @@ func (n *Node) transferLeadership(e protocols.Requested, to protocols.NodeID, ou
 	}
 }
 
-// handOver sends Handover to the member to or, if to is 0, to the member heard most recently. It
-// returns false if no such member is responsive. The successor runs phase 1 like any candidate. If
-// the message is lost, the others hold an election.
+// handOver asks another member to take over as the leader. The argument to names that member; if it
+// is 0, the member heard most recently is chosen. It returns false if no such member is responsive.
+// The successor runs phase 1 like any candidate. If the message is lost, the others hold an
+// election.
 func (n *Node) handOver(to protocols.NodeID, out *protocols.Effects) bool {
 	proposer, best := &n.Proposer, -1
 	for p, id := range n.Nodes {
@@ -234,9 +235,9 @@ func (n *Node) sendPreVotes(out *protocols.Effects) {
 	n.broadcast(allNodes&^n.Proposer.Responders, PreVote{Ballot: n.Proposer.Ballot}, out)
 }
 
-// prepareIfPreVoteWon starts phase 1 if a quorum has granted the pre-vote. A member whose disk has
-// no vote never starts phase 1, because it may have used the ballot with its lost disk. It runs the
-// pre-vote only to learn whether a quorum is possible.
+// prepareIfPreVoteWon starts phase 1 if a quorum has granted the pre-vote. A member whose disk was
+// replaced and that is not yet readmitted never starts phase 1, because it may have used the same
+// ballot before it lost its disk. It runs the pre-vote only to learn whether a quorum is possible.
 func (n *Node) prepareIfPreVoteWon(now time.Duration, out *protocols.Effects) {
 	if n.isAcceptor(n.Chosen+1) && n.hasPhase1Quorum(n.configurationAt(n.Chosen+1)) {
 		n.prepare(now, out)

@@ -28,8 +28,8 @@ func (o *Options) electionTimeout() time.Duration {
 	return time.Duration(o.ElectionTimeout) * o.Tick / 2
 }
 
-// commitTimeout is how long a leader waits for the next slot to be chosen. A vote may have to wait
-// for the fsync before its own, and for a retransmission.
+// commitTimeout returns how long a leader waits for the next slot to be chosen before it steps
+// down. It allows for a vote to wait for an earlier fsync, and for a retransmission.
 func (o *Options) commitTimeout() time.Duration {
 	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
 }
@@ -38,15 +38,15 @@ func (o *Options) commitTimeout() time.Duration {
 // election timers of the other nodes have fired.
 func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
 
-// setElectionTimer sets the election timer to a random delay of up to longest, plus the backoff of
-// a node that gives way to other candidates.
+// setElectionTimer sets the election timer to a random delay between 0 and the argument longest. A
+// node that has recently failed as a leader waits an extra time, so that other candidates go first.
 func (n *Node) setElectionTimer(longest time.Duration, out *protocols.Effects) {
 	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
 	out.SetTimer(protocols.Timer{Name: timerElection}, backoff, backoff+longest)
 }
 
 // checkHealth makes the node step down if its disk has stalled, or if it leads and gets no value
-// chosen in time. It runs at the end of every step.
+// chosen in time. It runs after every event that the node handles.
 func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if n.DiskHealth.Check(now, n.Storage.Writing, grayfailure.StallTimeout(n.Options.electionTimeout()), out) {
 		n.stepDown("an fsync has not returned in time", out)
@@ -64,8 +64,8 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 }
 
 // stepDownWithoutQuorum ends an attempt to lead, or a leadership, that has timed out. The node
-// backs off from later elections only if it was waiting for promises, votes or the echo of its
-// padding.
+// delays its later candidacies only if it was waiting for promises, for votes, or for replies to
+// the oversized heartbeats that test its links.
 func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	proposer := &n.Proposer
 	switch {
@@ -85,17 +85,19 @@ func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	n.stepDown(reason, out)
 }
 
-// ignoresPromise reports whether a promise would again make the attempt wait for slots that its
-// sender failed to deliver.
+// ignoresPromise reports whether a candidate should disregard the promise of n.Nodes[from], which
+// says that the slots up to chosen are decided. It should if it lacks some of those slots and the
+// same node failed to deliver them in an earlier attempt, because it would wait in vain again.
 func (n *Node) ignoresPromise(from int, chosen uint64) bool {
 	return n.IgnoredPromisers&bit(from) != 0 && chosen > n.Chosen
 }
 
-// ForwardedWrites implements protocols.StarvationReporter.
+// ForwardedWrites returns the detector that notices when the writes that this node forwards to the
+// leader keep getting lost.
 func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
-// watchForwardedWrites tells the starvation detector the size of the largest write that this
-// follower has forwarded and not yet applied. It runs every half tick.
+// watchForwardedWrites passes the size of the largest write that this follower has forwarded and
+// not yet applied to the detector of lost writes. It runs every half tick.
 func (n *Node) watchForwardedWrites() {
 	if n.Leader == 0 || n.Leader == n.Self {
 		return
@@ -115,8 +117,9 @@ func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout)
 }
 
-// probeLargeMessages begins to pad heartbeats if a reply reports lost writes, and stops when a
-// quorum has echoed the padding.
+// probeLargeMessages lets the leader test whether large messages get through. If the follower's
+// reply m reports lost writes, the leader begins to pad its heartbeats to their size. It stops once
+// a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
 	switch proposer := &n.Proposer; {
 	case proposer.Padding == "" && m.StarvedBytes > 0:

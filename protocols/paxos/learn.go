@@ -12,7 +12,7 @@ import (
 // the leader reports as chosen: a leader proposes one value per slot. For every other slot
 // it asks what was chosen. All nodes are learners, members or not.
 
-// CatchUp is a node's outstanding LearnRequest.
+// CatchUp tracks a lagging node's unanswered request for the chosen values that it lacks.
 type CatchUp struct {
 	// From is the first requested slot, or 0 if no request is outstanding.
 	From uint64
@@ -49,8 +49,8 @@ func (n *Node) learnCommit(from int, m Commit, out *protocols.Effects) {
 	}
 }
 
-// requestChosen asks the node at position from for the chosen slots that this node lacks, unless
-// such a request or a snapshot transfer is in progress.
+// requestChosen asks n.Nodes[from] for the chosen slots that this node lacks, unless such a request
+// or a snapshot transfer is in progress.
 func (n *Node) requestChosen(from int, out *protocols.Effects) {
 	if c := &n.CatchUp; c.From != n.Chosen+1 && !n.isFetchingSnapshot() {
 		*c = CatchUp{From: n.Chosen + 1}
@@ -58,7 +58,8 @@ func (n *Node) requestChosen(from int, out *protocols.Effects) {
 	}
 }
 
-// resetCatchUp forgets the outstanding LearnRequest, so that requestChosen sends a new one.
+// resetCatchUp forgets the unanswered request for missing chosen values, so that a new one may be
+// sent.
 func (n *Node) resetCatchUp() { n.CatchUp = CatchUp{} }
 
 // learnerOnTick times out requests for chosen slots and for snapshot parts. It runs every half
@@ -93,8 +94,8 @@ func (m LearnRequest) handle(n *Node, _ time.Duration, from int, out *protocols.
 // lagging node must receive slots faster than new ones are chosen, or it never catches up.
 const minLearnBatch = 64
 
-// newLearn returns a Learn message with the chosen values from the slot first on, which must be in
-// the log.
+// newLearn returns a message that carries one batch of chosen values to a lagging node. The
+// argument first is the first slot to send, and must still be in the log.
 func (n *Node) newLearn(first uint64) Learn {
 	m := Learn{First: first, Chosen: n.Chosen, Lineage: n.lineageAt(first - 1)}
 	maxValues := max(n.Options.MaxBatchSize, minLearnBatch)

@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Configuration lists the voters for the slots from From up to the next configuration.
+// Configuration lists the acceptors that vote on a range of slots. The range begins at the slot
+// From, and ends where the next configuration begins.
 type Configuration struct {
 	// From is the first slot on which this configuration votes.
 	From uint64
@@ -15,7 +16,7 @@ type Configuration struct {
 	DecidedIn uint64
 	// Members are the acceptors, in increasing order of node ID.
 	Members []Member
-	// Voters is the bit set of the members' positions in Node.Nodes.
+	// Voters holds the same members as a bit set. Bit i stands for Node.Nodes[i].
 	Voters uint64
 }
 
@@ -29,11 +30,12 @@ type Member struct {
 	Disk uint64
 }
 
-// bit returns the bit set that contains only the given position in Node.Nodes.
+// bit returns the bit set that contains only the node with the given index in Node.Nodes.
 func bit(position int) uint64 { return 1 << uint(position) }
 
-// newConfiguration returns a configuration of the given members, each with the disk recorded in
-// n.Disks. It votes from the slot from on, and was decided in the slot decided.
+// newConfiguration returns a configuration of the given members, each with the disk that was last
+// admitted for it. The argument from is the first slot on which it votes, and decided is the slot
+// of the command that created it.
 func (n *Node) newConfiguration(from, decided uint64, members []protocols.NodeID) Configuration {
 	c := Configuration{From: from, DecidedIn: decided}
 	for _, id := range members {
@@ -60,7 +62,8 @@ func (c *Configuration) hasAcceptor(id protocols.NodeID, disk uint64) bool {
 }
 
 // configurationsFrom returns the configuration that votes on a slot, followed by the later ones.
-// The result is certain for slots up to Chosen+Alpha, and a guess beyond.
+// The result is certain only for slots at most Alpha beyond the last applied one, because a
+// membership change takes effect Alpha slots after its own.
 func (n *Node) configurationsFrom(slot uint64) []Configuration {
 	i := len(n.Configurations) - 1
 	for i > 0 && n.Configurations[i].From > slot {
@@ -107,13 +110,14 @@ func (n *Node) isAcceptor(slot uint64) bool {
 	return n.configurationAt(slot).hasAcceptor(n.Self, n.Incarnation.Disk)
 }
 
-// Repaired implements protocols.Repairable.
+// Repaired reports whether the node has fully recovered from any loss of or damage to its disk: no
+// lost vote concerns an undecided slot, and the cluster has accepted its current disk.
 func (n *Node) Repaired() bool {
 	return n.openLostVotes() == VoteBound{} && n.Disks[n.Position] == n.Incarnation.Disk && (n.isAcceptor(n.Chosen+1) || !n.isMember(n.Position, n.Chosen+1))
 }
 
-// isMember reports whether the node at position belongs to the configuration of a slot, with any
-// disk.
+// isMember reports whether n.Nodes[position] belongs to the configuration of a slot, even if it has
+// no vote because its disk was replaced.
 func (n *Node) isMember(position int, slot uint64) bool {
 	return n.configurationAt(slot).Voters&bit(position) != 0
 }
@@ -153,7 +157,8 @@ type Readmission struct {
 	Disk uint64
 }
 
-// reconfigure sets the members, starting Alpha slots after the one just applied.
+// reconfigure executes a chosen membership change. The new members vote from Alpha slots after the
+// slot just applied.
 func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
 	if n.votersOrHalt(members, out) == 0 || !n.isValidMembership(members) {
 		return // A leader never proposes an invalid membership.
@@ -166,8 +171,9 @@ func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// votersOrHalt returns the bit set of the members' positions. If a member is unknown, it halts the
-// node and returns 0, because the node could neither reach that member nor count its votes.
+// votersOrHalt returns members as a bit set in which bit i stands for n.Nodes[i]. If a member is
+// not in n.Nodes, it halts this node and returns 0, because this node could neither reach that
+// member nor count its votes.
 func (n *Node) votersOrHalt(members []protocols.NodeID, out *protocols.Effects) (voters uint64) {
 	for _, id := range members {
 		position, known := n.positionOf(id)
@@ -185,12 +191,14 @@ func (n *Node) votersOrHalt(members []protocols.NodeID, out *protocols.Effects) 
 // c.
 func (n *Node) hasReached(c *Configuration) bool { return c.DecidedIn == 0 || n.Chosen+1 >= c.From }
 
-// noteConfiguration emits the MembershipChanged note for configuration c.
+// noteConfiguration reports to the trace and the checkers that c is a configuration of the cluster,
+// with its members and its first slot.
 func (n *Node) noteConfiguration(c *Configuration, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Term: c.DecidedIn, Slot: c.From, Value: protocols.Reconfigure{Members: c.nodeIDs()}})
 }
 
-// readmit applies a Readmission, which lets a node vote with its new disk Alpha slots later.
+// readmit executes a chosen command that gives a node whose disk was replaced its vote back. Like
+// any membership change, it takes effect Alpha slots later.
 func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 	position, known := n.positionOf(r.Node)
 	if !known || n.Disks[position] == r.Disk {
@@ -202,8 +210,8 @@ func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 	}
 }
 
-// proposeReadmissions proposes a Readmission for every node that answers heartbeats with a disk
-// other than its voting disk.
+// proposeReadmissions makes the leader propose to give the vote back to each node whose heartbeat
+// replies show that its disk was replaced.
 func (n *Node) proposeReadmissions(out *protocols.Effects) {
 	proposer := &n.Proposer
 	if !n.isLeader() {
@@ -218,7 +226,8 @@ func (n *Node) proposeReadmissions(out *protocols.Effects) {
 	n.propose(out)
 }
 
-// isProposing reports whether the leader has a value in its queue or in an open slot.
+// isProposing reports whether the leader has already queued the given value, or has proposed it and
+// not yet applied it.
 func (n *Node) isProposing(value protocols.Record) bool {
 	for slot := n.Chosen + 1; slot < n.Proposer.Next; slot++ {
 		if n.Log.entryAt(slot).Value == value {

@@ -17,12 +17,13 @@ type Vote struct {
 	Slot uint64
 	// Ballot is the ballot in which the value was accepted.
 	Ballot Ballot
-	// Value is a Command, a Noop or a Readmission. It is an interface so
-	// that one copy serves the log, the disk, all peers and all notes.
+	// Value is a Command, a Noop or a Readmission. It is an interface so that the log, the disk and
+	// the messages to all peers share one copy.
 	Value protocols.Record
 	// Chosen is the slot up to which the acceptor's log is known to hold chosen values.
 	Chosen uint64
-	// EarlierVotes bounds all votes that the acceptor wrote before this one.
+	// EarlierVotes is an upper bound on the slots and ballots of all votes that the acceptor wrote
+	// before this one. If an earlier record is damaged, it tells what that record may have held.
 	EarlierVotes VoteBound
 }
 
@@ -34,15 +35,17 @@ type Command struct {
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command
-	// Nonce identifies the attempt to lead in which the command was first proposed; see
+	// Nonce is the clock reading at which the leader that first proposed the command began its
+	// ballot. Checksums of these values reveal logs that differ after a disk rollback; see
 	// divergence.go.
 	Nonce protocols.Nonce
 }
 
-// Origin implements protocols.ClientRequest.
+// Origin returns the client that sent the command, and the client's sequence number for that
+// request.
 func (c Command) Origin() (protocols.ClientID, uint64) { return c.Client, c.Request }
 
-// ClientCommand implements protocols.CommandCarrier.
+// ClientCommand returns the command to apply to the state machine.
 func (c Command) ClientCommand() protocols.Command { return c.Command }
 
 // Noop is a value that does nothing: it fills a slot that would stay a hole.
@@ -66,12 +69,14 @@ type Prepare struct {
 type Promise struct {
 	// Ballot is the promised ballot.
 	Ballot Ballot
-	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
+	// disk was replaced counts as a different acceptor.
 	Disk uint64
 	// Chosen is the slot up to which all slots are chosen, even if the sender has compacted them.
 	// The receiver must learn those slots and must not propose in them.
 	Chosen uint64
-	// LostVotes bounds the votes that the sender may have lost to disk damage.
+	// LostVotes is an upper bound on the slots and ballots of the votes that the sender may have
+	// lost to disk damage.
 	LostVotes VoteBound
 	// Accepted are the sender's votes for the slots after Chosen.
 	Accepted []Vote
@@ -81,11 +86,13 @@ type Promise struct {
 type PromisePart struct {
 	// Ballot is the promised ballot.
 	Ballot Ballot
-	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
+	// disk was replaced counts as a different acceptor.
 	Disk uint64
 	// Chosen is the slot up to which the sender knows all slots to be chosen.
 	Chosen uint64
-	// LostVotes bounds the votes that the sender may have lost to disk damage.
+	// LostVotes is an upper bound on the slots and ballots of the votes that the sender may have
+	// lost to disk damage.
 	LostVotes VoteBound
 	// First is the first slot that this part covers.
 	First uint64
@@ -116,7 +123,8 @@ type Accept struct {
 	Values []protocols.Record
 	// Chosen is the slot up to which the leader knows all slots to be chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen; see divergence.go.
+	// Lineage is the checksum of the leader's log up to Chosen. It reveals logs that differ after a
+	// disk rollback; see divergence.go.
 	Lineage protocols.Nonce
 }
 
@@ -125,7 +133,8 @@ type Accept struct {
 type Accepted struct {
 	// Ballot is the ballot in which the values were proposed.
 	Ballot Ballot
-	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
+	// disk was replaced counts as a different acceptor.
 	Disk uint64
 	// First is the first accepted slot.
 	First uint64
@@ -139,7 +148,8 @@ type Commit struct {
 	Ballot Ballot
 	// Chosen is the slot up to which all slots are chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen; see divergence.go.
+	// Lineage is the checksum of the leader's log up to Chosen. It reveals logs that differ after a
+	// disk rollback; see divergence.go.
 	Lineage protocols.Nonce
 }
 
@@ -151,7 +161,8 @@ type Heartbeat struct {
 	Round uint64
 	// Chosen is the slot up to which all slots are chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen; see divergence.go.
+	// Lineage is the checksum of the leader's log up to Chosen. It reveals logs that differ after a
+	// disk rollback; see divergence.go.
 	Lineage protocols.Nonce
 	// Padding is empty unless the leader tests whether large messages arrive (gray_failure.go).
 	Padding grayfailure.Padding
@@ -164,14 +175,17 @@ type HeartbeatReply struct {
 	Ballot Ballot
 	// Round is the round of the Heartbeat.
 	Round uint64
-	// LastLostSlot is the last open slot for which the sender may have lost a vote, or 0.
+	// LastLostSlot is the last undecided slot for which the sender may have lost a vote to disk
+	// damage, or 0.
 	LastLostSlot uint64
-	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
+	// disk was replaced counts as a different acceptor.
 	Disk uint64
 	// StarvedBytes is the size from which on the writes that the sender forwards to this leader
 	// are lost, or 0 if it has no such loss to report.
 	StarvedBytes int
-	// Padding echoes the padding of the Heartbeat.
+	// Padding echoes the filler in the Heartbeat, with which the leader tests whether large
+	// messages get through. It is usually empty.
 	Padding grayfailure.Padding
 }
 
@@ -185,7 +199,8 @@ type PreVote struct {
 type PreVoteReply struct {
 	// Ballot is the ballot of the PreVote.
 	Ballot Ballot
-	// Disk is the serial number of the sender's disk, which identifies the acceptor.
+	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
+	// disk was replaced counts as a different acceptor.
 	Disk uint64
 	// Granted is true if the sender has no leader and would promise the ballot.
 	Granted bool
@@ -205,7 +220,8 @@ type LearnRequest struct {
 type Learn struct {
 	// First is the slot of Values[0].
 	First uint64
-	// Lineage is the checksum of the sender's log before First; see divergence.go.
+	// Lineage is the checksum of the sender's log before First. It reveals logs that differ after a
+	// disk rollback; see divergence.go.
 	Lineage protocols.Nonce
 	// Ballots holds the ballot of each value.
 	Ballots []Ballot
@@ -227,17 +243,20 @@ type SnapshotRequest struct {
 type SnapshotPart struct {
 	// Slot is the last slot that the snapshot covers.
 	Slot uint64
-	// Lineage is the checksum of the log up to Slot; see divergence.go.
+	// Lineage is the checksum of the log up to Slot. It reveals logs that differ after a disk
+	// rollback; see divergence.go.
 	Lineage protocols.Nonce
 	// Chunk is a piece of the encoded state machine and sessions.
 	Chunk kv.Chunk
-	// Configurations is Snapshot.Configurations. Only the last part carries it.
+	// Configurations lists the sets of acceptors known at the snapshot's slot, in slot order. Only
+	// the last part of the snapshot carries it.
 	Configurations []Configuration
-	// Disks is Snapshot.Disks. Only the last part carries it.
+	// Disks lists the nodes that were readmitted after a disk replacement, each with its new disk.
+	// Only the last part of the snapshot carries it.
 	Disks []Member
 }
 
-// SnapshotChunk implements kv.ChunkCarrier.
+// SnapshotChunk returns the piece of the snapshot that the message carries.
 func (m SnapshotPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // Forward carries a client's command from a follower to the leader.
@@ -245,7 +264,8 @@ type Forward Command
 
 // ReadIndex asks the leader which slot the sender must apply before it answers its pending reads.
 type ReadIndex struct {
-	// Incarnation is the sender's incarnation. Read numbers start again at 1 after a restart.
+	// Incarnation identifies the sender's current run since a restart. It is needed because read
+	// numbers start again at 1 after a restart.
 	Incarnation Incarnation
 	// Number is the number of the last read that the request covers.
 	Number uint64
@@ -253,9 +273,11 @@ type ReadIndex struct {
 
 // ReadIndexReply is the leader's reply to a ReadIndex.
 type ReadIndexReply struct {
-	// Incarnation is copied from the request.
+	// Incarnation is copied from the request, so that the receiver can ignore a reply to a request
+	// from before its last restart.
 	Incarnation Incarnation
-	// Number is copied from the request.
+	// Number is copied from the request. It is the sequence number of the last read that the reply
+	// covers.
 	Number uint64
 	// Index is the slot that the receiver must apply before it answers the reads.
 	Index uint64
@@ -270,9 +292,11 @@ type Meta struct {
 	Disk uint64
 	// Boots is the number of times that the node has started with this disk.
 	Boots uint32
-	// VoteLimit bounds all votes on the disk, and the slot of the snapshot.
+	// VoteLimit is an upper bound on the slots and ballots of all votes on the disk, and on the
+	// slot of the snapshot. It tells what a damaged last record may have held.
 	VoteLimit VoteBound
-	// LostVotes bounds the votes that may be missing because records were damaged.
+	// LostVotes is an upper bound on the slots and ballots of the votes that may be missing because
+	// records were damaged.
 	LostVotes VoteBound
 	// DurableChosen is the slot up to which the values in the log on disk are chosen.
 	DurableChosen uint64
@@ -291,28 +315,32 @@ func (b VoteBound) union(other VoteBound) VoteBound {
 	return VoteBound{Slot: max(b.Slot, other.Slot), Ballot: max(b.Ballot, other.Ballot)}
 }
 
-// CheckDurable implements protocols.DurableClaim. A candidate must have its own promise of a ballot
-// on disk before it uses the ballot.
+// CheckDurable verifies that the candidate had its own promise of the ballot on disk before it sent
+// this message. It describes what is missing, or returns the zero message.
 func (m Prepare) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkPromiseDurable(durable, m.Ballot)
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable verifies that the sender had the promise and the reported votes on disk before it
+// sent this message. It describes what is missing, or returns the zero message.
 func (m Promise) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable verifies that the sender had the promise and the reported votes on disk before it
+// sent this message. It describes what is missing, or returns the zero message.
 func (m PromisePart) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable verifies that the candidate had its own promise of the ballot on disk before it sent
+// this message. It describes what is missing, or returns the zero message.
 func (m ContinuePrepare) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkPromiseDurable(durable, m.Ballot)
 }
 
-// CheckDurable implements protocols.DurableClaim.
+// CheckDurable verifies that the sender had its votes for all the acknowledged slots on disk before
+// it sent this message. It describes what is missing, or returns the zero message.
 func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	for slot := m.First; slot <= m.Last; slot++ {
 		if missing := checkVoteDurable(durable, slot, m.Ballot); !missing.IsZero() {
@@ -363,11 +391,14 @@ func checkVoteDurable(durable protocols.Disk, slot uint64, ballot Ballot) i18n.M
 // promise of the ballot to disk before it sends Prepare.
 type Ballot = protocols.Ballot
 
-// IsAdvisory implements protocols.Advisory. Pre-votes only stabilize elections.
+// IsAdvisory is a marker method. It tells the model checker that pre-votes affect only liveness, so
+// that fewer delivery orders need exploring.
 func (PreVote) IsAdvisory() {}
 
-// IsAdvisory implements protocols.Advisory. Pre-votes only stabilize elections.
+// IsAdvisory is a marker method. It tells the model checker that replies to pre-votes affect only
+// liveness, so that fewer delivery orders need exploring.
 func (PreVoteReply) IsAdvisory() {}
 
-// IsAdvisory implements protocols.Advisory. A Reject only ends a hopeless attempt to lead sooner.
+// IsAdvisory is a marker method. It tells the model checker that a Reject affects only liveness, so
+// that fewer delivery orders need exploring. A Reject only ends a hopeless attempt to lead sooner.
 func (Reject) IsAdvisory() {}

@@ -11,7 +11,7 @@ import (
 // mutantList lists the deliberately buggy variants of Paxos (see package mutant).
 type mutantList struct{}
 
-// Mutants returns the mutants of Paxos.
+// Mutants returns the known bugs that can be planted in Paxos to test that the checkers find them.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
 // mutants are the known Paxos bugs that the checkers must detect.
@@ -210,7 +210,7 @@ check: {from: 5100ms, clients: 2, timers: 1}
 	},
 }
 
-// forgetPromises is a mutation that writes only the node's own ballots to disk, and not its
+// forgetPromises is a planted bug that writes only the node's own ballots to disk, and not its
 // promises to other nodes.
 func forgetPromises(n *Node, s mutant.Step) {
 	own := &s.Numbers[0] // the last ballot of its own that the node has on its disk
@@ -226,7 +226,7 @@ func forgetPromises(n *Node, s mutant.Step) {
 	})
 }
 
-// acceptWithoutPromising is a mutation in which an Accept does not raise the acceptor's promised
+// acceptWithoutPromising is a planted bug in which an Accept does not raise the acceptor's promised
 // ballot.
 func acceptWithoutPromising(n *Node, s mutant.Step) {
 	promised := n.Promised
@@ -237,7 +237,7 @@ func acceptWithoutPromising(n *Node, s mutant.Step) {
 	mutant.RewriteMeta(effects, func(meta *Meta) { meta.Promised = min(meta.Promised, n.Promised) })
 }
 
-// fillHoles is a mutation in which a learner treats the chosen slots that it lacks as no-ops.
+// fillHoles is a planted bug in which a learner treats the chosen slots that it lacks as no-ops.
 func fillHoles(n *Node, event protocols.Event) protocols.Event {
 	partial, _ := mutant.ReceivedMessage[Commit](event)
 	if beat, ok := mutant.ReceivedMessage[Heartbeat](event); ok {
@@ -252,7 +252,7 @@ func fillHoles(n *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// invertVoteBallots is a mutation that inverts the ballots of a promise's votes, so that the
+// invertVoteBallots is a planted bug that inverts the ballots of a promise's votes, so that the
 // candidate adopts the vote with the lowest ballot.
 func invertVoteBallots(p *Promise) {
 	p.Accepted = slices.Clone(p.Accepted)
@@ -261,14 +261,16 @@ func invertVoteBallots(p *Promise) {
 	}
 }
 
-// shrinkQuorums is a mutation that makes half of the nodes, rounded down, a quorum in both phases.
+// shrinkQuorums is a planted bug that makes half of the nodes, rounded down, a quorum in both
+// phases.
 func shrinkQuorums(n *Node) {
 	n.Options.Q1 = max(1, len(n.Nodes)/2)
 	n.Options.Q2 = n.Options.Q1
 }
 
-// shareBallots omits the node from the ballots that are sent and reported, and treats an
-// answer to any ballot with the same number as an answer to the node's own.
+// shareBallots is a planted bug that makes ballots non-unique. It omits the node ID from the
+// ballots that are sent and reported, and treats an answer to any ballot with the same counter as
+// an answer to the node's own.
 func shareBallots(n *Node, s mutant.Step) {
 	own := func(b *Ballot) {
 		if *b == withoutProposer(n.Proposer.Ballot) {
@@ -295,8 +297,8 @@ func shareBallots(n *Node, s mutant.Step) {
 // withoutProposer returns the ballot b with the node ID cleared, so that only its counter remains.
 func withoutProposer(b Ballot) Ballot { return b &^ 0xffff }
 
-// assumePromises assumes that the members of a future configuration have promised, and does
-// not ask them.
+// assumePromises is a planted bug in which a leader assumes that the members of a future
+// configuration have promised its ballot, and does not ask them.
 func assumePromises(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Recovering || len(n.Configurations) < 2 {
@@ -315,15 +317,16 @@ func assumePromises(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// forgetGrants is a mutation in which a restarted node promises ballots without waiting for its
-// earlier lease to expire.
+// forgetGrants is a planted bug in which a restarted node promises ballots without waiting for the
+// lease that it granted before the restart to expire.
 func forgetGrants(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if _, recovered := event.(protocols.Recovered); recovered {
 		n.Lease = LeaseGrant{}
 	}
 }
 
-// overrideGrant makes a candidate treat a lease it has granted as granted to itself.
+// overrideGrant is a planted bug in which a candidate ignores the lease that it has granted to the
+// current leader, by treating it as granted to itself.
 func overrideGrant(n *Node, event protocols.Event) protocols.Event {
 	e, _ := event.(protocols.TimerFired)
 	if e.Timer.Name == timerElection || n.Proposer.Stage == PreVoting {
@@ -332,14 +335,14 @@ func overrideGrant(n *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// reuseIndex is a mutation that also uses a read index for reads that arrived after the index was
-// requested.
+// reuseIndex is a planted bug that also uses a read index for reads that arrived after the index
+// was requested.
 func reuseIndex(n *Node, event protocols.Event) protocols.Event {
 	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.LastRead })
 }
 
-// endSession is a mutation in which the leader ends the oldest session on every tick, without going
-// through the log.
+// endSession is a planted bug in which the leader ends the oldest session on every tick, without
+// going through the log.
 func endSession(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if e, _ := event.(protocols.TimerFired); e.Timer.Name == timerTick && n.isLeader() && len(n.Sessions.Open) > 0 {
 		n.Sessions.Open = n.Sessions.Open[1:]

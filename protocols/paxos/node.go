@@ -7,17 +7,19 @@ import (
 	"quorumlab/protocols/grayfailure"
 )
 
-// Deposed is the kind of note that a leader or candidate emits when it steps down. The note's text
-// gives the reason.
+// Deposed is the kind of trace note that a leader or candidate emits when it steps down. The note's
+// text gives the reason.
 const Deposed protocols.NoteKind = "deposed"
 
-// The texts of a Proposed note for a value that does not come from a client's request.
+// These texts explain in the trace why a leader proposes a value that does not come from a client's
+// request.
 const (
 	textNoop       = "no-op"       // the slot would stay a hole, or a new configuration is to come into force
 	textReproposed = "re-proposed" // an earlier leader left the slot open
 )
 
-// The texts of a Synchronized note, which say how a lagging node caught up.
+// These texts say in the trace how a lagging node caught up: from another node's log, or from a
+// snapshot.
 const (
 	textFromLog      = "log"
 	textFromSnapshot = "snapshot"
@@ -29,7 +31,9 @@ const (
 	timerElection = "election" // fires after a random delay, and starts an attempt to lead
 )
 
-// Step implements protocols.Node. The clock is read for leases, nonces and gray failures.
+// Step handles one event, such as a message, a timer or a completed disk write, and appends the
+// node's reactions to out. Timeouts are counted in timer ticks; now is used only for leases, to
+// give each ballot a unique nonce, and to detect a stalled disk or leader.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
@@ -58,9 +62,10 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	n.checkHealth(now, out)
 }
 
-// message is implemented by every message between Paxos nodes. Its handle method processes the
-// message at the receiver n. The argument from is the sender's position, which may be n's own.
+// message is implemented by every message between Paxos nodes.
 type message interface {
+	// handle processes the message at the receiver n. The sender is n.Nodes[from], which may be n
+	// itself.
 	handle(n *Node, now time.Duration, from int, out *protocols.Effects)
 }
 

@@ -48,7 +48,8 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// requestPromises sends Prepare to the voters of open slots that have not yet promised the ballot.
+// requestPromises sends Prepare to the acceptors of undecided slots that have not yet promised the
+// ballot.
 func (n *Node) requestPromises(out *protocols.Effects) {
 	proposer := &n.Proposer
 	missing := n.openSlotVoters() &^ proposer.Responders
@@ -98,8 +99,8 @@ func (n *Node) newPromise(m Prepare) Promise {
 	return p
 }
 
-// handle merges the votes of a promise into the candidate's inherited votes, and counts the
-// promise.
+// handle processes an acceptor's promise at the candidate. It keeps the highest-ballot vote
+// reported for each slot, and counts the promise toward a quorum.
 func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
@@ -109,8 +110,9 @@ func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 	n.countPromise(now, from, m.Disk, m.LostVotes, out)
 }
 
-// countPromise counts the promise of the node at position from, after all its votes have been
-// merged, and continues the attempt to lead.
+// countPromise counts the promise of n.Nodes[from] once all the votes that it reports have been
+// received, and continues the attempt to lead. The arguments disk and lostVotes give the acceptor's
+// disk serial number and a bound on any votes that it lost to disk damage.
 func (n *Node) countPromise(now time.Duration, from int, disk uint64, lostVotes VoteBound, out *protocols.Effects) {
 	proposer := &n.Proposer
 	proposer.Responders |= bit(from)
@@ -127,9 +129,9 @@ func (n *Node) openLostVotes() VoteBound {
 	return n.LostVotes
 }
 
-// dismissLostVotes lets an acceptor with lost votes count in quorums if those votes cannot matter
-// (recovery.go). That is so if the candidate knows, for every affected slot, a vote in a ballot at
-// least as high.
+// dismissLostVotes lets an acceptor that lost votes to disk damage count toward the candidate's
+// quorum, if those votes cannot matter (recovery.go). That is so if the candidate knows, for every
+// affected slot, a vote in a ballot at least as high.
 func (n *Node) dismissLostVotes() {
 	proposer := &n.Proposer
 	for p, lostVotes := range proposer.LostVotes {
@@ -157,8 +159,9 @@ func (n *Node) stepDownIfBehind(chosen uint64, out *protocols.Effects) bool {
 	return true
 }
 
-// mergeVotes adds the votes of a Promise or PromisePart to the inherited votes, and requests the
-// chosen slots that the candidate lacks.
+// mergeVotes adds the votes reported in the promise of n.Nodes[from] to those that the candidate
+// must propose again. If the promise says that more slots are chosen than the candidate has, it
+// also requests those slots.
 func (n *Node) mergeVotes(from int, chosen uint64, votes []Vote, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if chosen > max(proposer.MaxPromiseChosen, n.Chosen) {
@@ -176,8 +179,8 @@ func (n *Node) mergeVotes(from int, chosen uint64, votes []Vote, out *protocols.
 	}
 }
 
-// inheritVote adds a vote to Proposer.Inherited, which keeps the vote with the highest ballot for
-// each slot.
+// inheritVote records a vote that a promise reported, unless the candidate already knows one for
+// the same slot in a ballot at least as high. The candidate will propose the recorded values again.
 func (n *Node) inheritVote(vote Vote) {
 	proposer := &n.Proposer
 	at, found := slices.BinarySearchFunc(proposer.Inherited, vote.Slot, func(v Vote, slot uint64) int {
@@ -198,8 +201,9 @@ func (n *Node) hasPhase1Quorum(c *Configuration) bool {
 	return count >= n.phase1Quorum(c)
 }
 
-// countResponders counts the members of c that replied with their voting disk and have lost no vote
-// in an open slot. It returns the other members that replied as lost.
+// countResponders counts the members of c whose promise or pre-vote is valid for a quorum. It also
+// returns, as lost, the members that replied but do not count, because their disk was replaced or
+// they lost a vote for an undecided slot.
 func (n *Node) countResponders(c *Configuration) (count int, lost []protocols.NodeID) {
 	proposer := &n.Proposer
 	for _, m := range c.Members {
@@ -214,8 +218,8 @@ func (n *Node) countResponders(c *Configuration) (count int, lost []protocols.No
 	return count, lost
 }
 
-// reportQuorumLoss emits a note, once, if so many members have lost their disks or votes that no
-// quorum is possible.
+// reportQuorumLoss reports in the trace, once, if so many members have lost their disks or votes
+// that no quorum is possible.
 func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	c := n.configurationAt(n.Chosen + 1)
 	if _, lost := n.countResponders(c); !n.QuorumLossReported && len(c.Members)-len(lost) < max(n.phase1Quorum(c), n.phase2Quorum(c)) {
@@ -225,7 +229,7 @@ func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 }
 
 // continueAttempt advances the attempt to lead after a promise or chosen slots have arrived. With a
-// phase 1 quorum it starts to propose the inherited values.
+// phase 1 quorum it starts to propose again the values that the promises reported.
 func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || n.Chosen < proposer.MaxPromiseChosen {
@@ -247,8 +251,8 @@ func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 	n.establish(now, out)
 }
 
-// establish makes a recovering leader the established leader once it has applied all inherited
-// values and has promises from every known configuration.
+// establish lets a new leader start to serve clients, once it has applied all values that phase 1
+// reported and has a quorum of promises from every known configuration.
 func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage != Recovering || n.Chosen < proposer.MaxPromiseChosen || len(proposer.Inherited) > 0 || proposer.Next != n.Chosen+1 {
@@ -292,16 +296,18 @@ func fitsInMessage(votes []Vote) bool {
 	return bytes < maxBatchBytes
 }
 
-// newPromisePart returns the part of the node's promise that begins at the slot m.From. It omits
-// votes in the promised ballot, because the candidate itself proposed those.
+// newPromisePart returns one message of a promise that is too large to send whole: the part with
+// the votes from the slot m.From on. It omits votes in the promised ballot, because the candidate
+// itself proposed those.
 func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
 	p := PromisePart{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes(), First: m.From}
 	p.Accepted, p.Next = n.votesFrom(m.From, maxBatchBytes, m.Ballot)
 	return p
 }
 
-// votesFrom returns the node's votes from the slot from on, except those in the ballot skip. It
-// stops at maxBytes and returns the first omitted slot as next, or 0 if it omitted none.
+// votesFrom returns the node's votes for the slots numbered from or higher, except the votes whose
+// ballot equals skip. It stops once they reach maxBytes, and returns the first omitted slot as
+// next, or 0 if it omitted none.
 func (n *Node) votesFrom(from uint64, maxBytes int, skip Ballot) (votes []Vote, next uint64) {
 	bytes := 0
 	settled := n.DurableChosen
@@ -358,8 +364,8 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 	}
 }
 
-// requestNextPart reports whether the node at position is in the middle of a multipart promise. If
-// so, it requests the next part again, but only every second half tick because parts are large.
+// requestNextPart reports whether n.Nodes[position] is in the middle of a multipart promise. If so,
+// it requests the next part again, but only every second half tick because parts are large.
 func (n *Node) requestNextPart(position int, out *protocols.Effects) bool {
 	proposer := &n.Proposer
 	if proposer.PartialPromises == nil || proposer.PartialPromises[position].Next == 0 {

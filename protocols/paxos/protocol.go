@@ -76,9 +76,10 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones returns the notes that a sweep of seeds should reach: the phases of a ballot, the ways
-// to catch up and recover, and the reasons to step down. It omits stepping down for a value chosen
-// in a higher ballot, which no sweep has reached yet.
+// milestones returns the events that a batch of simulations with random faults should reach at
+// least once, as a measure of coverage: the phases of a ballot, the ways to catch up and recover,
+// and the reasons to step down. It omits stepping down for a value chosen in a higher ballot, which
+// no simulation has reached yet.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(notes.Promised), protocols.Role.Milestones("leading", "following"), notes.Proposed.Milestones(textReproposed, textNoop),
@@ -120,17 +121,19 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// canProgress implements protocols.Lab.CanProgress. It reports whether the healthy members form a
-// quorum for both phases and the number of slots is unlimited.
+// canProgress reports whether a cluster with these parameters is expected to keep choosing values.
+// That is so if the healthy members form a quorum for both phases and the number of slots is
+// unlimited.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	r := &protocols.ParameterReader{Config: protocols.Config{Parameters: parameters}}
 	n := len(members)
 	return parameters["slots"] == "0" && len(healthy) >= max(quorumSize(readQuorumSize(r, "q1"), n), quorumSize(readQuorumSize(r, "q2"), n))
 }
 
-// latencies implements protocols.Timeouts.Latencies. A ballot is written to the candidate's disk and
-// then to the acceptors'. If all nodes propose, or candidates do not back off, they depose each other
-// by design.
+// latencies returns, for each timeout parameter, how many commit latencies (a round trip plus two
+// fsyncs) it must exceed for a healthy cluster to keep its leader and its sessions. A ballot is
+// written to the candidate's disk and then to the acceptors'. The result is nil if all nodes
+// propose or candidates do not back off, because they then depose each other by design.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["proposers"] == "all" || parameters["backoff"] == "off" {
 		return nil

@@ -22,7 +22,8 @@ import (
 
 // PendingRead is a client's read that waits for its read index to be known and applied.
 type PendingRead struct {
-	// Number counts the reads of this incarnation of the node, from 1.
+	// Number is the read's sequence number among the reads that the node has received since it
+	// started, from 1.
 	Number uint64
 	// Client is the client that sent the read.
 	Client protocols.ClientID
@@ -40,11 +41,13 @@ type PendingRead struct {
 
 // UnconfirmedRead is a ReadIndex request that waits at the leader for a round of heartbeats.
 type UnconfirmedRead struct {
-	// From is the position of the requesting node.
+	// From is the index of the requesting node in Node.Nodes.
 	From int
-	// Incarnation is copied from the request.
+	// Incarnation identifies the requesting node's current run since a restart. The reply echoes
+	// it.
 	Incarnation Incarnation
-	// Number is copied from the request.
+	// Number is the requesting node's sequence number for the last read that the request covers.
+	// The reply echoes it.
 	Number uint64
 	// Index is the leader's last applied slot when the request arrived.
 	Index uint64
@@ -158,7 +161,8 @@ func (n *Node) sendReadIndex(r UnconfirmedRead, out *protocols.Effects) {
 	}
 }
 
-// handle assigns the read index to pending reads, unless the reply is for an earlier incarnation.
+// handle assigns the read index to the pending reads, unless the reply answers a request from
+// before this node's last restart.
 func (m ReadIndexReply) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
 	if n.Options.Reads != ReadLog && m.Incarnation == n.Incarnation && m.Number <= n.LastRead {
 		n.assignReadIndex(m, out)
@@ -220,8 +224,8 @@ func (n *Node) sendHeartbeats(now time.Duration, out *protocols.Effects) {
 	n.confirmReads(now, out)
 }
 
-// handle follows the sender and replies, which grants a lease if leases are on. It also applies
-// newly chosen slots.
+// handle accepts the heartbeat's sender as the leader and replies, which grants it a lease if
+// leases are on. It also applies newly chosen slots.
 func (m Heartbeat) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.rejectIfStale(from, m.Ballot, out) {
 		return
@@ -340,8 +344,8 @@ func (n *Node) grantOwnLease(now time.Duration) {
 	proposer.GrantExpiry[n.Position] = now + n.Options.HolderLease
 }
 
-// recordGrant extends the lease from the node at position from, which has answered a round of
-// heartbeats.
+// recordGrant makes the leader record that n.Nodes[from] has renewed its grant of the lease, by
+// answering the given round of heartbeats.
 func (n *Node) recordGrant(from int, round uint64) {
 	proposer := &n.Proposer
 	if n.Options.Reads == ReadLease && round+maxTrackedRounds > proposer.Round {
@@ -374,8 +378,8 @@ func (n *Node) holdsLease(now time.Duration) bool {
 	return n.Options.Reads == ReadLease && n.Proposer.LeaseExpiry != 0 && now < n.Proposer.LeaseExpiry && now < n.quorumLeaseExpiry()
 }
 
-// renewLease updates Proposer.LeaseExpiry and emits a LeaseAcquired note if new grants have
-// extended the lease.
+// renewLease extends the leader's lease, and reports that in the trace, if enough members have
+// renewed their grants.
 func (n *Node) renewLease(out *protocols.Effects) {
 	proposer := &n.Proposer
 	if n.Options.Reads != ReadLease || !n.isLeader() {

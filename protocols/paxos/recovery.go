@@ -123,8 +123,8 @@ func (n *Node) loadVotes(disk protocols.Disk) (lastIntact uint64) {
 	return lastIntact
 }
 
-// applyUpTo applies slots from the log up to the slot last, or up to the first hole. The caller
-// knows that those slots are chosen.
+// applyUpTo applies the slots in the log that are numbered at most last, and stops at the first
+// hole. The caller knows that those slots are chosen.
 func (n *Node) applyUpTo(last uint64, out *protocols.Effects) {
 	for n.Chosen < last && n.Log.entryAt(n.Chosen+1) != nil {
 		n.applyNext(out)
@@ -139,8 +139,8 @@ func (n *Node) applyRecoveredSlots(out *protocols.Effects) {
 	}
 }
 
-// noteVotes emits an Accepted note for each vote recovered from disk. The last votes may have
-// become durable just before the crash, without a note.
+// noteVotes reports each vote recovered from disk to the trace and the checkers. The last votes may
+// have become durable just before the crash, too late to be reported then.
 func (n *Node) noteVotes(out *protocols.Effects) {
 	for i, e := range n.Log.Entries {
 		if e.Ballot != 0 {

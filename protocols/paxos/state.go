@@ -26,13 +26,16 @@ type Node struct {
 	Promised Ballot
 	// HighestSeen is the highest ballot that the node has seen in any message.
 	HighestSeen Ballot
-	// VoteLimit bounds all votes that the acceptor has cast.
+	// VoteLimit is an upper bound on the slots and ballots of all votes that the acceptor has cast.
+	// It is stored so that, after disk damage, the node can tell what it may have lost.
 	VoteLimit VoteBound
-	// LostVotes bounds the votes that may be missing because records were damaged.
+	// LostVotes is an upper bound on the slots and ballots of the votes that may be missing because
+	// records were damaged.
 	LostVotes VoteBound
 	// DiskDamaged is true until a snapshot has replaced the damaged data found at startup.
 	DiskDamaged bool
-	// Incarnation identifies the node's disk, and thereby the acceptor, and this run of the node.
+	// Incarnation holds the serial number of the node's disk and its restart count. With a
+	// different disk, the node counts as a different acceptor.
 	Incarnation Incarnation
 	// Storage tracks the writes in flight and the messages that wait for them.
 	Storage Storage
@@ -41,20 +44,25 @@ type Node struct {
 	Log Log
 	// Chosen is the slot up to which all slots are chosen and applied.
 	Chosen uint64
-	// Lineage is the checksum of the log up to Chosen; see divergence.go.
+	// Lineage is the checksum of the log up to Chosen. It reveals logs that differ after a disk
+	// rollback; see divergence.go.
 	Lineage protocols.Nonce
-	// DivergedFrom is the node whose snapshot is to replace this node's diverged log, or 0.
+	// DivergedFrom is 0 unless this node's log was found to conflict with a peer's after a disk
+	// rollback. It is then that peer, whose snapshot will replace the log.
 	DivergedFrom protocols.NodeID
 	// CatchUp is the outstanding request for chosen slots.
 	CatchUp CatchUp
 	// DurableChosen is the slot up to which the log was chosen according to the disk at startup.
 	DurableChosen uint64
-	// LastDamagedSlot is the last slot to which a damaged record may refer. Up to this slot the log
-	// may lack the chosen values in spite of DurableChosen.
+	// LastDamagedSlot is the last slot whose vote may have been in a damaged disk record. Up to
+	// this slot the log may lack the chosen values, even where the disk says that the slots are
+	// chosen.
 	LastDamagedSlot uint64
-	// Configurations are in slot order. The first is in force at Log.First or earlier.
+	// Configurations lists the successive sets of acceptors, in slot order. The first is in force
+	// at the log's first slot or earlier.
 	Configurations []Configuration
-	// Disks holds the serial number of the disk with which each node votes in future configurations.
+	// Disks holds, for each node in Nodes, the serial number of the disk that was last admitted for
+	// it. Future configurations let the node vote only with that disk.
 	Disks []uint64
 	// Sessions is the state machine with its client sessions.
 	kv.Sessions
@@ -82,28 +90,32 @@ type Node struct {
 
 	// DiskHealth detects a stalled disk (gray_failure.go).
 	DiskHealth grayfailure.DiskHealth
-	// Candidacy says whether the node gives way to other candidates.
+	// Candidacy records this node's failures as a leader, which make it wait longer before it tries
+	// to lead again.
 	Candidacy grayfailure.Candidacy
 	// Starvation detects forwarded writes that never reach the leader.
 	Starvation grayfailure.Starvation
 	// IgnoredPromisers is the bit set of nodes that reported chosen slots in a promise and then
-	// failed to deliver them.
+	// failed to deliver them. The next attempt to lead does without their promises.
 	IgnoredPromisers uint64
 
 	// Writes are the clients' commands that wait at this node to be applied, oldest first.
 	Writes []PendingWrite
 	// Reads are the clients' reads that wait at this node for a read index, oldest first.
 	Reads []PendingRead
-	// LastRead is the number of the latest read that this incarnation has received.
+	// LastRead is the sequence number of the latest read that the node has received since it
+	// started.
 	LastRead uint64
-	// RequestedRead is the read number in the outstanding ReadIndex, or 0 if there is none.
+	// RequestedRead is the sequence number of the last read covered by the unanswered request for a
+	// read index, or 0 if there is no such request.
 	RequestedRead uint64
 }
 
-// CurrentLeader implements protocols.Replicator.
+// CurrentLeader returns the leader, which may be this node, or 0 if this node knows of none.
 func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 
-// UncommittedEntries implements protocols.UncommittedLog. The epoch is that of the last vote.
+// UncommittedEntries returns the values that the node has accepted but not yet applied, in slot
+// order and with nil for each hole. The result epoch is the ballot of the last vote.
 func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	epoch = uint64(n.Promised) // if the log was cut behind a snapshot
 	if last := n.Log.entryAt(n.Log.nextSlot() - 1); last != nil {
@@ -190,7 +202,8 @@ const (
 	Preparing
 	// Recovering means that the node proposes again the slots that earlier leaders left open.
 	Recovering
-	// Established means that the leader has applied all inherited slots and serves clients.
+	// Established means that the leader has applied all slots that earlier leaders left open, and
+	// serves clients.
 	Established
 )
 
@@ -205,7 +218,8 @@ type Proposer struct {
 	Stage Stage
 	// Ballot is the ballot of the attempt.
 	Ballot Ballot
-	// Nonce is the clock reading at the start of the ballot; see divergence.go.
+	// Nonce is the clock reading at the start of the ballot. Each new command carries it, so that
+	// logs that differ after a disk rollback can be told apart; see divergence.go.
 	Nonce protocols.Nonce
 	// Age counts the half ticks of the current stage, until the leader is established.
 	Age uint64
@@ -216,33 +230,41 @@ type Proposer struct {
 	Responders uint64
 	// Disks holds the serial number of the disk with which each of the Responders replied.
 	Disks []uint64
-	// LostVotes holds Promise.LostVotes for each node.
+	// LostVotes holds, for each node, the bound that its promise gave on the votes that it may have
+	// lost to disk damage.
 	LostVotes []VoteBound
-	// FillUpTo is the slot up to which the leader proposes no-ops, so that lost votes stop mattering.
+	// FillUpTo is the slot up to which the leader proposes no-ops if it has no commands. Some
+	// acceptor lost votes for those slots to disk damage, and counts in quorums again once they are
+	// decided.
 	FillUpTo uint64
-	// MaxVoteChosen is the highest Vote.Chosen in any promise. No hole up to this slot may be filled
-	// with a no-op.
+	// MaxVoteChosen is the highest slot that any vote in a promise marks as already chosen. No hole
+	// up to this slot may be filled with a no-op.
 	MaxVoteChosen uint64
 	// PartialPromises tracks each node's multipart promise. It is nil if no part has arrived.
 	PartialPromises []PartialPromise
-	// MaxPromiseChosen is the highest Promise.Chosen. The candidate must learn the slots up to it.
+	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The
+	// candidate must learn the slots up to it before it proposes.
 	MaxPromiseChosen uint64
-	// Ahead has the bit of the node that first reported MaxPromiseChosen, if this node was behind.
+	// Ahead is a bit set with at most one node: the first whose promise reported the most chosen
+	// slots, if those are more than this node has.
 	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
 	Progress grayfailure.Watchdog
-	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
+	// Padding is filler that makes heartbeats large, to test whether large messages get through. It
+	// is sent until a quorum has echoed it, and is usually empty.
 	Padding grayfailure.Padding
-	// PaddingEchoes is the bit set of nodes that have echoed Padding.
+	// PaddingEchoes is the bit set of nodes that have answered the oversized heartbeats with which
+	// the leader currently tests its links.
 	PaddingEchoes uint64
 	// Inherited holds the highest-ballot vote that promises reported for each slot, in slot order.
 	Inherited []Vote
 	// Next is the first slot that is not proposed in this ballot.
 	Next uint64
-	// Open holds the slots from Node.Chosen+1 to Next-1.
+	// Open tracks the votes for each slot that is proposed but not yet applied, from Node.Chosen+1
+	// to Next-1.
 	Open []OpenSlot
-	// OpenBytes is the size of the values in open slots. Before the stage Recovering it counts this
-	// node's own votes.
+	// OpenBytes is the total size of the values that are proposed but not yet applied. Until phase
+	// 1 is complete it counts this node's own unapplied votes instead.
 	OpenBytes int
 	// Batches holds the last slot of each Accept in flight.
 	Batches []uint64
@@ -254,17 +276,20 @@ type Proposer struct {
 	Activity kv.IdleTracker
 	// Round is the number of the latest round of heartbeats.
 	Round uint64
-	// SentAt is a ring buffer of the local times at which the last rounds began. Only leases use it.
+	// SentAt is a ring buffer of the local times at which the last rounds of heartbeats began. Only
+	// leases use it.
 	SentAt []time.Duration
 	// AckedRound holds the last round of heartbeats that each node has answered.
 	AckedRound []uint64
-	// AckedDisk holds the serial number of the disk with which each node answered that round.
+	// AckedDisk holds the serial number of the disk that each node reported in its last reply to a
+	// heartbeat.
 	AckedDisk []uint64
 	// Silence holds the number of half ticks since each node last answered a heartbeat.
 	Silence []uint64
 	// GrantExpiry holds the local time up to which the leader relies on each node's lease grant.
 	GrantExpiry []time.Duration
-	// LeaseExpiry is the end of the lease as last reported in a note, or 0.
+	// LeaseExpiry is the local time at which the leader's lease ends, as last reported in the
+	// trace, or 0 if it has had none.
 	LeaseExpiry time.Duration
 	// Reads are the ReadIndex requests that wait for a round of heartbeats, oldest first.
 	Reads []UnconfirmedRead

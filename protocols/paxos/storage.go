@@ -49,8 +49,8 @@ func (l *Log) entryAt(slot uint64) *Entry {
 	return &l.Entries[slot-l.First]
 }
 
-// put sets the entry of a slot. The slot precedes the log only if the snapshot that covered
-// it was damaged.
+// put sets the entry of a slot, and extends the log in either direction if necessary. A slot can
+// lie before the log's start only if the snapshot that covered it was damaged.
 func (l *Log) put(slot uint64, e Entry) {
 	if slot < l.First {
 		l.Entries = slices.Insert(l.Entries, 0, make([]Entry, l.First-slot)...)
@@ -70,9 +70,11 @@ type Storage struct {
 	First uint64
 	// Next is the index that the next appended record will have.
 	Next uint64
-	// VoteLimit is Meta.VoteLimit as last queued for writing.
+	// VoteLimit is the upper bound on the slots and ballots of all votes, as last queued for
+	// writing in the metadata.
 	VoteLimit VoteBound
-	// DurableChosen is Meta.DurableChosen as last queued for writing.
+	// DurableChosen is the slot up to which the log on disk holds chosen values, as last queued for
+	// writing in the metadata.
 	DurableChosen uint64
 	// Deferred holds the messages that wait for a write, in the order of the writes.
 	Deferred []DeferredMessage
@@ -80,9 +82,9 @@ type Storage struct {
 
 // DeferredMessage is a message that may be sent only when a disk write is durable.
 type DeferredMessage struct {
-	// Write is the sequence number of that write in the GroupCommit.
+	// Write is the sequence number of the disk write that the message waits for.
 	Write uint64
-	// To is the position of the receiver, which may be this node.
+	// To is the index in Node.Nodes of the receiver, which may be this node.
 	To int
 	// Message is the message to send.
 	Message protocols.Message
@@ -107,8 +109,7 @@ func (n *Node) appendVote(slot uint64, ballot Ballot, value protocols.Record) {
 	n.VoteLimit = n.VoteLimit.union(VoteBound{slot, ballot})
 }
 
-// deferMessage holds back a message to the node at position to until all writes queued so far are
-// on disk.
+// deferMessage holds back a message to n.Nodes[to] until all writes queued so far are on disk.
 func (n *Node) deferMessage(to int, message protocols.Message, values []protocols.Record) {
 	n.Storage.Deferred = append(n.Storage.Deferred, DeferredMessage{Write: n.Storage.Queued, To: to, Message: message, Values: values})
 }
@@ -135,20 +136,22 @@ func (n *Node) flush(out *protocols.Effects) {
 type Snapshot struct {
 	// Slot is the last slot that the snapshot covers.
 	Slot uint64
-	// Lineage is the checksum of the log up to Slot; see divergence.go.
+	// Lineage is the checksum of the log up to Slot. It reveals logs that differ after a disk
+	// rollback; see divergence.go.
 	Lineage protocols.Nonce
 	// Sessions is the snapshot of the state machine and the client sessions.
 	Sessions protocols.Record
-	// Configurations is Node.Configurations at that slot.
+	// Configurations lists the sets of acceptors known at the snapshot's slot, in slot order.
 	Configurations []Configuration
-	// Disks lists the nodes that were readmitted, each with its current voting disk.
+	// Disks lists the nodes that were readmitted after a disk replacement, each with its new disk.
 	Disks []Member
 }
 
 // OutgoingSnapshot is a snapshot that other nodes are fetching. It stays the same during a
 // transfer, even if the node takes newer snapshots.
 type OutgoingSnapshot struct {
-	// Snapshot has the Slot 0 if no transfer is in progress. Its Sessions are moved to Chunks.
+	// Snapshot is the snapshot being sent, without its state, which is in Chunks. Its Slot is 0 if
+	// no transfer is in progress.
 	Snapshot
 	// Chunks holds the encoded state machine and sessions, one chunk for each part.
 	Chunks []kv.Chunk
@@ -160,7 +163,7 @@ type OutgoingSnapshot struct {
 type IncomingSnapshot struct {
 	// Slot is the last slot that the snapshot covers, or 0 if no transfer is in progress.
 	Slot uint64
-	// From is the position of the sender.
+	// From is the index of the sender in Node.Nodes.
 	From int
 	// Assembly collects the parts that have arrived.
 	Assembly kv.Assembly
@@ -210,8 +213,9 @@ func (n *Node) takeSnapshot() Snapshot {
 	return s
 }
 
-// saveSnapshot queues a snapshot for the disk and drops the slots before first from the log. The
-// argument redundant is true if the log on disk holds the chosen values that the snapshot covers.
+// saveSnapshot queues a snapshot for the disk, and drops from the log the slots numbered below
+// first. The argument redundant is true if the log on disk already holds the chosen values that the
+// snapshot covers, so that it may be written in the background.
 func (n *Node) saveSnapshot(s Snapshot, first uint64, redundant bool) {
 	n.Snapshot = s
 	n.Log.Compaction.Reset(s.Sessions)
@@ -241,8 +245,8 @@ func (n *Node) saveSnapshot(s Snapshot, first uint64, redundant bool) {
 	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
 }
 
-// offerSnapshot sends the first part of a snapshot to the node at position from, which lacks the
-// slots from first on.
+// offerSnapshot sends the first part of a snapshot to the lagging node n.Nodes[from]. The argument
+// first is the first slot that this peer lacks, or 0 if any snapshot will do.
 func (n *Node) offerSnapshot(from int, first uint64, out *protocols.Effects) {
 	v := &n.Outgoing
 	// A snapshot that is being fetched is not replaced by a newer one.
@@ -255,8 +259,8 @@ func (n *Node) offerSnapshot(from int, first uint64, out *protocols.Effects) {
 	}
 }
 
-// sendPart sends the part of the outgoing snapshot with the given index, counted from 0, to the
-// node at position from.
+// sendPart sends the part of the outgoing snapshot with the given index, counted from 0, to
+// n.Nodes[from].
 func (n *Node) sendPart(from int, part uint32, out *protocols.Effects) {
 	v := &n.Outgoing
 	if v.Slot == 0 || int(part) >= len(v.Chunks) {

@@ -25,7 +25,8 @@ type Clients struct {
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
 	ReadCount uint64
-	// RetryTimerSet is true while the retry timer is running.
+	// RetryTimerSet is true while the timer that resends or times out the waiting requests is
+	// running.
 	RetryTimerSet bool
 }
 
@@ -74,8 +75,9 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	}
 }
 
-// answerFromSession reports whether the client's session shows that w is finished. If so, it sends
-// the cached result or a refusal, where the client is due one.
+// answerFromSession reports whether the client's session shows that the write w needs no more work:
+// it was executed, a later request replaced it, or the session has ended. It sends the cached
+// result if there is one, and a refusal if the session ended before w was passed on.
 func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 	client, request := w.Command.Origin()
 	result, answered, superseded := n.Sessions.CachedResult(client, request)
@@ -87,8 +89,8 @@ func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 	return answered || superseded
 }
 
-// submit proposes w or forwards it to the leader, if a leader is known. Client 0 has no session to
-// detect duplicates, so its writes are sent only once.
+// submit proposes the client's write w or forwards it to the leader, if a leader is known. A write
+// without a session (client ID 0) is sent only once, because its duplicates could not be detected.
 func (n *Node) submit(w *Write, out *protocols.Effects) {
 	switch {
 	case n.Leader == 0 || w.Sent && w.Command.Client == 0:
@@ -100,8 +102,8 @@ func (n *Node) submit(w *Write, out *protocols.Effects) {
 	}
 }
 
-// onForward proposes a write that a follower has forwarded, and notes that the follower waits for
-// its commit.
+// onForward proposes a write that a follower has forwarded, and remembers to tell that follower as
+// soon as the write is committed.
 func (n *Node) onForward(from protocols.NodeID, c Command, out *protocols.Effects) {
 	if p := n.progressOf(from); n.Role == Leader && p != nil {
 		n.proposeCommand(c, out)

@@ -49,8 +49,8 @@ func (n *Node) followLeader(now time.Duration, leader protocols.NodeID, out *pro
 	}
 }
 
-// resetElectionTimer restarts the election timer. The driver picks the random duration that breaks
-// ties between candidates.
+// resetElectionTimer restarts the election timer. It gives only a range; the simulator or server
+// picks the random duration that breaks ties between candidates.
 func (n *Node) resetElectionTimer(out *protocols.Effects) {
 	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
 	out.SetTimer(electionTimer, backoff+n.Options.electionTimeout(), backoff+2*n.Options.electionTimeout())
@@ -75,8 +75,9 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// isEligible reports whether the node may be a candidate. A server that is being removed may be one
-// until the removal is committed, because it may have the only log that can win (section 4.2.2).
+// isEligible reports whether the node may be a candidate: it must be a voter with an undamaged log.
+// A server that is being removed may be one until the removal is committed, because it may have the
+// only log that can win (Raft thesis, section 4.2.2).
 func (n *Node) isEligible() bool {
 	for _, c := range n.Configurations {
 		if c.hasVoter(n.Self) {
@@ -86,8 +87,9 @@ func (n *Node) isEligible() bool {
 	return false
 }
 
-// isUpToDate reports whether a candidate's log that ends at last has every entry that this node may
-// have acknowledged (section 3.6.1).
+// isUpToDate reports whether a candidate's log has every entry that this node may have acknowledged
+// (Raft thesis, section 3.6.1). The argument last is the term and index of the candidate's last
+// entry.
 func (n *Node) isUpToDate(last Position) bool {
 	return !last.isBefore(maxPosition(n.Log.last(), n.Meta.LastBeforeDamage))
 }
@@ -145,7 +147,7 @@ func (n *Node) tallyVote(now time.Duration, role Role, voter Server, granted boo
 
 // becomeLeader begins the node's term as the leader by proposing a no-op. Committing the no-op
 // commits the entries of earlier terms, and so tells the leader how much of its log is committed
-// (section 6.4).
+// (Raft thesis, section 6.4).
 func (n *Node) becomeLeader(now time.Duration, out *protocols.Effects) {
 	n.becomeRole(Leader, out)
 	last := n.Log.last()

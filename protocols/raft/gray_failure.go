@@ -18,8 +18,8 @@ import (
 // - If a follower reports lost writes, the fault may be the follower's or the leader's. The leader
 //     pads its heartbeats, and backs off if no quorum answers them.
 
-// commitTimeout returns how long a leader waits for any progress of replication. An entry may have
-// to wait for the fsync before its own, and for a retransmission.
+// commitTimeout returns how long a leader waits for any progress of replication before it steps
+// down. It allows for an entry to wait for an earlier fsync, and for a retransmission.
 func (o *Options) commitTimeout() time.Duration {
 	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
 }
@@ -29,7 +29,7 @@ func (o *Options) commitTimeout() time.Duration {
 func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
 
 // checkHealth makes the node a follower if its disk has stalled, or if it leads and cannot commit.
-// It runs at the end of every step.
+// It runs after every event that the node handles.
 func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if n.DiskHealth.Check(now, n.Storage.DurableMark < n.Storage.IssuedMark, grayfailure.StallTimeout(n.Options.electionTimeout()), out) {
 		if n.Role == Leader {
@@ -44,18 +44,21 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// resetCommitWatchdog gives the leader more time to commit if p, which is catching up, is a voter.
+// resetCommitWatchdog restarts the timeout after which a leader that commits nothing steps down. It
+// is called when the follower p makes progress in catching up, and does nothing unless p is a
+// voter.
 func (n *Node) resetCommitWatchdog(p *Progress) {
 	if n.configuration().hasVoter(p.Server) {
 		n.Leadership.CommitWatchdog = grayfailure.Watchdog{}
 	}
 }
 
-// ForwardedWrites implements protocols.StarvationReporter.
+// ForwardedWrites returns the detector that notices when the writes that this node forwards to the
+// leader keep getting lost.
 func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
-// watchForwardedWrites reports the size of the largest unanswered forwarded write to n.Starvation.
-// It runs at every tick while clients wait.
+// watchForwardedWrites passes the size of the largest forwarded write that is still unanswered to
+// the detector of lost writes. It runs at every tick while clients wait.
 func (n *Node) watchForwardedWrites() {
 	if n.Role != Follower || n.Leader == 0 {
 		return
@@ -69,13 +72,15 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Leader, largest)
 }
 
-// starvedBytes returns the value for AppendReply.StarvedBytes.
+// starvedBytes returns the size from which the writes that this follower forwards to the leader
+// seem to get lost, or 0 if none are lost.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks)
 }
 
-// probeLargeMessages begins to pad heartbeats if a reply reports lost writes, and stops when a
-// quorum has echoed the padding.
+// probeLargeMessages lets the leader test whether large messages get through. If the follower's
+// reply m reports lost writes, the leader begins to pad its heartbeats to their size. It stops once
+// a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 	switch l := &n.Leadership; {
 	case l.Padding == "" && m.StarvedBytes > 0:
@@ -91,8 +96,9 @@ func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 	}
 }
 
-// recordLostQuorum counts the loss of the quorum as a failure of this leader, if it was waiting to
-// commit or testing large messages. An idle leader is not to blame.
+// recordLostQuorum counts the loss of the quorum as a failure of this leader, which delays its next
+// candidacy. It does so only if the leader was waiting to commit or testing whether large messages
+// get through. An idle leader is not to blame.
 func (n *Node) recordLostQuorum(out *protocols.Effects) {
 	switch l := &n.Leadership; {
 	case l.Padding != "":

@@ -10,20 +10,26 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// These are the kinds of note that Raft adds to those of package protocols.
+// These are the kinds of note (an event that a node reports for traces and checkers) that Raft adds
+// to those of package protocols.
 const (
-	// Elected notes that the node has won the election for Term. Value is the Position of its last
-	// entry.
+	// Elected is the kind of trace note that a node emits when it wins an election. The note's Term
+	// is the new term, and its Value is the Position of the node's last log entry.
 	Elected protocols.NoteKind = "elected"
-	// Appended notes that the node adds the Entry in Value to its log.
+	// Appended is the kind of trace note that a node emits when it adds an entry to its log. The
+	// note's Value is that Entry.
 	Appended protocols.NoteKind = "appended"
-	// Committed notes that the leader of Term commits its log up to the Position in Value.
+	// Committed is the kind of trace note that a leader emits when it advances its commit index.
+	// The note's Term is the leader's term, and its Value is the Position of the last committed
+	// entry.
 	Committed protocols.NoteKind = "committed"
-	// SteppedDown notes that the leader of Term steps down. Text gives the reason.
+	// SteppedDown is the kind of trace note that a leader emits when it steps down. The note's Text
+	// gives the reason.
 	SteppedDown protocols.NoteKind = "stepped-down"
 )
 
-// These are the texts of the notes protocols.Synchronized (the first two) and SteppedDown.
+// These texts appear in trace notes. The first two say how a node caught up, and the last two say
+// why a leader stepped down.
 const (
 	syncedBySnapshot = "snapshot"
 	syncedByRepair   = "fetching damaged entries"
@@ -31,8 +37,8 @@ const (
 	reasonTransfer   = "handed over to a successor"
 )
 
-// invariants returns Raft's own safety properties. Each has a watcher that receives the notes of
-// all nodes, and so can compare them.
+// invariants returns Raft's own safety properties. Each comes with a checker that receives the
+// events reported by all nodes, and so can compare them.
 func invariants() []protocols.Invariant {
 	const source = "Ongaro: Consensus: Bridging Theory and Practice, 2014, figure 3.2"
 	return []protocols.Invariant{
@@ -70,7 +76,8 @@ type ElectionSafety struct {
 	Leaders map[uint64]string
 }
 
-// Observe implements protocols.Watcher.
+// Observe records that a node has won an election, and reports a violation if that term already had
+// a leader. Every such event tests the property, so tested is always true.
 func (w *ElectionSafety) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	first, earlier := loadOrStore(w.Leaders, event.Term, event.Name)
 	if earlier {
@@ -79,14 +86,16 @@ func (w *ElectionSafety) Observe(event protocols.NoteEvent) (tested bool, violat
 	return true, violation
 }
 
-// LogMatching checks that two logs with an entry at the same position are identical up to it. If a
-// position always has the same value and the same predecessor, that follows by induction.
+// LogMatching checks that two logs with an entry of the same term and index are identical up to
+// that entry. It compares only each entry's value and predecessor; the rest follows by induction.
 type LogMatching struct {
-	// Entries holds the first entry that any node appended at each position.
+	// Entries holds the first entry that any node appended with each term and index.
 	Entries map[Position]Entry
 }
 
-// Observe implements protocols.Watcher.
+// Observe records that a node has appended an entry, and reports a violation if a different entry
+// was appended with the same term and index. The result tested is true if there was an earlier
+// entry to compare with.
 func (w *LogMatching) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	e := event.Value.(Entry)
 	first, earlier := loadOrStore(w.Entries, e.At, e)
@@ -106,8 +115,10 @@ type LeaderCompleteness struct {
 	Committed map[uint64]Position
 }
 
-// Observe implements protocols.Watcher. A deposed leader may still commit after a later one has
-// been elected, so both kinds of note can reveal a violation.
+// Observe records an election or a commit, and reports a violation if a leader lacks an entry
+// committed in an earlier term. Either event can reveal that, because a deposed leader may still
+// commit after a later one was elected. The result tested is true if there was a leader and an
+// earlier commit to compare.
 func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	leaders, commits := []uint64{event.Term}, []uint64{event.Term}
 	if event.Kind == Elected {
@@ -149,7 +160,8 @@ type StateMachineSafety struct {
 	Terms map[uint64]uint64
 }
 
-// Observe implements protocols.Watcher.
+// Observe records that a node has applied an entry, and reports a violation if an entry of another
+// term was applied at that index. The result tested is true if the index had been applied before.
 func (w *StateMachineSafety) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	first, earlier := loadOrStore(w.Terms, event.Slot, event.Term)
 	if first != event.Term {

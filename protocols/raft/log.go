@@ -21,13 +21,14 @@ type Position struct {
 // String returns the position as term:index.
 func (p Position) String() string { return fmt.Sprintf("%d:%d", p.Term, p.Index) }
 
-// isBefore reports whether a log that ends at p is less up to date than one that ends at q
-// (section 3.6.1).
+// isBefore reports whether a log that ends at p is less up to date than one that ends at q (Raft
+// thesis, section 3.6.1).
 func (p Position) isBefore(q Position) bool {
 	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
 }
 
-// maxPosition returns the more up to date of two positions.
+// maxPosition returns the more up to date of two log positions, comparing terms first and then
+// indexes.
 func maxPosition(p, q Position) Position {
 	if p.isBefore(q) {
 		return q
@@ -46,7 +47,7 @@ type Entry struct {
 	Value protocols.Record
 }
 
-// previous returns the position of the entry before e.
+// previous returns the term and index of the log entry before e.
 func (e Entry) previous() Position { return Position{e.PrevTerm, e.At.Index - 1} }
 
 // Noop is the value of an entry that does nothing.
@@ -60,34 +61,35 @@ type Command struct {
 	Request uint64
 	// Command is the change to apply to the state machine.
 	Command protocols.Command
-	// Via is the node that received the request. It is set only for client 0, whose sequence
-	// numbers are unique only per node.
+	// Via is the node that received the request. It is set only for requests without a session
+	// (client ID 0), whose sequence numbers are unique only per node.
 	Via protocols.NodeID
 }
 
-// Origin implements protocols.ClientRequest.
+// Origin returns the client that sent the command, and the client's sequence number for that
+// request.
 func (c Command) Origin() (protocols.ClientID, uint64) { return c.Client, c.Request }
 
-// ClientCommand implements protocols.CommandCarrier.
+// ClientCommand returns the change that the entry applies to the state machine.
 func (c Command) ClientCommand() protocols.Command { return c.Command }
 
-// Size implements protocols.Sized.
+// Size returns the approximate size of the command in bytes.
 func (c Command) Size() int { return kv.SizeOf(c.Command) }
 
 // Log is the part of the log that is in memory. Everything up to Base is committed, and has
 // been replaced by a snapshot.
 type Log struct {
-	// Base is the position just before Entries[0].
+	// Base is the term and index of the entry just before Entries[0].
 	Base Position
 	// Entries holds the entries after Base, in order.
 	Entries []Entry
 }
 
-// last returns the position of the last entry, or Base if there are no entries.
+// last returns the term and index of the last entry, or l.Base if there are no entries in memory.
 func (l *Log) last() Position { return l.positionAt(l.Base.Index + uint64(len(l.Entries))) }
 
-// positionAt returns the position of the entry at index, or the zero position if the log does not
-// have it.
+// positionAt returns the term and index of the entry at index, or the zero Position if the log does
+// not have it.
 func (l *Log) positionAt(index uint64) Position {
 	switch {
 	case index == l.Base.Index:
@@ -98,16 +100,17 @@ func (l *Log) positionAt(index uint64) Position {
 	return l.Entries[index-l.Base.Index-1].At
 }
 
-// matches reports whether the log agrees with a leader's log that contains position p. Any position
-// before Base matches, because every leader has the committed entries.
+// matches reports whether the log agrees, up to the term and index p, with a leader's log that
+// contains p. Entries already replaced by a snapshot always match, because every leader has the
+// committed entries.
 func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.positionAt(p.Index) == p }
 
 // entriesAfter returns the entries after index, which must be at least Base.Index.
 func (l *Log) entriesAfter(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
 
-// findConflictByTerm returns the last position whose index and term do not exceed those of p. That
-// is the last position at which the log may match another log that contains p. The second result is
-// false if the position lies before Base.
+// findConflictByTerm returns the last entry's Position at which this log may match another log that
+// contains p: the last whose index and term do not exceed those of p. The second result is false if
+// that entry has been replaced by a snapshot.
 func (l *Log) findConflictByTerm(p Position) (Position, bool) {
 	count := sort.Search(len(l.Entries), func(i int) bool {
 		return l.Entries[i].At.Index > p.Index || l.Entries[i].At.Term > p.Term
@@ -139,7 +142,7 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 }
 
 // appendInMemory adds e to the log without writing it to disk. A configuration takes effect as soon
-// as it is in the log, committed or not (section 4.1).
+// as it is in the log, committed or not (Raft thesis, section 4.1).
 func (n *Node) appendInMemory(e Entry) {
 	n.Log.Entries = append(n.Log.Entries, e)
 	if c, ok := e.Value.(Configuration); ok {

@@ -22,7 +22,8 @@ import (
 
 // Configuration is the value of a log entry that sets the voting members.
 type Configuration struct {
-	// Index is the index of that entry, or 0 for the initial configuration.
+	// Index is the index of the log entry that holds this configuration, or 0 for the initial
+	// configuration.
 	Index uint64
 	// Voters lists the servers that vote.
 	Voters []Server
@@ -32,8 +33,9 @@ type Configuration struct {
 	Request Command
 }
 
-// Origin implements protocols.ClientRequest. A joint configuration has no origin, because it does
-// not complete the client's request.
+// Origin returns the client that requested this membership change, and the client's sequence number
+// for the request. For a joint configuration it returns zeros, because that does not yet complete
+// the request.
 func (c Configuration) Origin() (protocols.ClientID, uint64) {
 	if c.isJoint() {
 		return 0, 0
@@ -41,10 +43,12 @@ func (c Configuration) Origin() (protocols.ClientID, uint64) {
 	return c.Request.Origin()
 }
 
-// ClientCommand implements protocols.CommandCarrier.
+// ClientCommand returns the membership change, as a client would request it, that leads to this
+// configuration's voters.
 func (c Configuration) ClientCommand() protocols.Command { return reconfigureCommand(c.Voters) }
 
-// reconfigureCommand returns the command that makes the nodes of voters the members.
+// reconfigureCommand returns the client command that changes the cluster's members to the given
+// voters.
 func reconfigureCommand(voters []Server) (r protocols.Reconfigure) {
 	for _, s := range voters {
 		r.Members = append(r.Members, s.Node)
@@ -60,8 +64,8 @@ func (c Configuration) hasVoter(s Server) bool {
 	return slices.Contains(c.Voters, s) || slices.Contains(c.OldVoters, s)
 }
 
-// serverOf returns the entry of c.Voters for node id. If there is none, it returns the node with
-// its original disk.
+// serverOf returns the voter, a node ID with a disk serial number, that c lists for node id. If c
+// lists none, it returns id with disk serial 0, the node's original disk.
 func (c Configuration) serverOf(id protocols.NodeID) Server {
 	for _, s := range c.Voters {
 		if s.Node == id {
@@ -74,8 +78,8 @@ func (c Configuration) serverOf(id protocols.NodeID) Server {
 // configuration returns the configuration in effect, which is the last one in the log.
 func (n *Node) configuration() *Configuration { return &n.Configurations[len(n.Configurations)-1] }
 
-// hasQuorum reports whether holds is true for a quorum of the configuration c. A node counts only
-// with the disk that c names.
+// hasQuorum reports whether the predicate holds is true for a quorum of the configuration c. A node
+// does not count if its disk has been replaced since c admitted it.
 func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 	majority := func(voters []Server) bool {
 		count := 0
@@ -106,7 +110,7 @@ func (n *Node) canChangeMembers() bool {
 }
 
 // isCaughtUp reports whether the server p is close enough to the leader's log to vote without
-// delaying commits (section 4.2.1).
+// delaying commits (Raft thesis, section 4.2.1).
 func (n *Node) isCaughtUp(p *Progress) bool {
 	window := uint64(n.Options.MaxBatchEntries * n.Options.MaxInFlight)
 	return n.isResponsive(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.CommitIndex
@@ -154,8 +158,8 @@ func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) 
 }
 
 // advanceMembership takes the leader's next step once the latest configuration is committed. It
-// leaves a joint configuration, transfers leadership if the leader was removed, or admits a voter's
-// new disk.
+// leaves a joint configuration, transfers leadership if the leader was removed, or gives the vote
+// back to a member whose disk was replaced.
 func (n *Node) advanceMembership(out *protocols.Effects) {
 	if !n.canChangeMembers() || n.Leadership.Transferee != 0 {
 		return
@@ -170,15 +174,16 @@ func (n *Node) advanceMembership(out *protocols.Effects) {
 	}
 }
 
-// hasReplacement reports whether the node of voter has caught up with a different disk. That new
-// server then takes the voter's place, by an ordinary change of members (recovery.go).
+// hasReplacement reports whether the given voter's node has had its disk replaced and has since
+// caught up with the leader. The node with its new disk then takes the voter's place, by an
+// ordinary change of members (recovery.go).
 func (n *Node) hasReplacement(voter Server) bool {
 	p := n.progressOf(voter.Node)
 	return p != nil && p.Server != voter && n.isCaughtUp(p)
 }
 
-// applyConfiguration applies the committed configuration c, whose entry has the position at. Unless
-// c is joint, that completes the client's request.
+// applyConfiguration applies the committed configuration c. The argument at is the term and index
+// of its log entry. Unless c is joint, this completes the client's request to change the members.
 func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.Effects) {
 	n.Configurations = slices.Delete(n.Configurations, 0, 1)
 	if c.isJoint() {
@@ -194,8 +199,8 @@ func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.E
 	}
 }
 
-// noteMembers emits a note of the new members, and halts the node if it does not know the address
-// of one.
+// noteMembers reports in the trace that voters are the members from the given log index on. It
+// halts the node if it does not know the address of one of them.
 func (n *Node) noteMembers(index uint64, voters []Server, out *protocols.Effects) {
 	now := reconfigureCommand(voters)
 	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: index, Value: now})

@@ -16,7 +16,7 @@ import (
 type PreVote struct {
 	// Term is the sender's current term.
 	Term uint64
-	// Last is the position of the last entry in the sender's log.
+	// Last is the term and index of the last entry in the sender's log.
 	Last Position
 }
 
@@ -24,19 +24,21 @@ type PreVote struct {
 type PreVoteReply struct {
 	// Term repeats PreVote.Term.
 	Term uint64
-	// Disk is the serial of the sender's disk.
+	// Disk is the serial number of the sender's disk. A node whose disk was replaced counts as a
+	// different server.
 	Disk uint64
 	// Granted is true if the sender would vote for the receiver.
 	Granted bool
 }
 
-// RequestVote asks the receiver to vote for the sender in Term (section 3.4).
+// RequestVote asks the receiver to vote for the sender in Term (Raft thesis, section 3.4).
 type RequestVote struct {
 	// Term is the term in which the sender is a candidate.
 	Term uint64
-	// Disk is the serial of the sender's disk.
+	// Disk is the serial number of the sender's disk. A node whose disk was replaced counts as a
+	// different server.
 	Disk uint64
-	// Last is the position of the last entry in the sender's log.
+	// Last is the term and index of the last entry in the sender's log.
 	Last Position
 	// Transfer is true if the last leader has stepped down in the sender's favour.
 	Transfer bool
@@ -47,7 +49,8 @@ type RequestVote struct {
 type Vote struct {
 	// Term is the term of the election.
 	Term uint64
-	// Disk is the serial of the sender's disk.
+	// Disk is the serial number of the sender's disk. A node whose disk was replaced counts as a
+	// different server.
 	Disk uint64
 	// For is the candidate for which the sender has voted in Term, if any.
 	For Server
@@ -64,7 +67,8 @@ type TimeoutNow struct {
 type AppendEntries struct {
 	// Term is the leader's term.
 	Term uint64
-	// Prev is the position just before Entries (the paper's prevLogTerm and prevLogIndex).
+	// Prev is the term and index of the entry just before Entries (the paper's prevLogTerm and
+	// prevLogIndex).
 	Prev Position
 	// Entries holds consecutive entries to append.
 	Entries []Entry
@@ -72,7 +76,8 @@ type AppendEntries struct {
 	Commit uint64
 	// Round numbers the leader's rounds of heartbeats, which confirm reads (read.go).
 	Round uint64
-	// Lease is the end of the lease that the leader requests, by its own clock, or 0.
+	// Lease is the time, by the leader's clock, until which the leader asks to hold a read lease.
+	// It is 0 if leases are off.
 	Lease time.Duration
 	// Padding is empty unless the leader tests whether large messages get through
 	// (gray_failure.go).
@@ -83,44 +88,49 @@ type AppendEntries struct {
 type AppendReply struct {
 	// Term is the sender's current term.
 	Term uint64
-	// Disk is the serial of the sender's disk.
+	// Disk is the serial number of the sender's disk. A node whose disk was replaced counts as a
+	// different server.
 	Disk uint64
-	// Rejected is the index of the Prev that did not match, 0 on success.
+	// Rejected is 0 on success. If the logs did not match, it is the prevLogIndex of the rejected
+	// AppendEntries.
 	Rejected uint64
-	// Match is the last position at which the logs match. After a rejection it is the last position
-	// at which they may match.
+	// Match is the term and index of the last entry at which the sender's log matches the leader's.
+	// After a rejection it is the last entry at which they may match.
 	Match Position
-	// Round repeats AppendEntries.Round.
+	// Round echoes the number of the heartbeat round in the request, which lets the leader confirm
+	// reads.
 	Round uint64
-	// Lease repeats AppendEntries.Lease.
+	// Lease echoes the end of the read lease that the leader requested, and so grants that lease.
 	Lease time.Duration
 	// StarvedBytes is 0 unless writes that the sender forwards to this leader are being lost. Then
 	// it is the size in bytes at which the losses begin.
 	StarvedBytes int
-	// Padding repeats AppendEntries.Padding.
+	// Padding echoes the filler in the request, with which the leader tests whether large messages
+	// get through. It is usually empty.
 	Padding grayfailure.Padding
 }
 
-// InstallSnapshot carries one chunk of a snapshot from the leader to a follower (section 5.1).
+// InstallSnapshot carries one chunk of a snapshot from the leader to a follower (Raft thesis,
+// section 5.1).
 type InstallSnapshot struct {
 	// Term is the leader's term.
 	Term uint64
-	// Last is the position of the last entry that the snapshot includes.
+	// Last is the term and index of the last entry that the snapshot includes.
 	Last Position
-	// Configuration is the configuration as of Last.
+	// Configuration is the cluster membership as of the snapshot's last entry.
 	Configuration Configuration
 	// Chunk holds the chunk's data and its position in the snapshot.
 	Chunk kv.Chunk
 }
 
-// SnapshotChunk implements kv.ChunkCarrier.
+// SnapshotChunk returns the piece of the snapshot that the message carries.
 func (m InstallSnapshot) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // SnapshotReply answers InstallSnapshot by requesting another chunk.
 type SnapshotReply struct {
 	// Term is the sender's current term.
 	Term uint64
-	// Last repeats InstallSnapshot.Last, and so identifies the snapshot.
+	// Last identifies the snapshot by the term and index of the last entry that it includes.
 	Last Position
 	// Next is the number of the requested chunk, counted from 1.
 	Next uint32
@@ -138,16 +148,18 @@ type Forward struct {
 	Command Command
 }
 
-// ReadIndexReply asks the leader up to which index the sender must apply the log before it answers its
+// ReadIndex asks the leader up to which index the sender must apply the log before it answers its
 // waiting reads.
 type ReadIndex struct {
-	// ID identifies the last of those reads.
+	// ID identifies the latest of the sender's waiting reads. The request covers the earlier ones
+	// too.
 	ID ReadID
 }
 
-// ReadIndexReply answers a ReadIndexReply.
+// ReadIndexReply answers a ReadIndex. It tells a node how far to apply the log before it answers
+// its waiting reads.
 type ReadIndexReply struct {
-	// ID repeats ReadIndexReply.ID.
+	// ID is copied from the request. It identifies the latest read that the reply covers.
 	ID ReadID
 	// Index is the read index: the reads may be answered once this entry is applied.
 	Index uint64
@@ -155,7 +167,7 @@ type ReadIndexReply struct {
 
 // RepairRequest asks any node for an entry that is damaged on the sender's disk.
 type RepairRequest struct {
-	// At is the position of the entry.
+	// At is the term and index of the damaged entry.
 	At Position
 }
 
@@ -179,13 +191,16 @@ func (m InstallSnapshot) term() uint64 { return m.Term }
 func (m SnapshotReply) term() uint64   { return m.Term }
 func (m StaleTerm) term() uint64       { return m.Term }
 
-// IsAdvisory implements protocols.Advisory: safety does not depend on pre-votes.
+// IsAdvisory is a marker method. It tells the model checker that pre-votes affect only liveness, so
+// that fewer delivery orders need exploring.
 func (PreVote) IsAdvisory() {}
 
-// IsAdvisory implements protocols.Advisory.
+// IsAdvisory is a marker method. It tells the model checker that replies to pre-votes affect only
+// liveness, so that fewer delivery orders need exploring.
 func (PreVoteReply) IsAdvisory() {}
 
-// CheckDurable implements protocols.DurableClaim. The disk must hold the vote, or a later term.
+// CheckDurable verifies that the sender had this vote, or a later term, on disk before it sent the
+// message. It describes what is missing, or returns the zero message.
 func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	if meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For {
@@ -194,8 +209,8 @@ func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	return i18n.New("raft.not-durable.vote", "Term", m.Term)
 }
 
-// CheckDurable implements protocols.DurableClaim. The disk must hold the term and the acknowledged
-// entry, or a later term.
+// CheckDurable verifies that the sender had the term and the acknowledged entry, or a later term,
+// on disk before it sent the message. It describes what is missing, or returns the zero message.
 func (m AppendReply) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)

@@ -12,11 +12,12 @@ import (
 // mutantList gives package mutant access to the known bugs that can be planted in Raft.
 type mutantList struct{}
 
-// Mutants implements mutant.List.
+// Mutants returns the known bugs that can be planted in Raft to test that the checkers find them.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
-// mutants lists well-known bugs. Each wraps a correct node, so the protocol needs no switch for any
-// of them. `sweep --mutants` and `check --mutant` must find each.
+// mutants lists well-known Raft bugs that can be planted to test the checkers. Each wraps a correct
+// node, so the protocol needs no switch for any of them. `sweep --mutants` and `check --mutant`
+// must find each.
 var mutants = []protocols.Mutant{
 	{
 		Name: "raft-commits-old-terms", Property: "leader-completeness",
@@ -132,8 +133,8 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 	},
 }
 
-// changeMembersEarly makes a leader propose the waiting changes of members as if its no-op were
-// committed.
+// changeMembersEarly is a planted bug. It makes a new leader propose the waiting changes of members
+// before it has committed an entry of its own term.
 func changeMembersEarly(n *Node, _ protocols.Event, out *protocols.Effects) {
 	first := n.Leadership.NoopIndex
 	if n.Role != Leader || n.CommitIndex >= first {

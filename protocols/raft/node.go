@@ -15,8 +15,9 @@ var (
 	forgetTimer    = protocols.Timer{Name: grayfailure.ForgetFailuresTimer}
 )
 
-// Step implements protocols.Node. The handlers only record an event's consequences in the node's
-// state. Any work that has become possible as a result is done once, at the end of Step.
+// Step handles one event, such as a message, a timer or a completed disk write, and appends the
+// node's reactions to out. The event's handler mostly just updates the node's state. Work that
+// becomes possible as a result, such as committing or replicating, is done once at the end.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -95,8 +96,8 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 	}
 }
 
-// checkTerm applies the rules for all servers (section 3.3): a later term is adopted, and a
-// message from an earlier one is rejected. It reports whether to handle the message.
+// checkTerm applies the rules for all servers (Raft thesis, section 3.3): a later term is adopted,
+// and a message from an earlier one is rejected. It reports whether to handle the message.
 func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termMessage, out *protocols.Effects) bool {
 	if request, ok := m.(RequestVote); ok && !request.Transfer && n.isBoundByLease(now) {
 		return false

@@ -97,8 +97,9 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies implements protocols.Timeouts.Latencies. An election writes the vote to the candidate's
-// disk and then to the voters'.
+// latencies returns how many commit latencies (a round trip plus two fsyncs) the election timeout
+// must exceed for a healthy cluster to keep its leader. An election writes the vote to the
+// candidate's disk and then to the voters'.
 func latencies(map[string]string) map[string]int { return map[string]int{"electionTimeout": 2} }
 
 // Options holds the parsed protocol parameters of a Node.
@@ -109,7 +110,8 @@ type Options struct {
 	ElectionTicks uint64
 	// Lease is how long the leader relies on a lease. Zero disables leases.
 	Lease time.Duration
-	// PreVote makes a node check that it could win before it starts an election (section 9.6).
+	// PreVote makes a node check that it could win before it starts an election (Raft thesis,
+	// section 9.6).
 	PreVote bool
 	// SingleChanges lets the leader add or remove one server without a joint configuration.
 	SingleChanges bool
@@ -146,8 +148,7 @@ func parseOptions(r *protocols.ParameterReader) Options {
 	return o
 }
 
-// newNode implements protocols.Protocol.New. It returns an error if config or a parameter is
-// invalid.
+// newNode creates a Raft node. It returns an error if config or a parameter is invalid.
 func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.ReadParameters(parameters())
 	n := &Node{

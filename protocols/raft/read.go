@@ -25,7 +25,8 @@ import (
 type Read struct {
 	// Request is the client's request.
 	Request protocols.Requested
-	// Number is the Number in the read's ReadID.
+	// Number is the read's sequence number among the reads that this node has received since it
+	// started.
 	Number uint64
 	// Index is the read index, or 0 until it is known.
 	Index uint64
@@ -36,9 +37,9 @@ type Read struct {
 // ReadID identifies a read at one node. It is never reused, not even after a restart, so that a
 // late reply cannot give a read an index from before the read began.
 type ReadID struct {
-	// Disk is the serial of the node's disk.
+	// Disk is the serial number of the node's disk, which changes when the disk is replaced.
 	Disk uint64
-	// Incarnation is the node's Meta.Incarnation.
+	// Incarnation counts how often the node has started with this disk.
 	Incarnation uint64
 	// Number counts the reads since the node started.
 	Number uint64
@@ -57,8 +58,9 @@ type UnconfirmedRead struct {
 	Round uint64
 }
 
-// onRead handles a client's read. With local reads it replies at once with local, the result from
-// the node's current state. Otherwise it requests a read index.
+// onRead handles a client's read. The argument local is the result according to the node's current
+// state; it is sent at once if the node is configured for local (possibly stale) reads. Otherwise
+// the node requests a read index.
 func (n *Node) onRead(now time.Duration, e protocols.Requested, local protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
 		out.Reply(e.Client, e.Request, local)
@@ -136,8 +138,8 @@ func (n *Node) sendReadIndex(read UnconfirmedRead, out *protocols.Effects) {
 	out.Send(read.From, reply)
 }
 
-// onReadIndexReply sets the read index of the reads that m covers. It ignores a reply to an earlier
-// incarnation.
+// onReadIndexReply sets the read index of the waiting reads that m covers. It ignores a reply to a
+// request from before this node's last restart.
 func (n *Node) onReadIndexReply(m ReadIndexReply) {
 	for i := range n.Clients.Reads {
 		if r := &n.Clients.Reads[i]; r.Index == 0 && r.Number <= m.ID.Number && m.ID == n.readID(m.ID.Number) {

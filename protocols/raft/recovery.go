@@ -53,8 +53,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.resetElectionTimer(out)
 }
 
-// loadLog reads the log from disk up to the first damaged record. Intact entries after that go into
-// Storage.Salvaged.
+// loadLog reads the log from disk up to the first damaged record. Intact entries after that are set
+// aside for a later repair.
 func (n *Node) loadLog(disk protocols.Disk) {
 	s, end := &n.Storage, n.Log.Base
 	if s.Damaged = disk.SnapshotDamaged; s.Damaged {
@@ -102,10 +102,11 @@ func (n *Node) discardDamage(out *protocols.Effects) {
 	n.Storage.Damaged, n.Storage.Salvaged = false, nil
 }
 
-// repairLog follows the salvaged entries back from Meta.LastBeforeDamage, and asks all nodes for
-// the first entry that is missing. Once the entries connect to the end of the log, they are
-// appended. A crash while they are rewritten loses this node's copies, but not LastBeforeDamage, so
-// it cannot lead to a wrong vote.
+// repairLog tries to rebuild a damaged log without a leader. It walks back from the log's former
+// end through the intact entries that it has kept or fetched, and asks all nodes for the first one
+// that is missing. Once these entries connect to the undamaged part of the log, they are appended.
+// A crash during that rewrite loses this node's copies but not the record of the log's former end,
+// so it cannot lead to a wrong vote.
 func (n *Node) repairLog(out *protocols.Effects) {
 	if !n.isDamaged() {
 		return
@@ -127,7 +128,8 @@ func (n *Node) repairLog(out *protocols.Effects) {
 	}
 }
 
-// onRepairRequest sends the entry at the given position to the node from, if this node has it.
+// onRepairRequest helps the sender to repair its damaged log. If this node has the entry whose term
+// and index are given by at, it replies with that entry.
 func (n *Node) onRepairRequest(from protocols.NodeID, at Position, out *protocols.Effects) {
 	if e, ok := n.Storage.Salvaged[at]; ok {
 		out.Send(from, RepairReply{Entry: e})
@@ -136,8 +138,8 @@ func (n *Node) onRepairRequest(from protocols.NodeID, at Position, out *protocol
 	}
 }
 
-// onRepairReply keeps an entry that a peer has sent, and continues the repair. If a leader is
-// known, the repair is left to replication.
+// onRepairReply keeps a peer's copy of a damaged log entry, and continues the repair of the log. If
+// a leader is known, the repair is left to replication.
 func (n *Node) onRepairReply(e Entry, out *protocols.Effects) {
 	if _, known := n.Storage.Salvaged[e.At]; !known && n.isDamaged() && n.Leader == 0 {
 		n.Storage.salvage(e)
@@ -145,9 +147,10 @@ func (n *Node) onRepairReply(e Entry, out *protocols.Effects) {
 	}
 }
 
-// checkDiskAccepted records in Meta.Disk that the cluster has accepted the node's new disk. That is
-// so if the committed configuration names this disk, or does not name the node at all. It is called
-// when the node has applied everything that its leader has committed.
+// checkDiskAccepted records on disk that the cluster has accepted this node's replacement disk,
+// which completes its recovery. That is so if the committed configuration lists the node with this
+// disk, or does not list the node at all. It is called when the node has applied everything that
+// its leader has committed.
 func (n *Node) checkDiskAccepted(out *protocols.Effects) {
 	if n.Meta.Disk == n.Self.Disk || len(n.Configurations) > 1 || n.Log.positionAt(n.CommitIndex).Term != n.Meta.Term {
 		return
@@ -158,8 +161,8 @@ func (n *Node) checkDiskAccepted(out *protocols.Effects) {
 	}
 }
 
-// reportQuorumLoss emits a note, once, if the last election has shown that too many voters have
-// lost their disks for a quorum to form.
+// reportQuorumLoss reports in the trace, once, if the last election has shown that too many voters
+// have lost their disks for a quorum to form.
 func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	c := n.configuration()
 	if n.Role == Follower || n.QuorumLossReported || n.hasQuorum(c, func(*Progress) bool { return true }) {

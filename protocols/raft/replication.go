@@ -141,7 +141,7 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 
 // advanceCommit commits the entries that a quorum has on disk, if the last of them is from the
 // current term. An entry of an earlier term can be on a majority and still be overwritten, so it is
-// committed only together with a later one (section 3.6.2; figure 8 of the paper).
+// committed only together with a later one (Raft thesis, section 3.6.2; figure 8 of the paper).
 func (n *Node) advanceCommit(out *protocols.Effects) {
 	if index := n.quorumMatchIndex(); index > n.CommitIndex && n.Log.positionAt(index).Term == n.Meta.Term {
 		n.commitAsLeader(index, out)

@@ -14,9 +14,9 @@ import (
 // Snapshot is the replicated state after the log has been applied up to Last. On disk the log
 // begins right after Last.
 type Snapshot struct {
-	// Last is the position of the last entry that the snapshot includes.
+	// Last is the term and index of the last entry that the snapshot includes.
 	Last Position
-	// Configuration is the configuration as of Last.
+	// Configuration is the cluster membership as of the snapshot's last entry.
 	Configuration Configuration
 	// Sessions holds the state machine and the clients' sessions.
 	Sessions protocols.Record
@@ -24,9 +24,9 @@ type Snapshot struct {
 
 // SnapshotTransfer is a snapshot that the leader is sending to a follower.
 type SnapshotTransfer struct {
-	// Last is the position of the last entry that the snapshot includes.
+	// Last is the term and index of the last entry that the snapshot includes.
 	Last Position
-	// Configuration is the configuration as of Last.
+	// Configuration is the cluster membership as of the snapshot's last entry.
 	Configuration Configuration
 	// Chunks holds the entire snapshot, split up for sending.
 	Chunks []kv.Chunk
@@ -39,8 +39,9 @@ func (n *Node) takeSnapshot() Snapshot {
 	return Snapshot{Last: n.Log.positionAt(n.CommitIndex), Configuration: n.Configurations[0], Sessions: n.Sessions.Snapshot()}
 }
 
-// saveSnapshot writes s to disk and drops the log records before the record number before. See
-// protocols.SaveSnapshot for the meaning of redundant.
+// saveSnapshot writes s to disk and drops the log records whose number on disk is less than before.
+// The argument redundant is true if the disk already holds the same state in its log, so that the
+// snapshot may be written in the background.
 func (n *Node) saveSnapshot(s Snapshot, before uint64, redundant bool, out *protocols.Effects) {
 	n.Meta.LastSnapshot = maxPosition(n.Meta.LastSnapshot, s.Last)
 	n.Compaction.Reset(s.Sessions)
@@ -71,8 +72,9 @@ func (n *Node) compactLog(out *protocols.Effects) {
 	}
 }
 
-// skipCompacted moves p.Next past the entries that the log has discarded, and starts to probe
-// there. If the follower rejects that probe, it is sent a snapshot.
+// skipCompacted moves the follower p's next index past the entries that the leader has discarded
+// from its log. The leader then checks whether the follower's log matches there, and sends a
+// snapshot if it does not.
 func (n *Node) skipCompacted(p *Progress) {
 	if p.Next <= n.Log.Base.Index {
 		p.Next, p.InFlight, p.Probing = n.Log.Base.Index+1, nil, true
@@ -136,8 +138,8 @@ func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
 	n.restoreSnapshot(s, end, out)
 }
 
-// restoreSnapshot resets the node's state to s, with an empty log. The entry after s will have the
-// record number next on disk.
+// restoreSnapshot resets the node's state to the snapshot s, with an empty log. The argument next
+// is the record number that the first entry after the snapshot will have on disk.
 func (n *Node) restoreSnapshot(s Snapshot, next uint64, out *protocols.Effects) {
 	n.Sessions.Restore(s.Sessions)
 	n.Log, n.CommitIndex, n.Configurations = Log{Base: s.Last}, s.Last.Index, []Configuration{s.Configuration}

@@ -10,8 +10,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Node is one Raft server. Its fields are exported plain data, so that the lab can copy,
-// compare and show it.
+// Node is one Raft server. Its fields are exported plain data, so that the simulator and the model
+// checker can copy, compare and display it.
 type Node struct {
 	// Self identifies this node and its disk.
 	Self Server
@@ -72,7 +72,8 @@ type Node struct {
 type Server struct {
 	// Node is the node's ID.
 	Node protocols.NodeID
-	// Disk is the protocols.Disk.Serial of the node's disk.
+	// Disk is the serial number of the node's disk. It is 0 for the original disk, and changes when
+	// the disk is replaced.
 	Disk uint64
 }
 
@@ -84,7 +85,9 @@ type Meta struct {
 	VotedFor Server
 	// Incarnation counts how often the node has started with this disk.
 	Incarnation uint64
-	// Disk is the serial of the node's last disk that the cluster is known to have accepted.
+	// Disk is the serial number of this node's latest disk that the cluster is known to have
+	// accepted. While it differs from the current disk's, the node is still recovering from a disk
+	// replacement.
 	Disk uint64
 	// LogTerm is the highest term of any entry written. It bounds the term of a damaged entry
 	// (recovery.go).
@@ -92,10 +95,10 @@ type Meta struct {
 	// LastSnapshot is the last entry in the latest snapshot written. It tells what a damaged
 	// snapshot contained.
 	LastSnapshot Position
-	// LastBeforeDamage is the furthest position that the log may have reached before it was
-	// damaged.
+	// LastBeforeDamage is the highest term and index that the log may have reached before it was
+	// damaged. Until the log is that long again, the node votes as if it still had those entries.
 	LastBeforeDamage Position
-	// AppliedConfig is the position of the last configuration entry that was applied.
+	// AppliedConfig is the term and index of the last membership change that was applied.
 	AppliedConfig Position
 }
 
@@ -129,7 +132,8 @@ type Progress struct {
 	Next uint64
 	// InFlight holds the last index of each batch that is not acknowledged yet.
 	InFlight []uint64
-	// Probing is true while Next is a guess. No entries are sent until the server confirms it.
+	// Probing is true while the leader is still searching for the point up to which the server's
+	// log matches its own. No entries are sent until the server confirms a match.
 	Probing bool
 	// PendingSnapshot is the snapshot that is being sent to the server. It has no chunks if
 	// there is none.
@@ -137,12 +141,14 @@ type Progress struct {
 	// AwaitedIndex is an index whose commit the server should learn of at once, usually because
 	// its clients wait for it.
 	AwaitedIndex uint64
-	// SentCommit is the highest commit index that was sent to the server, up to Match.
+	// SentCommit is the highest commit index that the leader has sent to the server, capped at the
+	// server's match index at that time.
 	SentCommit uint64
 
 	// MissedHeartbeats counts the heartbeats since the server's last reply.
 	MissedHeartbeats uint64
-	// EchoedPadding is true if the server has echoed the current Leadership.Padding.
+	// EchoedPadding is true if the server has answered one of the oversized heartbeats with which
+	// the leader currently tests whether large messages get through.
 	EchoedPadding bool
 	// Round is the latest round of heartbeats that the server has answered (read.go). In the
 	// leader's own Progress it is the round being sent.
@@ -161,7 +167,8 @@ type Leadership struct {
 	// CommitWatchdog measures how long entries have stayed uncommitted while no voter's log
 	// advanced.
 	CommitWatchdog grayfailure.Watchdog
-	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
+	// Padding is filler that makes heartbeats large, to test whether large messages get through. It
+	// is sent until a quorum has echoed it, and is usually empty.
 	Padding grayfailure.Padding
 	// Reads lists the reads that wait for a round of heartbeats.
 	Reads []UnconfirmedRead
@@ -185,10 +192,11 @@ func (n *Node) progressOf(id protocols.NodeID) *Progress {
 	return nil
 }
 
-// CurrentLeader implements protocols.Replicator.
+// CurrentLeader returns the leader of the current term, or 0 if this node knows of none.
 func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 
-// UncommittedEntries implements protocols.UncommittedLog.
+// UncommittedEntries returns the values of the log entries after the commit index, with nil for
+// each entry lost to disk damage, and the term of the last entry.
 func (n *Node) UncommittedEntries() (log []protocols.Record, term uint64) {
 	for _, e := range n.Log.entriesAfter(n.CommitIndex) {
 		log = append(log, e.Value)
@@ -200,5 +208,6 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, term uint64) {
 	return log, last.Term
 }
 
-// Repaired implements protocols.Repairable.
+// Repaired reports whether the node has fully recovered from any loss of or damage to its disk: its
+// log is complete, and the cluster has accepted its current disk.
 func (n *Node) Repaired() bool { return !n.Halted && !n.isDamaged() && n.Meta.Disk == n.Self.Disk }

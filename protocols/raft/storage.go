@@ -31,7 +31,7 @@ type Storage struct {
 
 // DeferredMessage is a message that must not be sent before a write has been fsynced.
 type DeferredMessage struct {
-	// Mark is the sequence number of that write.
+	// Mark is the sequence number of the disk write that the message waits for.
 	Mark uint64
 	// To is the receiver, which may be the sender itself.
 	To protocols.NodeID
@@ -61,8 +61,8 @@ func (n *Node) sendWhenDurable(to protocols.NodeID, message protocols.Message, o
 	}
 }
 
-// onPersisted records that the writes up to mark are on disk, and sends the messages that waited
-// for them.
+// onPersisted records that the writes up to the sequence number mark are on disk, and sends the
+// messages that waited for them.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
 	s.DurableMark = mark

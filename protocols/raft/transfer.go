@@ -5,8 +5,8 @@ import "quorumlab/protocols"
 // In a leadership transfer (section 3.10) the leader stops accepting commands, waits until its
 // successor has the whole log, and tells it to start an election at once.
 
-// onTransferRequested starts a leadership transfer to the node to, as an operator has requested,
-// and answers the request.
+// onTransferRequested handles an operator's request e to transfer leadership, and answers it. The
+// argument to names the new leader, or is 0 to let this node choose.
 func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != Leader:
@@ -18,8 +18,9 @@ func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, o
 	}
 }
 
-// startTransfer makes the voter to the target of a leadership transfer or, if to is 0, the voter
-// with the longest log. It returns false if no such voter has caught up.
+// startTransfer begins a leadership transfer. The argument to names the new leader; if it is 0, the
+// voter with the longest log is chosen. It returns false if the target is not a voter that has
+// caught up.
 func (n *Node) startTransfer(to protocols.NodeID) bool {
 	var best *Progress
 	for id := range n.otherNodes {

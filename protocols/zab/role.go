@@ -155,7 +155,7 @@ func (n *Node) stepDownUnlessQuorum(out *protocols.Effects) {
 // clock, which matters only for liveness.
 
 // leaderOnTick runs every half tick and pings the followers and observers. On every second call it
-// also checks the timeouts of the quorum, the learners and the sessions.
+// also checks the timeouts of the quorum, the connected nodes and the sessions.
 func (n *Node) leaderOnTick(out *protocols.Effects) {
 	leading := &n.Leading
 	half := n.Options.Tick / 2
@@ -195,7 +195,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 
 // learnerTimedOut reports whether the follower or observer n.Nodes[position] has taken too long to
 // send any message, to join, or to acknowledge its oldest proposal. It sets the next deadline for
-// an ACK if the learner has met the last one.
+// an ACK if that node has met the last one.
 func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
 	switch {

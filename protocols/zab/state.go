@@ -154,7 +154,7 @@ func (n *Node) CountSyncedLearners() (followers, observers int) {
 type Options struct {
 	// Tick is the unit of all timeouts (ZooKeeper's tickTime).
 	Tick time.Duration
-	// SyncLimit is the number of ticks without contact after which a leader or follower or observer
+	// SyncLimit is the number of ticks without contact after which a leader, follower or observer
 	// gives up.
 	SyncLimit uint64
 	// InitLimit is the number of ticks that discovery and synchronization may each take.
@@ -183,7 +183,7 @@ type Options struct {
 // ServerState).
 type Role uint8
 
-// These are the roles of a node. A node that follows or observes is called a follower or observer.
+// These are the roles of a node. A node that follows or observes is called a learner.
 const (
 	// Looking means that the node has no leader and takes part in an election.
 	Looking Role = iota + 1
@@ -202,7 +202,7 @@ func (r Role) String() string {
 	return display.Enum(uint8(r), "none", "looking", "following", "leading", "observing")
 }
 
-// Phase is the phase of Zab that a follower or observer or leader has reached in its epoch. It is 0
+// Phase is the phase of Zab that a leader, follower or observer has reached in its epoch. It is 0
 // for a looking node.
 type Phase uint8
 

@@ -39,8 +39,8 @@ const (
 )
 
 // synchronize sends DIFF, TRUNC or SNAP to the follower or observer n.Nodes[position], then the
-// transactions that the learner lacks, and NEWLEADER. Later proposals follow on the same stream, so
-// the learner misses none.
+// transactions that it lacks, and NEWLEADER. Later proposals follow on the same stream, so the
+// receiver misses none.
 func (n *Node) synchronize(position int, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -116,9 +116,8 @@ func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 // to its disk. With parts of 64 KiB and ticks of 100 ms, that is 10 MB per second.
 const minPartsPerTick = 16
 
-// handleAtLeader sends more parts of the snapshot. It also extends the learner's time to join by
-// the time needed to write the parts received, because a quorum may depend on this learner
-// (follower or observer).
+// handleAtLeader sends more parts of the snapshot. It also extends the receiver's time limit for
+// joining by the time needed to write the parts received, because a quorum may depend on that node.
 func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
