@@ -204,7 +204,7 @@ func TestRecordedTransactions(t *testing.T) {
 			t.Errorf("%s: %s, want %s", v.Model, v.Status, verdict)
 		}
 		delete(want, v.Model)
-		if v.Status == verdict.Violated && (v.Counterexample == nil || !strings.HasPrefix(render.English(v.Counterexample.Explanation), "G-single: ")) {
+		if v.Status == verdict.Violated && (v.Counterexample == nil || !v.Counterexample.Explanation.Has("history.anomaly.G-single")) {
 			t.Errorf("%s has the counterexample %+v", v.Model, v.Counterexample)
 		}
 	}
