@@ -35,7 +35,8 @@ func TestAvailability(t *testing.T) {
 		return measure.SideShare{Side: side, Kind: kind, Share: measure.Share{Answered: answered, Total: total}}
 	}
 	got := Check(t.Context(), recording, Expectations{Availability: []expect.Availability{
-		{Side: "A", Kind: r, Bound: share(expect.Equal, 500_000)}, {Side: "A", Kind: w, Bound: share(expect.Below, 500_000)},
+		{Side: "A", Kind: r, Bound: share(expect.Equal, 500_000)},
+		{Side: "A", Kind: w, Bound: share(expect.Below, 500_000)},
 		{Side: "B", Bound: share(expect.AtLeast, 666_666)},
 	}})
 	want := []measure.SideShare{sideShare("A", r, 1, 2), sideShare("A", w, 0, 1), sideShare("B", record.Delete, 1, 1), sideShare("B", r, 1, 2)}

@@ -144,7 +144,6 @@ func NewSimulator(world *World, config Config) *Simulator {
 // Watch adds an observer. Observers are called in the order in which they were added.
 func (s *Simulator) Watch(o Observer) { s.observers = append(s.observers, o) }
 
-
 // Forever is a time that is later than any other.
 const Forever = time.Duration(math.MaxInt64)
 

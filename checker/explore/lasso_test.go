@@ -30,6 +30,7 @@ func (m graphModel) Actor(Label) int    { return 0 }
 func (m graphModel) DescribeStep(l Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("step %d", l>>8))
 }
+
 func (m graphModel) Properties() []Property {
 	return []Property{{Name: "goal", Expectation: Eventually}, {Name: "goal seen", Expectation: Sometimes}}
 }

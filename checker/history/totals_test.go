@@ -123,7 +123,7 @@ func TestBoundsOfTransactions(t *testing.T) {
 			want  verdict.Status
 		}{{context.Background(), 0, verdict.Holds}, {context.Background(), 1, verdict.Unknown}, {over, 0, verdict.Unknown}} {
 			result, err := Check(bound.ctx, test.history, test.model, Options{MaxSteps: bound.steps})
-			if err != nil || result.Status != bound.want || (result.Explanation.IsZero()) != (bound.want == verdict.Holds) {
+			if err != nil || result.Status != bound.want || result.Explanation.IsZero() != (bound.want == verdict.Holds) {
 				t.Errorf("%s with %d steps: %s, %v: %s", test.model.Name, bound.steps, result.Status, err, render.English(result.Explanation))
 			}
 		}

@@ -284,10 +284,10 @@ func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 		w.Setup().Protocol.Lab.SettleTicks = func(map[string]string) int { return 100_000 }
 	}}
 	for name, acts := range map[string][]testStep{
-		"a node is down":    append(slices.Clone(stuck), advanceTo(5000)),
-		"too early":         append(slices.Clone(stuck), bootsParticipant(3), advanceTo(40)),
-		"a node has halted": append(slices.Clone(stuck), bootsParticipant(3), halts, advanceTo(5000)),
-		"a link is cut":     append(slices.Clone(stuck), bootsParticipant(3), cut, advanceTo(5000)),
+		"a node is down":     append(slices.Clone(stuck), advanceTo(5000)),
+		"too early":          append(slices.Clone(stuck), bootsParticipant(3), advanceTo(40)),
+		"a node has halted":  append(slices.Clone(stuck), bootsParticipant(3), halts, advanceTo(5000)),
+		"a link is cut":      append(slices.Clone(stuck), bootsParticipant(3), cut, advanceTo(5000)),
 		"a long SettleTicks": append(slices.Clone(stuck), bootsParticipant(3), patient, advanceTo(5000)),
 	} {
 		if f := checkRun(t, acts)["ac5"]; f.Status != verdict.Holds || f.Exercised != 1 {
@@ -300,12 +300,12 @@ func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 func TestReasonsToAbort(t *testing.T) {
 	lost := testStep{lost: 1}
 	for name, acts := range map[string][]testStep{
-		"a NO":        {startsTxn(1, 9, 1, 2), votes(1, 9, yes, 1, 0), votes(2, 9, no, 0, 0), decides(1, 9, abort)},
-		"a time-out":  append(preparedTransfer(), timesOut(1, tx1), decides(1, tx1, abort)),
-		"a crash":     append(preparedTransfer(), crashes(3), decides(1, tx1, abort)),
-		"a later NO":  append(preparedTransfer()[:6], votes(2, tx1, no, 0, 0), decides(1, tx1, abort)),
+		"a NO":           {startsTxn(1, 9, 1, 2), votes(1, 9, yes, 1, 0), votes(2, 9, no, 0, 0), decides(1, 9, abort)},
+		"a time-out":     append(preparedTransfer(), timesOut(1, tx1), decides(1, tx1, abort)),
+		"a crash":        append(preparedTransfer(), crashes(3), decides(1, tx1, abort)),
+		"a later NO":     append(preparedTransfer()[:6], votes(2, tx1, no, 0, 0), decides(1, tx1, abort)),
 		"a lost message": append(preparedTransfer(), lost, decides(1, tx1, abort)),
-		"no vote yet": {startsTxn(1, 9, 1, 2), votes(1, 9, yes, 1, 0), decides(1, 9, abort)},
+		"no vote yet":    {startsTxn(1, 9, 1, 2), votes(1, 9, yes, 1, 0), decides(1, 9, abort)},
 	} {
 		if f := checkRun(t, acts)["ac4"]; f.Status != verdict.Holds || f.Exercised != 0 {
 			t.Errorf("%s: %+v", name, f)

@@ -13,10 +13,10 @@ import (
 func TestLine(t *testing.T) {
 	const holds, violated, unknown, open = "holds", "violated", "unknown", "any"
 	for _, c := range []struct {
-		status verdict.Status
-		expected  string
-		change    func(*verdict.Verdict)
-		want      string
+		status   verdict.Status
+		expected string
+		change   func(*verdict.Verdict)
+		want     string
 	}{
 		{holds, holds, nil, "✓ p: holds, as expected"},
 		{violated, violated, nil, "✗ p: violated, as this run is meant to show"},

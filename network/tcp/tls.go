@@ -1,19 +1,19 @@
 package tcp
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"encoding/pem"
-	"errors"
-	"time"
-	"bytes"
-	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
+	"time"
 
 	"quorumlab/protocols"
 )

@@ -68,8 +68,15 @@ func TestLabel(t *testing.T) {
 func TestWritesAreCountedAsInTheSimulator(t *testing.T) {
 	dir := t.TempDir()
 	writes := []protocols.Write{
-		appendRecord(1), protocols.SetLabel{Label: "label"}, appendRecord(2), protocols.SetMeta{Meta: Entry{}}, protocols.Truncate{From: 2},
-		protocols.SaveSnapshot{Snapshot: Entry{}, Redundant: true}, compactBefore(2), protocols.SetLabel{Label: "again"}, appendRecord(3),
+		appendRecord(1),
+		protocols.SetLabel{Label: "label"},
+		appendRecord(2),
+		protocols.SetMeta{Meta: Entry{}},
+		protocols.Truncate{From: 2},
+		protocols.SaveSnapshot{Snapshot: Entry{}, Redundant: true},
+		compactBefore(2),
+		protocols.SetLabel{Label: "again"},
+		appendRecord(3),
 	}
 	var simulated protocols.Disk
 	for _, write := range writes {

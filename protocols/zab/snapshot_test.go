@@ -414,7 +414,7 @@ func TestAcknowledgementNeedsContiguousLog(t *testing.T) {
 		disk := protocols.Disk{Meta: meta, Snapshot: c.snapshot, First: 1, Log: c.log}
 		last := c.log[len(c.log)-1].(Transaction).Zxid
 		for _, claim := range []protocols.DurableClaim{Ack{Epoch: 2, Zxid: last}, AckNewLeader{Epoch: 2, Zxid: last}} {
-			if missing := claim.CheckDurable(disk); (missing.IsZero()) != c.kept {
+			if missing := claim.CheckDurable(disk); missing.IsZero() != c.kept {
 				t.Errorf("%T of %v with snapshot %v: %q", claim, c.log, c.snapshot, missing)
 			}
 		}

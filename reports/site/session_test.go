@@ -146,8 +146,16 @@ func TestWrongCommands(t *testing.T) {
 		}
 	}
 	for _, command := range []stepper.Command{
-		{Name: "prevent"}, {Name: "heal"}, {Name: "deliver", Number: 99}, {Name: "dance"}, {Name: "crash"}, {Name: "undo"},
-		{Name: "crash", Node: 3}, {Name: "run", Number: 9}, {Name: "branch", Number: 9}, {Name: "cut", Links: bothWays(1, 3)},
+		{Name: "prevent"},
+		{Name: "heal"},
+		{Name: "deliver", Number: 99},
+		{Name: "dance"},
+		{Name: "crash"},
+		{Name: "undo"},
+		{Name: "crash", Node: 3},
+		{Name: "run", Number: 9},
+		{Name: "branch", Number: 9},
+		{Name: "cut", Links: bothWays(1, 3)},
 	} {
 		c := request(command)
 		if v := mustSend(t, s, c); v.Notice == "" || v.Link.Branch != "" {

@@ -295,4 +295,3 @@ var entryForms = []form{
 	{"fire", Fire{}},
 	{"fsync", Fsync{}},
 }
-

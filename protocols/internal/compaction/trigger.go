@@ -57,4 +57,6 @@ func (t *Trigger) Reset(snapshot protocols.Record) {
 
 // Stagger gives the node with the given index, among so many nodes, a head start of its own, so
 // that nodes which apply the same commands do not all write their snapshots at once.
-func (t *Trigger) Stagger(index, nodes int) { t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodes * index }
+func (t *Trigger) Stagger(index, nodes int) {
+	t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodes * index
+}

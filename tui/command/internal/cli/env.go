@@ -73,7 +73,6 @@ func (e *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
 // Text returns the text of a message in the language of --lang.
 func (e *Env) Text(m i18n.Message) string { return render.In(e.Lang, m) }
 
-
 // PrintResult writes result as JSON if --json is set, and otherwise calls print. Callers need not
 // check for write errors, because Out is an ErrorTrackingWriter.
 func (e *Env) PrintResult(result any, print func()) {

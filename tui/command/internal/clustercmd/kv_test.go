@@ -21,8 +21,8 @@ func TestKVWithoutZnodes(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "--nodes", "1", "--protocol", "paxos")
 	for _, test := range []struct {
-		arguments string
-		code      int
+		arguments    string
+		code         int
 		out, errText string
 	}{
 		{"get a", cli.ExitViolated, "", "the key has no value"},
