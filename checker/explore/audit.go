@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// collisionAudit stores the states of one shard in full, to detect two states with the same
-// fingerprint.
+// collisionAudit keeps full copies of the states in one shard of the visited set, which normally
+// holds only their hashes (fingerprints). It detects two different states with the same hash.
 type collisionAudit struct {
 	width int
 	// offsets maps a fingerprint to the start of its state in words.
@@ -35,4 +35,5 @@ func (a *collisionAudit) check(hash uint64, state []uint32, isNew bool) {
 	}
 }
 
+// bytes estimates the memory that the stored states and their index use.
 func (a *collisionAudit) bytes() uint64 { return 4*uint64(cap(a.words)) + 24*uint64(len(a.offsets)) }

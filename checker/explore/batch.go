@@ -6,8 +6,8 @@ import (
 	"quorumlab/checker/explore/internal/fingerprint"
 )
 
-// Batch collects the states that an Expander generates. For each state, the Expander calls Reserve,
-// fills in the words, and calls Add.
+// Batch is the buffer into which a model writes the initial or successor states that it generates.
+// For each state, the model calls Reserve, fills in the returned slice, and calls Add.
 type Batch struct {
 	width     int
 	seed      uint64
@@ -17,74 +17,84 @@ type Batch struct {
 	words []uint32
 	// fingerprints holds the fingerprint of each successor.
 	fingerprints []uint64
-	// secondHashes holds the other 64 bits of each fingerprint, if fingerprints are wide.
+	// secondHashes holds a second 64-bit hash of each successor, if the search uses 128-bit
+	// fingerprints.
 	secondHashes []uint64
-	// parentLinks holds the parent link of each successor.
+	// parentLinks records for each successor which state it came from, and which of that state's
+	// successors it is.
 	parentLinks []uint64
-	// parents holds the index of each successor's parent in its block, if trackParents is set.
+	// parents holds, for each successor, the position of its parent among the states that are
+	// expanded into this batch. It is filled only if trackParents is set.
 	parents []uint32
-	// labels holds the label of each successor, if keepLabels is set.
+	// labels identifies the step that leads to each successor, if keepLabels is set.
 	labels []Label
-	// footprints holds the footprint of each step, if keepLabels is set.
+	// footprints holds, for each step, the process that takes it and those that it affects, if
+	// keepLabels is set.
 	footprints []footprint
 	// discharged holds the fairness obligations that each step discharges, if keepLabels is set.
 	discharged []uint64
 
 	// useSleepSets is true if the search keeps sleep sets.
 	useSleepSets bool
-	// actorsToExpand is the set of actors whose steps Add accepts.
+	// actorsToExpand is a bit mask of the processes whose steps Add accepts. It drops the steps of
+	// the others.
 	actorsToExpand uint32
 	// parentSleepSet is the sleep set of the state that is being expanded.
 	parentSleepSet uint32
 	// sleepSets holds the sleep set of each successor.
 	sleepSets []uint32
-	// nextFootprint is the footprint that SetActor declared for the next successor.
+	// nextFootprint holds the process that takes the next added step and those that the step
+	// affects, as SetActor declared them.
 	nextFootprint footprint
 	// nextDischarged holds the obligations that SetDischarged declared for the next successor.
 	nextDischarged uint64
 
 	wide, keepLabels bool
-	// needsActors is true if the footprints of steps are used.
+	// needsActors is true if the search needs to know which process takes each step and which ones
+	// the step affects.
 	needsActors bool
 	// trackParents is true under partial-order reduction, whose cycle proviso needs each
 	// successor's parent.
 	trackParents bool
 	// parentID identifies the state that is being expanded.
 	parentID stateID
-	// parent is the index of that state in its block.
+	// parent is the position of the state that is being expanded among the states that are expanded
+	// into this batch.
 	parent uint32
-	// nextIndex is the successor index that the next successor gets.
+	// nextIndex is the position that the next successor gets among the successors of its parent.
 	nextIndex uint32
 	count     int
 	kinds     [256]uint64
 
-	// discoveries lists the expanded states that match a property without an earlier discovery.
+	// discoveries lists the expanded states that are a counterexample or example for a property
+	// that had none so far.
 	discoveries []discovery
 	// terminal counts the expanded states that have no successor.
 	terminal uint64
 
 	// reduced lists the parents for which only a persistent set was explored.
 	reduced []uint32
-	// hasNewSuccessor is 1 for each parent that has a successor in the next level.
+	// hasNewSuccessor is 1 for each expanded state that has a successor among the states queued for
+	// the next search depth.
 	hasNewSuccessor []uint32
 
-	// order lists the successors by shard. Those of shard g are
-	// order[shardStart[g]:shardStart[g+1]].
+	// order lists the indexes of the successors, sorted by the shard of the visited set to which
+	// they belong. Those of shard g are order[shardStart[g]:shardStart[g+1]].
 	order []uint32
-	// sortedFingerprints holds the fingerprints in that order. Insertion replaces each with an
-	// insertOutcome.
+	// sortedFingerprints holds the successors' fingerprints, sorted by shard. Insertion into the
+	// visited set overwrites each with its insertOutcome.
 	sortedFingerprints []uint64
-	// sortedLinks holds the parent links in that order.
+	// sortedLinks holds the elements of parentLinks, sorted by shard.
 	sortedLinks []uint64
 	shardStart  [shardCount + 1]uint32
 	isSorted    bool
 }
 
-// initialBatchCapacity is a batch's initial capacity, in successors.
+// initialBatchCapacity is the number of successor states for which a new Batch has room.
 const initialBatchCapacity = 64
 
-// newBatch returns an empty batch for states of the given number of words. If canonical is not nil,
-// Add applies it to every state.
+// newBatch returns an empty buffer for successor states, each a vector of width uint32 values. If
+// canonical is not nil, Add calls it to replace every state with its representative under symmetry.
 func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
 	return &Batch{
 		width: width, seed: o.Seed, wide: o.WideFingerprints, canonical: canonical, nextFootprint: globalFootprint, actorsToExpand: allActors,
@@ -93,7 +103,8 @@ func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
 	}
 }
 
-// reset empties the batch but keeps the counts per kind.
+// reset removes all states from the batch, but keeps the running count of generated steps of each
+// kind.
 func (b *Batch) reset() {
 	b.words, b.fingerprints, b.secondHashes = b.words[:0], b.fingerprints[:0], b.secondHashes[:0]
 	b.parentLinks, b.parents, b.sleepSets = b.parentLinks[:0], b.parents[:0], b.sleepSets[:0]
@@ -102,11 +113,12 @@ func (b *Batch) reset() {
 	b.count, b.isSorted, b.parent, b.nextIndex = 0, false, 0, 0
 }
 
-// beginParent starts the successors of the state with the given index in its block.
+// beginParent tells the batch that the states added next are successors of another state. The
+// argument is that state's position among the states that are expanded into this batch.
 func (b *Batch) beginParent(parent int) { b.parent, b.nextIndex = uint32(parent), 0 }
 
-// Reserve returns the space for the next successor. The caller must set every word and then call
-// Add.
+// Reserve returns the slice into which the caller writes the next successor state. The caller must
+// set every element and then call Add.
 func (b *Batch) Reserve() []uint32 {
 	end := len(b.words) + b.width
 	if end > cap(b.words) {
@@ -117,8 +129,8 @@ func (b *Batch) Reserve() []uint32 {
 	return b.words[end-b.width : end : end]
 }
 
-// Add adds the successor that the caller has written into the space from Reserve. The label
-// identifies the step that leads to it.
+// Add appends the successor state that the caller has written into the slice returned by Reserve.
+// The label is the model's identifier for the step that leads to this state.
 func (b *Batch) Add(label Label) {
 	successor := b.words[len(b.words) : len(b.words)+b.width]
 	if b.canonical != nil {
@@ -157,8 +169,9 @@ func (b *Batch) Add(label Label) {
 // state returns the i'th successor.
 func (b *Batch) state(i int) []uint32 { return b.words[i*b.width : (i+1)*b.width] }
 
-// sortByShard sorts the successors by the shard of their fingerprints, with a stable counting sort.
-// A second call does nothing.
+// sortByShard groups the batch's states by the shard of the visited set to which their hashes
+// belong, so that shards can be filled in parallel. The sort is stable, and a second call does
+// nothing.
 func (b *Batch) sortByShard() {
 	if b.isSorted {
 		return
@@ -186,7 +199,8 @@ func (b *Batch) sortByShard() {
 	}
 }
 
-// addInitial fills the batch with the initial states, which do not count as steps.
+// addInitial fills the batch with the model's initial states, and leaves them out of the count of
+// generated steps.
 func (b *Batch) addInitial(e Expander) {
 	e.Initial(b)
 	b.kinds = [256]uint64{}
@@ -195,8 +209,8 @@ func (b *Batch) addInitial(e Expander) {
 // Len returns the number of successors.
 func (b *Batch) Len() int { return b.count }
 
-// HasChange reports whether any successor with an index of at least from differs from the given
-// state.
+// HasChange reports whether any of the batch's states at index from or later differs from the given
+// state. It tells whether the steps that were just added do anything.
 func (b *Batch) HasChange(from int, state []uint32) bool {
 	for i := from; i < b.count; i++ {
 		if !slices.Equal(b.state(i), state) {
@@ -206,11 +220,12 @@ func (b *Batch) HasChange(from int, state []uint32) bool {
 	return false
 }
 
+// bytes returns the memory that the batch's buffers use.
 func (b *Batch) bytes() uint64 {
 	return uint64(4*(cap(b.words)+cap(b.parents)+cap(b.order)+cap(b.sleepSets)) +
 		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.secondHashes)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))
 }
 
-// NeedsActors reports whether the search uses the arguments of SetActor. If not, an Expander can
-// skip computing them.
+// NeedsActors reports whether the search needs to be told, through SetActor, which process takes
+// each step and which processes the step affects. If not, the model can skip computing that.
 func (b *Batch) NeedsActors() bool { return b.needsActors }

@@ -15,8 +15,8 @@ import (
 
 // CheckpointOptions says when and where a search is saved, so that it can be resumed.
 type CheckpointOptions struct {
-	// IsDue reports whether a checkpoint should be written now. The search calls it before each
-	// round.
+	// IsDue reports whether a checkpoint should be written now. The search calls it every few
+	// thousand states, or more often.
 	IsDue func() bool
 	// Write must call write with the destination, and store the output atomically.
 	Write func(write func(io.Writer) error) error
@@ -27,9 +27,11 @@ type CheckpointOptions struct {
 // checkpointVersion is the version of the checkpoint file format.
 const checkpointVersion = 8
 
+// checkpointMagic is the text with which every checkpoint file begins.
 const checkpointMagic = "quorumlab checkpoint\n"
 
-// checkpointHeader returns what must match for a search to be resumed, as lines of "name: value".
+// checkpointHeader returns the settings, such as the model and the reductions, that must be the
+// same when a search is saved and when it is resumed. Each is a line "name: value".
 func (s *search) checkpointHeader() []string {
 	o := &s.options
 	on := func(isOn bool) string {
@@ -63,8 +65,9 @@ func (s *search) checkArchivable() error {
 	return nil
 }
 
-// saveCheckpoint writes a checkpoint if one is due or the search has reached a bound. The argument
-// holds the blocks of the current pass that are not yet expanded, and is nil between levels.
+// saveCheckpoint writes a checkpoint if one is due or the search has reached a limit. The argument
+// holds the states of the current search depth that are not yet expanded, and is nil if that depth
+// is finished.
 func (s *search) saveCheckpoint(rest []*block) {
 	c := s.options.Checkpoint
 	if c == nil || s.checkpointErr != nil || s.bound == Unbounded && !c.IsDue() {
@@ -84,8 +87,10 @@ func (s *search) saveCheckpoint(rest []*block) {
 	})
 }
 
-// archive writes the model's interned values and the search's state to a checkpoint, or reads them
-// from one, depending on the direction of a.
+// archive saves the search's progress and the model's interned values in a checkpoint file, or
+// loads them from one if a is a reader. The last two arguments hold the states of the current
+// search depth that still await their first expansion, and a second one without partial-order
+// reduction.
 func (s *search) archive(a *intern.Archive, rest *[]*block, proviso *provisoQueue) {
 	if kept, ok := s.model.(intern.Archivable); ok {
 		kept.Archive(a)
@@ -116,8 +121,9 @@ func (s *search) archive(a *intern.Archive, rest *[]*block, proviso *provisoQueu
 	}
 }
 
-// Resume continues a search from a checkpoint. The model must be newly built, and
-// options.Checkpoint must have the subject with which the checkpoint was written.
+// Resume continues a search from a checkpoint file. The model must be newly built. The text
+// options.Checkpoint.Subject, which identifies the model and its parameters, must be the same as
+// when the file was written.
 func Resume(ctx context.Context, model Model, options Options, from io.Reader) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {

@@ -46,8 +46,8 @@ func RunDepthFirst(ctx context.Context, model Model, options Options) (*Result, 
 	return result, err
 }
 
-// depthFirstSearch holds the state of a depth-first search. It reuses the fingerprint tables and
-// the counters of search.
+// depthFirstSearch holds the stack and the results of a running depth-first search. It embeds the
+// breadth-first search type for its visited set and its counters.
 type depthFirstSearch struct {
 	*search
 	expander Expander

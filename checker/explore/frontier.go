@@ -2,21 +2,23 @@ package explore
 
 import "quorumlab/checker/explore/intern"
 
-// block holds up to blockStates states of one level that wait to be expanded.
+// block is a group of up to blockStates states that wait to be expanded, all at the same depth of
+// the breadth-first search. It is the unit of work for a worker goroutine.
 type block struct {
 	words []uint32
 	ids   []stateID
 	count int
-	// isProviso is true if the states are expanded a second time because of the cycle proviso.
+	// isProviso is true if the states are expanded a second time, without partial-order reduction,
+	// so that no step is postponed forever.
 	isProviso bool
 }
 
-// blockStates is the number of states of a full block.
+// blockStates is the largest number of states that a worker goroutine expands as one unit of work.
 const blockStates = 256
 
-// stateQueue holds the next level's states that come from the blocks at one position of a round.
-// Unless a worker falls behind, the same worker fills a queue and expands its states, so they stay
-// in one core's cache.
+// stateQueue holds, in fixed-size groups, newly found states that will be expanded at the next
+// depth of the breadth-first search. There are several such queues. Normally the worker that fills
+// one also expands its states, so they stay in one core's cache.
 type stateQueue struct {
 	blocks []*block
 	// spare holds expanded blocks for reuse.
@@ -26,7 +28,7 @@ type stateQueue struct {
 	_         intern.CacheLinePad
 }
 
-// at returns the queue's n'th block, or nil if there are fewer blocks.
+// at returns the queue's n'th group of states, or nil if it has fewer groups.
 func (l *stateQueue) at(n int) *block {
 	if n < len(l.blocks) {
 		return l.blocks[n]
@@ -34,7 +36,7 @@ func (l *stateQueue) at(n int) *block {
 	return nil
 }
 
-// reset removes all blocks from the queue.
+// reset empties the queue.
 func (l *stateQueue) reset() { l.blocks, l.fullBytes = l.blocks[:0], 0 }
 
 // add appends a copy of a state, with its ID, to the queue.
@@ -55,11 +57,12 @@ func (l *stateQueue) add(state []uint32, at stateID) {
 	last.count++
 }
 
-// firstBlockCapacity is the initial capacity, in states, of a queue's first block. It is small
-// because most levels of most models are small.
+// firstBlockCapacity is the number of states for which a search queue first allocates room. It is
+// small because most models have few states at most depths.
 const firstBlockCapacity = 32
 
-// newBlock returns an empty block, reusing a spare one if possible.
+// newBlock returns an empty buffer for a group of queued states, each a vector of width uint32
+// values. It reuses a recycled buffer if there is one.
 func (l *stateQueue) newBlock(width int) *block {
 	if n := len(l.spare); n > 0 {
 		b := l.spare[n-1]
@@ -74,8 +77,8 @@ func (l *stateQueue) newBlock(width int) *block {
 	return &block{words: make([]uint32, 0, size*width), ids: make([]stateID, 0, size)}
 }
 
-// recycle keeps an expanded block for reuse. The queue keeps only a few, so that memory is freed
-// when levels get smaller.
+// recycle keeps a buffer whose states have been expanded, for reuse. The queue keeps only a few, so
+// that memory is freed when the search frontier shrinks.
 func (l *stateQueue) recycle(b *block) {
 	const maxSpare = 2
 	if !b.isProviso && len(l.spare) < maxSpare {
@@ -91,6 +94,7 @@ func (l *stateQueue) countStates() (n int) {
 	return n
 }
 
+// bytes returns the memory that the queue uses, including the buffers kept for reuse.
 func (l *stateQueue) bytes() uint64 {
 	sum := l.fullBytes
 	if n := len(l.blocks); n > 0 {
@@ -102,6 +106,8 @@ func (l *stateQueue) bytes() uint64 {
 	return sum
 }
 
+// bytes returns the memory that this group of queued states uses.
 func (b *block) bytes() uint64 { return 4*uint64(cap(b.words)) + 8*uint64(cap(b.ids)) }
 
+// state returns the i'th of these queued states, each of which is a vector of width uint32 values.
 func (b *block) state(i, width int) []uint32 { return b.words[i*width : (i+1)*width] }

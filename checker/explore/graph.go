@@ -9,8 +9,9 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// stateGraph stores states in full, without reductions, for checking liveness and simulating
-// suffixes. Its edges are the steps between states in which one Eventually property is false.
+// stateGraph stores a model's reachable states in full, without reductions, for the checks that
+// follow the main search: liveness, and simulated runs that continue from explored states. As edges
+// it keeps only the steps between two states in which the liveness property being checked is false.
 type stateGraph struct {
 	stepper *Stepper
 	// fair is nil if the model declares no fairness.
@@ -24,7 +25,7 @@ type stateGraph struct {
 	numbers fingerprintTable
 	// parents holds the parent of each state. An initial state is its own parent.
 	parents []uint32
-	// labels holds the label of the step from each state's parent.
+	// labels identifies, for each state, the step that leads to it from its parent.
 	labels []Label
 	// starts holds the index in steps of each state's first edge.
 	starts []uint32
@@ -35,13 +36,15 @@ type stateGraph struct {
 	deadlock int
 }
 
-// edge is a step between two states in which an Eventually property is false.
+// edge is a step between two states in both of which the liveness property being checked is false.
+// Such steps can form the cycle of a counterexample.
 type edge struct {
 	label      Label
 	discharges uint64
 	to         uint32
 }
 
+// target returns the number of the state to which the edge leads.
 func (e edge) target() int { return int(e.to) }
 
 // newStateGraph returns a graph that contains only the model's initial states.
@@ -53,8 +56,9 @@ func newStateGraph(m Model) *stateGraph {
 	return g
 }
 
-// checkEventually checks the Eventually property with the given index. It returns the status, a
-// counterexample if there is one, and the limit that ended the check early, if any.
+// checkEventually checks the liveness property with the given index in m.Properties(). It returns
+// the verdict, a counterexample if there is one, and the resource limit that ended the check early,
+// if any.
 func checkEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Status, *Path, Bound) {
 	g := newStateGraph(m)
 	g.property = property
@@ -71,13 +75,14 @@ func checkEventually(ctx context.Context, m Model, property int, o *Options) (ve
 	return verdict.Holds, nil, Unbounded
 }
 
-// satisfies reports whether the graph's Eventually property is true in a state.
+// satisfies reports whether the goal of the liveness property being checked is true in a state.
 func (g *stateGraph) satisfies(state []uint32) bool {
 	return g.stepper.expander.Matches(state)>>g.property&1 != 0
 }
 
-// explore builds the graph breadth first. It stops at a limit, which it returns, or at the first
-// terminal state in which the property is false.
+// explore adds the model's reachable states to the graph, breadth first. It stops early at a
+// resource limit, which it returns, or at a state that has no successor and in which the goal of
+// the liveness property is false.
 func (g *stateGraph) explore(ctx context.Context, o *Options, m Model) Bound {
 	const checkInterval = 1 << 10
 	for at := uint32(0); int(at) < g.count(); at++ {
@@ -98,8 +103,9 @@ func (g *stateGraph) explore(ctx context.Context, o *Options, m Model) Bound {
 	return Unbounded
 }
 
-// expand adds the successors of a state to the graph. It reports whether the state is terminal
-// although the property is false in it.
+// expand adds the successors of state number at to the graph. It reports whether that state is a
+// counterexample to the liveness property: it has no successor, and the property's goal is false in
+// it.
 func (g *stateGraph) expand(at uint32) (final bool) {
 	here := g.state(at)
 	isUnsatisfied := !g.satisfies(here)
@@ -117,20 +123,25 @@ func (g *stateGraph) expand(at uint32) (final bool) {
 	return isUnsatisfied && len(next) == 0
 }
 
+// count returns the number of states in the graph.
 func (g *stateGraph) count() int { return len(g.parents) }
 
+// state returns the state with the given number. States are numbered in the order in which they
+// were added.
 func (g *stateGraph) state(number uint32) []uint32 {
 	return g.words[int(number)*g.width : (int(number)+1)*g.width : (int(number)+1)*g.width]
 }
 
+// edges returns the stored edges that leave the state with the given number.
 func (g *stateGraph) edges(number uint32) []edge { return g.steps[g.starts[number]:g.starts[number+1]] }
 
+// bytes returns the memory that the graph uses.
 func (g *stateGraph) bytes() uint64 {
 	return g.numbers.bytes() + uint64(4*(cap(g.words)+cap(g.parents)+cap(g.starts))+8*(cap(g.labels)+cap(g.obligations))+24*cap(g.steps))
 }
 
-// addState returns the number of a state. If the state is new, it is stored with the given parent
-// and label.
+// addState returns the number of a state in the graph. If the state is new, it is added, together
+// with its parent's number and the identifier (label) of the step from that parent.
 func (g *stateGraph) addState(state []uint32, parent uint32, label Label) uint32 {
 	slot, isNew := g.numbers.insert(max(fingerprint.Hash(state, 0), 1), fingerprint.SecondHash(state, 0))
 	number := slotIn(g.numbers.numbers, slot)

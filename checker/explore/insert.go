@@ -1,7 +1,7 @@
 package explore
 
-// insertAll inserts the successors from a round's batches into the visited set, and queues those
-// that must be expanded.
+// insertAll inserts the successor states in all the batches into the visited set. Those of
+// batches[i] that must be expanded are appended to queues[i].
 func (s *search) insertAll(batches []*Batch, queues []stateQueue) {
 	n := 0
 	for _, b := range batches {
@@ -24,14 +24,16 @@ func (s *search) insertAll(batches []*Batch, queues []stateQueue) {
 	each(len(batches), func(_, i int) { batches[i].enqueue(&queues[i]) })
 }
 
-// insertOutcome is the result of inserting a successor. It is 0 if the successor need not be
-// expanded, and otherwise the state's ID with the lowest bit set.
+// insertOutcome is the result of inserting a successor state into the visited set. It is 0 if the
+// state need not be expanded, and otherwise the state's ID with the lowest bit set.
 type insertOutcome uint64
 
+// id returns the ID that the inserted state has in the visited set. The outcome must not be 0.
 func (k insertOutcome) id() stateID { return stateID(k) &^ 1 }
 
-// insertShard inserts the successors that belong to one shard, from all batches of a round. It
-// replaces each sorted fingerprint in the batches with its insertOutcome.
+// insertShard fills the shard of the visited set that has the given number: it inserts the states
+// of all the batches that belong to it. In the batches, it overwrites each such state's hash with a
+// value that says whether the state must be expanded.
 func (s *search) insertShard(number int, batches []*Batch) {
 	g := &s.shards[number]
 	if len(s.workers) > 1 {
@@ -51,16 +53,19 @@ func (s *search) insertShard(number int, batches []*Batch) {
 	}
 }
 
-// prefetch loads the table slots that the batches' successors will probe in this shard into the
-// processor's cache.
+// prefetch loads into the processor's cache the hash table slots that will be probed when the
+// batches' states are inserted into this shard of the visited set. The argument number is the
+// shard's index.
 func (g *shard) prefetch(number int, batches []*Batch) {
 	for _, batch := range batches {
 		g.prefetchSink += g.table.prefetch(batch.sortedFingerprints[batch.shardStart[number]:batch.shardStart[number+1]])
 	}
 }
 
-// insertEach is the fast path of insertShard, for a search without wide fingerprints, reduction or
-// audit. It replaces each fingerprint with its insertOutcome.
+// insertEach inserts state hashes into this shard of the visited set, whose index is number, and
+// stores links[i] as the parent reference of each new state i. It overwrites each hash with 0 if
+// the state was known, and otherwise with its ID plus 1. It is the fast path for 64-bit hashes
+// without partial-order reduction or collision checks.
 func (g *shard) insertEach(number int, hashes, links []uint64) {
 	g.newIndexes = g.table.insertEach(hashes, g.newIndexes[:0])
 	for _, i := range g.newIndexes {
@@ -69,8 +74,9 @@ func (g *shard) insertEach(number int, hashes, links []uint64) {
 	}
 }
 
-// insert adds one successor of a batch to the shard with the given number, and returns whether and
-// under which ID it must be expanded.
+// insert adds the batch's state with index at to the shard of the visited set that has the given
+// number. If the state is new, link is stored as the reference to its parent. The result says
+// whether the state must be expanded, and gives its ID.
 func (s *search) insert(number int, batch *Batch, at uint32, link uint64) insertOutcome {
 	g := &s.shards[number]
 	slot, isNew := g.table.insertSuccessor(batch, int(at))

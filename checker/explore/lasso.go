@@ -8,9 +8,10 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Fair is an Expander that declares fairness constraints, as up to 64 obligations. A behavior is
-// fair unless some obligation stays in force from some point on and no step discharges it (see
-// Batch.SetDischarged). Only fair behaviors can violate an Eventually property.
+// Fair is implemented by a model's successor generator to declare up to 64 fairness constraints,
+// called obligations, such as "this message must be delivered". A behavior is unfair if some
+// obligation stays in force from some point on and no step fulfills it (see Batch.SetDischarged).
+// Only fair behaviors can violate a liveness property.
 //
 // For weak fairness, an obligation is in force while one of its steps is enabled. It may also be in
 // force longer: a timer that fires only when nothing else can happen is an obligation as long as it
@@ -21,8 +22,8 @@ type Fair interface {
 	Obligations(state []uint32) uint64
 }
 
-// SetDischarged declares the fairness obligations that the next successor's step discharges, with
-// obligation i as bit i.
+// SetDischarged declares which of the model's fairness constraints, such as "this message must be
+// delivered", are fulfilled by the step that is added next. Constraint i is bit i of the argument.
 func (b *Batch) SetDischarged(classes uint64) { b.nextDischarged = classes }
 
 // A counterexample to an Eventually property ends in a terminal state, or is a lasso whose cycle
@@ -32,8 +33,9 @@ func (b *Batch) SetDischarged(classes uint64) { b.nextDischarged = classes }
 // the cycle through all its states and steps is fair, because a smaller cycle discharges no other
 // obligations and visits no other states in which they lapse.
 
-// findFairLasso returns a lasso into the nearest strongly connected component that has a fair
-// cycle, or nil if there is none.
+// findFairLasso returns a counterexample to the liveness property: a path to the nearest strongly
+// connected component that has a fair cycle, followed by that cycle. It returns nil if there is
+// none.
 func (g *stateGraph) findFairLasso() *Path {
 	out := make([][]edge, g.count())
 	for state := range out {
@@ -57,9 +59,10 @@ func (g *stateGraph) findFairLasso() *Path {
 	return nil
 }
 
-// buildLasso returns a path to the state first, followed by a fair cycle back to it along the edges
-// in out. It repeatedly takes a shortest path to a step that discharges or ends one of the
-// remaining obligations.
+// buildLasso returns a path from an initial state to the state whose number is in first, followed
+// by a fair cycle back to it along the edges in out. The bit mask obligations lists the fairness
+// constraints that the cycle must meet. The cycle repeatedly takes a shortest path to a step that
+// fulfills a remaining constraint or makes it lapse.
 func (g *stateGraph) buildLasso(out [][]edge, first uint32, obligations uint64) *Path {
 	path := g.pathTo(first)
 	path.Loop = len(path.States)
@@ -75,8 +78,9 @@ func (g *stateGraph) buildLasso(out [][]edge, first uint32, obligations uint64) 
 	return path
 }
 
-// checkLiveness fills in the findings of the Eventually properties. They are Unknown unless the
-// search was complete.
+// checkLiveness checks the model's liveness properties after the main search, and stores their
+// verdicts and counterexamples in r. The verdicts are Unknown unless the search explored every
+// reachable state.
 func (r *Result) checkLiveness(ctx context.Context, m Model, o *Options) {
 	for i := range r.Findings {
 		f := &r.Findings[i]

@@ -1,7 +1,8 @@
 package explore
 
-// advanceLevel makes the queued states the current level, and reports whether there are any. It
-// takes the first block of every queue, then the second, and so on.
+// advanceLevel moves the breadth-first search on to the next depth: the queued states become the
+// ones to expand. It reports whether there are any. It interleaves the queues, taking the first
+// group of states from every queue, then the second, and so on.
 func (s *search) advanceLevel() bool {
 	s.level, s.levelBytes = s.level[:0], 0
 	s.parity = 1 - s.parity
@@ -35,8 +36,8 @@ func (s *search) advanceLevel() bool {
 	return true
 }
 
-// mergeSmallLevel moves the states of a small level into one block, which one worker expands faster
-// than several could synchronize.
+// mergeSmallLevel moves all states that wait for the next search depth into the first queue. It is
+// used when they are so few that one worker expands them faster than several could synchronize.
 func (s *search) mergeSmallLevel() {
 	first := &s.queues[0]
 	for i := range s.queues[1:] {
@@ -51,7 +52,8 @@ func (s *search) mergeSmallLevel() {
 	}
 }
 
-// countFrontier sets s.frontier to the number of states that are queued for the next level.
+// countFrontier sets s.frontier to the number of states that are queued for the next depth of the
+// breadth-first search.
 func (s *search) countFrontier() {
 	s.frontier = 0
 	for i := range s.queues {

@@ -21,7 +21,7 @@ type Model interface {
 	// Kinds returns the names of the kinds of step, which TLA+ calls actions. There may be at most
 	// 256.
 	Kinds() []string
-	// DescribeStep describes the step that a label stands for.
+	// DescribeStep returns a description for people of the step with the given identifier.
 	DescribeStep(label Label) i18n.Message
 	// Actor returns the number of the process that takes the step, counted from 0.
 	Actor(label Label) int
@@ -29,10 +29,12 @@ type Model interface {
 	Bytes() uint64
 }
 
-// Expander generates the states of a model and evaluates its properties. Each worker calls
-// Model.Expander once, and uses the result on one goroutine.
+// Expander generates the initial and successor states of a model, and evaluates the model's
+// properties in a state. Each worker goroutine of a search has its own, so it need not be safe for
+// concurrent use.
 type Expander interface {
-	// Initial adds every initial state to the batch. The labels are ignored.
+	// Initial adds every initial state to the batch. The step identifiers passed to Batch.Add are
+	// ignored.
 	Initial(batch *Batch)
 	// Expand adds every successor of a state to the batch. The number and order of the successors
 	// must depend only on the state.
@@ -52,14 +54,15 @@ type Symmetric interface {
 	Canonical(state []uint32)
 }
 
-// Label identifies a step of a model. The lowest byte is the kind of the step, and the model
-// defines the other bits.
+// Label is a model's compact identifier for one step (transition). The lowest byte is the kind of
+// the step, an index into Model.Kinds, and the model defines the other bits.
 type Label uint64
 
 // Kind returns the kind of the step, an index of Model.Kinds.
 func (l Label) Kind() int { return int(l & 0xff) }
 
-// Expectation says in which states a property must be true. The names are Stateright's.
+// Expectation is the kind of a property: an invariant (Always), a reachability goal (Sometimes) or
+// a liveness property (Eventually). The names come from the Stateright model checker.
 type Expectation uint8
 
 // These are the kinds of property.
@@ -83,8 +86,8 @@ type Property struct {
 	Statement i18n.Message
 	// Expectation says in which states the property must be true.
 	Expectation Expectation
-	// CheckedOnSuffixes is true if the property is also checked on simulated suffixes (see
-	// SuffixSimulator).
+	// CheckedOnSuffixes is true if the property is also checked on simulated runs that continue
+	// from explored states (see SuffixSimulator).
 	CheckedOnSuffixes bool
 }
 

@@ -12,7 +12,7 @@ type Options struct {
 	Workers int
 	// MaxStates limits the number of distinct states.
 	MaxStates uint64
-	// MaxDepth limits the number of levels. The initial states are level 1.
+	// MaxDepth limits the depth of the search. The initial states have depth 1.
 	MaxDepth int
 	// MaxMemory limits the memory of the search and the model, in bytes.
 	MaxMemory uint64
@@ -26,7 +26,8 @@ type Options struct {
 	NoSleepSets bool
 	// NoPersistentSets makes partial-order reduction use only sleep sets.
 	NoPersistentSets bool
-	// StopAtViolation ends the search after the level that has the first violation.
+	// StopAtViolation ends the search once it has finished the depth at which it found the first
+	// violation.
 	StopAtViolation bool
 	// WideFingerprints makes fingerprints 128 bits long instead of 64.
 	WideFingerprints bool
@@ -50,7 +51,7 @@ type Progress struct {
 	Generated uint64
 	// Distinct is the number of distinct states found so far.
 	Distinct uint64
-	// Depth is the level that is being expanded.
+	// Depth is the depth of the states that are being expanded. The initial states have depth 1.
 	Depth int
 	// Frontier is the number of states that wait to be expanded.
 	Frontier uint64
@@ -84,8 +85,9 @@ type Finding struct {
 	Path *Path
 }
 
-// StatusOnMatch returns the status of an Always or Sometimes property once some state has matched
-// it: Violated or Reachable.
+// StatusOnMatch returns the verdict that a property of this kind gets once the search has found a
+// state that decides it: Reachable for a reachability goal (Sometimes), and Violated for an
+// invariant (Always).
 func (e Expectation) StatusOnMatch() verdict.Status {
 	if e == Sometimes {
 		return verdict.Reachable
@@ -97,24 +99,27 @@ func (e Expectation) StatusOnMatch() verdict.Status {
 type Path struct {
 	// States holds the states, beginning with an initial state.
 	States [][]uint32
-	// Steps holds the labels of the steps. Steps[i] leads from States[i] to States[i+1].
+	// Steps identifies the steps. Steps[i] leads from States[i] to States[i+1].
 	Steps []Label
-	// Loop is nonzero if the path is a lasso. The last state then equals States[Loop-1], and the
-	// steps between the two repeat forever.
+	// Loop is nonzero if the path ends in a cycle. The last state then equals States[Loop-1], and
+	// the steps between the two repeat forever.
 	Loop int
 }
 
-// Result holds the findings and the statistics of a search.
+// Result holds the outcome of a search: a verdict for each property, any counterexamples, and
+// statistics such as the number of states.
 type Result struct {
-	// Suffixes is the number of suffixes that were simulated (see SuffixSimulator).
+	// Suffixes is the number of simulated runs that were continued from explored states (see
+	// SuffixSimulator).
 	Suffixes int `json:"suffixes,omitempty"`
-	// SuffixesTruncated is true if a limit prevented further suffixes from being simulated.
+	// SuffixesTruncated is true if a limit prevented some of the simulated runs that continue from
+	// explored states.
 	SuffixesTruncated bool `json:"-"`
 	// Generated is the number of states generated, including initial states and duplicates.
 	Generated uint64 `json:"generated"`
 	// Distinct is the number of distinct states.
 	Distinct uint64 `json:"distinct"`
-	// Depth is the number of levels. The initial states are level 1.
+	// Depth is the greatest depth that the search reached. The initial states have depth 1.
 	Depth int `json:"depth"`
 	// Bound is the reason why the search ended early, or Unbounded if it explored every reachable
 	// state.
@@ -137,19 +142,20 @@ type Result struct {
 	Elapsed time.Duration `json:"-"`
 	// Walks is the number of random walks. Only package randomwalk sets it.
 	Walks int `json:"walks,omitempty"`
-	// Actors is the largest number of actors that the PCT scheduler gave a priority in one random
-	// walk.
+	// Actors is the largest number of processes that got a priority in one random walk under
+	// probabilistic concurrency testing (PCT).
 	Actors int `json:"-"`
 }
 
 // IsComplete reports whether every reachable state was explored.
 func (r *Result) IsComplete() bool { return r.Bound == Unbounded }
 
-// HasFailure reports whether some property is violated or unreachable.
+// HasFailure reports whether some property is violated, or some condition that should be reachable
+// is not.
 func (r *Result) HasFailure() bool { return len(r.FailedProperties()) > 0 }
 
-// FailedProperties returns the names of the properties that are violated or unreachable. The slice
-// is never nil.
+// FailedProperties returns the names of the properties that are violated, and of the conditions
+// that should be reachable but are not. The slice is never nil.
 func (r *Result) FailedProperties() []string {
 	names := []string{}
 	for _, f := range r.Findings {

@@ -1,15 +1,17 @@
 package explore
 
-// wordLog is an append-only array with one 64-bit word for each state of a shard. It grows in
-// chunks, so that large logs are never copied.
+// wordLog is an append-only array of 64-bit values. The visited set uses it to store one value per
+// state, such as the reference to the state's parent. It grows in chunks, so that a large array is
+// never copied.
 type wordLog struct {
 	chunks [][]uint64
 	count  int
 }
 
-// A parent link is one word that holds the parent's shard, the parent's number in that shard, and
-// the state's index among the parent's successors. The widths of these fields limit the states per
-// shard and the successors per state.
+// These constants give the chunk sizes of a wordLog and the layout of a parent link, the 64-bit
+// value from which a counterexample is rebuilt. The link of a state holds its parent's shard of the
+// visited set, the parent's number in that shard, and the state's index among the parent's
+// successors. The widths of these fields limit the states per shard and the successors per state.
 const (
 	chunkWords      = 1 << 9
 	firstChunkWords = 1 << 4 // The first chunk starts small, for small models.
@@ -21,24 +23,28 @@ const (
 	noParent = uint64(1<<(64-indexBits)-1) << indexBits
 )
 
-// stateID identifies a visited state by its shard and its number in the shard. It has the layout of
-// a parent link with successor index 0.
+// stateID identifies a visited state by its shard of the visited set and its sequence number in
+// that shard. The low bits are 0, which leaves room for the index of one of the state's successors.
 type stateID uint64
 
-// makeStateID returns the ID of the state with the given number in the given shard.
+// makeStateID returns the ID of the state that has the given sequence number in the given shard of
+// the visited set.
 func makeStateID(shard, number int) stateID {
 	return stateID(shard)<<(indexBits+numberBits) | stateID(number)<<indexBits
 }
 
+// shard returns the index of the shard of the visited set that holds the state.
 func (p stateID) shard() int { return int(p >> (indexBits + numberBits)) }
 
+// number returns the state's sequence number within its shard of the visited set.
 func (p stateID) number() int { return int(p >> indexBits & (1<<numberBits - 1)) }
 
-// link returns the parent link for the state's successor with the given index.
+// link packs this state's ID and the index of one of its successors into one value. The search
+// stores that value with the successor, to rebuild the path to it later.
 func (p stateID) link(index uint32) uint64 { return uint64(p) | uint64(index) }
 
-// splitLink returns the parent and the successor index in a parent link. For an initial state, ok
-// is false.
+// splitLink unpacks the value that records how a state was reached: the ID of its parent, and its
+// index among the parent's successors. For an initial state, ok is false.
 func splitLink(link uint64) (p stateID, index int, ok bool) {
 	index = int(link & maxIndex)
 	if link&noParent == noParent {
@@ -47,6 +53,7 @@ func splitLink(link uint64) (p stateID, index int, ok bool) {
 	return stateID(link &^ maxIndex), index, true
 }
 
+// add appends a value to the array.
 func (o *wordLog) add(link uint64) {
 	at := o.count % chunkWords
 	if at == 0 && (o.count > 0 || len(o.chunks) == 0) {
@@ -61,8 +68,10 @@ func (o *wordLog) add(link uint64) {
 	o.count++
 }
 
+// at returns the value with the given index.
 func (o *wordLog) at(number int) uint64 { return *o.ref(number) }
 
+// ref returns a pointer to the value with the given index.
 func (o *wordLog) ref(number int) *uint64 {
 	return &o.chunks[number/chunkWords][number%chunkWords]
 }

@@ -2,9 +2,9 @@ package explore
 
 import "slices"
 
-// pathTo returns the path by which the search first reached a state. It follows the parent links
-// back to an initial state, and then replays the steps. Even under symmetry reduction the result is
-// a path of the unreduced model.
+// pathTo returns the path by which the search first reached the given state. It follows the stored
+// parent references back to an initial state, and then replays the steps. Even under symmetry
+// reduction the result is a path of the unreduced model.
 func (s *search) pathTo(at stateID) *Path {
 	var indexes []int
 	for {
@@ -44,8 +44,9 @@ func (s *search) replayIndexes(indexes []int) *Path {
 	return path
 }
 
-// successor returns the successor of a state that has the given index, as recorded in a parent
-// link.
+// successor returns the successor of a state that has the given index. If the index has reducedFlag
+// set, it also encodes a process, and counts only that process's steps, as partial-order reduction
+// generated them.
 func (s *Stepper) successor(state []uint32, index int) []uint32 {
 	if index&reducedFlag == 0 {
 		next, _ := s.Successors(state)
@@ -55,10 +56,10 @@ func (s *Stepper) successor(state []uint32, index int) []uint32 {
 	return next[index&(1<<actorShift-1)]
 }
 
-// Demonstrates reports whether a path is a counterexample to the property with the given index or,
-// for a Sometimes property, an example of it. An Always property must be violated in the last state
-// or in the simulated suffix. An Eventually property must be false in the whole loop of a lasso, or
-// in a last state that has no successor.
+// Demonstrates reports whether a path is a counterexample to the model's property with the given
+// index or, for a reachability goal, an example of it. An invariant must be violated in the last
+// state, or in the simulated run that continues from there. The goal of a liveness property must be
+// false in the whole cycle at the end of the path, or in a last state that has no successor.
 func Demonstrates(m Model, path *Path, property int) bool {
 	expander := m.Expander()
 	matches := func(state []uint32) bool { return expander.Matches(state)>>property&1 != 0 }

@@ -9,15 +9,16 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Reducible is an Expander that supports partial-order reduction, because each step belongs to an
-// actor, and the steps of different actors often commute. Where it can, the search explores only
-// the enabled steps of one actor. These form a persistent set if, until that actor moves, no other
-// actor can enable a new step of it or take a step that does not commute with its steps.
+// Reducible is implemented by a model's successor generator to support partial-order reduction.
+// Each step belongs to an actor, such as a node, and the steps of different actors often commute.
+// Where it can, the search explores only the enabled steps of one actor. These form a persistent
+// set if, until that actor moves, no other actor can enable a new step of it or take a step that
+// does not commute with its steps.
 //
 // For sleep sets, Expand and ExpandActor declare each step's actor with Batch.SetActor.
 //
-// Properties must be stable under reordering: either the successors of a matching state match too,
-// or the step that causes a match causes it wherever it is taken.
+// Properties must be stable under reordering. If a state violates an invariant or reaches a goal,
+// either its successors do so too, or the step that caused this causes it wherever it is taken.
 type Reducible interface {
 	Expander
 	// ActorCount returns the number of actors.
@@ -27,10 +28,12 @@ type Reducible interface {
 	// a shared budget or disables their steps.
 	ExpandActor(state []uint32, actor int, batch *Batch) bool
 	// Project overwrites with constants the parts of a state that cannot influence the other actors
-	// while the given actor is idle, so that more states share a cached answer.
+	// while the given actor is idle. More states then share the cached result of the look-ahead
+	// that decides whether the others can affect that actor.
 	Project(state []uint32, actor int)
-	// ExpandOthers adds the successors of a projected state for the steps of all actors except the
-	// given one. It reports whether any of these steps affects that actor (see Batch.SetActor).
+	// ExpandOthers adds the successors of a state that Project has simplified, for the steps of all
+	// actors except the given one. It reports whether any of these steps affects that actor (see
+	// Batch.SetActor).
 	ExpandOthers(state []uint32, actor int, batch *Batch) (affected bool)
 }
 
@@ -43,40 +46,48 @@ type Irreducible interface {
 	WhyIrreducible() i18n.Message
 }
 
-// ErrNotReducible is returned when partial-order reduction is requested for a model that
-// does not attribute its steps to actors.
+// ErrNotReducible is returned when partial-order reduction is requested for a model that does not
+// say which process takes each step.
 var ErrNotReducible = errors.New("explore: this model does not support partial-order reduction")
 
-// The index of a successor in a persistent set has the bit reducedFlag set, and holds the actor's
-// number in the 6 bits from actorShift on.
+// These constants give the layout of a successor's index when partial-order reduction generated the
+// steps of only one process. The bit reducedFlag is then set, and the 6 bits from actorShift on
+// hold the number of that process.
 const (
 	reducedFlag = 1 << (indexBits - 1)
 	actorShift  = indexBits - 7
 )
 
-// maxReducibleActors is the largest number of actors that partial-order reduction supports.
+// maxReducibleActors is the largest number of processes that a model may have under partial-order
+// reduction.
 const maxReducibleActors = 1 << (indexBits - 1 - actorShift)
 
-// reducer finds persistent sets, for one worker.
+// reducer does the partial-order reduction for one worker goroutine. In each state it looks for one
+// process whose enabled steps form a persistent set, so that the other processes' steps can be
+// postponed.
 type reducer struct {
 	Reducible
 	actorBatch  *Batch
 	othersBatch *Batch
-	// affectedCache caches the results of canBeAffected, by actor and projected state.
+	// affectedCache caches the results of canBeAffected, by process and by the relevant part of the
+	// state.
 	affectedCache []map[string]bool
 	// words is the stack of states that searchOthers has yet to expand.
 	words   []uint32
 	visited map[string]bool
 }
 
-// searchOthers visits at most maxLookahead states, and then assumes that the actor can be affected.
-// Its result must not depend on earlier queries, or the counts would depend on how work is split
-// among workers. At most maxCachedAnswers results are cached for each actor.
+// These constants limit the look-ahead that decides whether other processes can affect a given one.
+// It visits at most maxLookahead states, and then assumes that they can. Its result must not depend
+// on earlier queries, or the state counts would depend on how work is split among workers. At most
+// maxCachedAnswers results are cached for each process.
 const (
 	maxLookahead     = 16
 	maxCachedAnswers = 1 << 14
 )
 
+// newReducer returns the helper that does partial-order reduction for one worker goroutine, for a
+// model whose states are vectors of width uint32 values.
 func newReducer(d Reducible, width int) *reducer {
 	r := &reducer{
 		Reducible: d, actorBatch: newBatch(width, &Options{}, nil), othersBatch: newBatch(width, &Options{}, nil),
@@ -88,8 +99,9 @@ func newReducer(d Reducible, width int) *reducer {
 	return r
 }
 
-// chooseActor returns the awake actor whose enabled steps form the smallest persistent set, or -1
-// if no actor's steps form one.
+// chooseActor returns the process (actor) whose enabled steps form the smallest persistent set for
+// partial-order reduction, or -1 if no process's steps form one. It skips the processes in the bit
+// mask asleep, the state's sleep set.
 func (r *reducer) chooseActor(state []uint32, asleep uint32) int {
 	best, least := -1, 0
 	for actor := range r.affectedCache {
@@ -106,8 +118,9 @@ func (r *reducer) chooseActor(state []uint32, asleep uint32) int {
 	return best
 }
 
-// expand adds the successors for the smallest persistent set and returns true. If there is no such
-// set, it adds all successors and returns false.
+// expand adds a state's successors to the batch under partial-order reduction. If the steps of some
+// process form a persistent set, it adds only the smallest such set and returns true. Otherwise it
+// adds all successors and returns false.
 func (r *reducer) expand(state []uint32, batch *Batch) (reduced bool) {
 	best := r.chooseActor(state, 0)
 	if best < 0 {
@@ -118,15 +131,16 @@ func (r *reducer) expand(state []uint32, batch *Batch) (reduced bool) {
 	return true
 }
 
-// addActorSteps adds the successors for one actor's enabled steps, with indexes that record the
-// actor.
+// addActorSteps adds to the batch the successors for the enabled steps of one process (actor). It
+// encodes the process in each successor's index, so that the step can be found again when a path is
+// rebuilt.
 func (r *reducer) addActorSteps(state []uint32, actor int, batch *Batch) {
 	batch.nextIndex = reducedFlag | uint32(actor)<<actorShift
 	r.ExpandActor(state, actor, batch)
 }
 
-// canBeAffected reports whether the other actors may affect an actor before it takes a step. The
-// answer is cached.
+// canBeAffected reports whether, starting in the given state, the other processes may enable,
+// disable or change a step of the given process (actor) before it moves. The answer is cached.
 func (r *reducer) canBeAffected(state []uint32, actor int) bool {
 	r.words = append(r.words[:0], state...)
 	r.Project(r.words, actor)
@@ -143,8 +157,9 @@ func (r *reducer) canBeAffected(state []uint32, actor int) bool {
 	return found
 }
 
-// searchOthers explores the other actors' steps depth first from the state in r.words, and reports
-// whether they may affect the given actor.
+// searchOthers looks ahead from the state in r.words, depth first, along the steps of all processes
+// except the given one (actor). It reports whether those steps may enable, disable or change a step
+// of that process.
 func (r *reducer) searchOthers(actor, width int) (affected bool) {
 	clear(r.visited)
 	var buffer [keyBufferSize]byte
@@ -174,10 +189,11 @@ func (r *reducer) searchOthers(actor, width int) (affected bool) {
 	return false
 }
 
-// keyBufferSize is the size in bytes of the stack buffer for a state's map key. It suffices for
-// most models.
+// keyBufferSize is the size in bytes of the stack buffer in which a state is encoded for use as a
+// map key. It suffices for most models.
 const keyBufferSize = 128
 
+// appendKey appends a state vector to key as bytes, so that the state can be used as a map key.
 func appendKey(key []byte, words []uint32) []byte {
 	for _, word := range words {
 		key = binary.LittleEndian.AppendUint32(key, word)
@@ -188,7 +204,7 @@ func appendKey(key []byte, words []uint32) []byte {
 // mapOverhead estimates how many bytes a Go map uses for each byte of its entries.
 const mapOverhead = 2
 
-// size estimates the memory in bytes that the reducer's cache uses.
+// size estimates the memory in bytes of the cached look-ahead results of partial-order reduction.
 func (r *reducer) size() uint64 {
 	answers := 0
 	for _, known := range r.affectedCache {
@@ -201,19 +217,22 @@ func (r *reducer) size() uint64 {
 // If the persistent set of a state leads only to states of this or an earlier level, the state is
 // expanded again, in full.
 
-// provisoQueue holds the states of the current level that the cycle proviso requires to be expanded
-// in full.
+// provisoQueue holds states that must be expanded a second time, without partial-order reduction,
+// because their reduced set of steps led only to states at the same or a smaller search depth. This
+// rule, the cycle proviso, keeps a step from being postponed forever along a cycle.
 type provisoQueue struct {
 	words []uint32
 	ids   []stateID
 }
 
-// markNewSuccessor records that the parent with the given index has a successor in the next level.
-// Workers may call it concurrently.
+// markNewSuccessor records that the expanded state with the given index has a successor at the next
+// search depth, so partial-order reduction need not expand it again in full. Workers may call it
+// concurrently.
 func (b *Batch) markNewSuccessor(parent uint32) { atomic.StoreUint32(&b.hasNewSuccessor[parent], 1) }
 
-// trackProviso records that a successor's parent satisfies the cycle proviso, if the successor
-// belongs to the next level.
+// trackProviso checks whether the batch's successor with index at belongs to the next search depth.
+// If so, it records that the parent does not close a cycle, and so need not be expanded again
+// without partial-order reduction (the cycle proviso).
 func (s *search) trackProviso(g *shard, batch *Batch, at uint32, isNew bool) {
 	if isNew {
 		g.nextLevel[batch.fingerprints[at]] = struct{}{}
@@ -223,7 +242,9 @@ func (s *search) trackProviso(g *shard, batch *Batch, at uint32, isNew bool) {
 	}
 }
 
-// resetProviso prepares the batch to track the cycle proviso for the given number of parents.
+// resetProviso prepares the batch for expanding the given number of states under partial-order
+// reduction. It clears the record of which were expanded only in part, and which have a successor
+// at the next search depth.
 func (b *Batch) resetProviso(parents int) {
 	b.reduced = b.reduced[:0]
 	if cap(b.hasNewSuccessor) < parents {
@@ -233,7 +254,9 @@ func (b *Batch) resetProviso(parents int) {
 	clear(b.hasNewSuccessor)
 }
 
-// collect adds the states of a block whose persistent sets led to no state of the next level.
+// collect queues those states of b that partial-order reduction expanded only in part, and that
+// have no successor at the next search depth. They must be expanded again in full, or a step could
+// be postponed forever.
 func (a *provisoQueue) collect(batch *Batch, b *block, width int) {
 	for _, i := range batch.reduced {
 		if batch.hasNewSuccessor[i] == 0 {
@@ -243,8 +266,9 @@ func (a *provisoQueue) collect(batch *Batch, b *block, width int) {
 	}
 }
 
-// provisoQueueOf returns a queue with the states of the given blocks. It is the inverse of
-// takeBlocks.
+// provisoQueueOf puts the given groups of states back into one queue of states that must be
+// expanded again without partial-order reduction. It is used when a checkpoint interrupts that
+// work.
 func provisoQueueOf(blocks []*block) (a provisoQueue) {
 	for _, b := range blocks {
 		a.words, a.ids = append(a.words, b.words...), append(a.ids, b.ids...)
@@ -252,7 +276,8 @@ func provisoQueueOf(blocks []*block) (a provisoQueue) {
 	return a
 }
 
-// takeBlocks empties the queue, and returns its states as blocks.
+// takeBlocks empties the queue, and returns its states in groups of the size that a worker expands
+// at a time. Each state is a vector of width uint32 values.
 func (a *provisoQueue) takeBlocks(width int) []*block {
 	var all []*block
 	for from := 0; from < len(a.ids); from += blockStates {

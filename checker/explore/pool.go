@@ -7,9 +7,9 @@ import (
 	"quorumlab/checker/explore/intern"
 )
 
-// workerPool runs jobs on the calling goroutine and on helper goroutines. The helpers spin between
-// phases, which are microseconds apart, because waking a goroutine takes longer. The zero value has
-// no helpers.
+// workerPool runs sets of jobs on the calling goroutine and on helper goroutines. One set, called a
+// phase, follows another within microseconds, so the helpers spin in between: waking a goroutine
+// takes longer. The zero value has no helpers.
 type workerPool struct {
 	helpers []*helper
 
@@ -25,15 +25,16 @@ type workerPool struct {
 	caller waiter
 }
 
-// jobRange counts how many jobs of one worker's range have been started. A worker gets the same
-// range in every phase with the same number of jobs, so that the jobs' data stays in its core's
-// cache.
+// jobRange counts how many of the consecutively numbered jobs assigned to one worker have been
+// started. Whenever the pool runs the same number of jobs, a worker is assigned the same ones, so
+// that their data stays in its core's cache.
 type jobRange struct {
 	started atomic.Int64
 	_       intern.CacheLinePad
 }
 
-// helper is a goroutine of a workerPool, represented by the waiter on which it waits for work.
+// helper is the handle through which a workerPool wakes one of its background goroutines when there
+// is work.
 type helper struct{ waiter }
 
 // waiter lets one goroutine wait for a condition. It spins for a while, and then blocks.
@@ -127,7 +128,8 @@ func (c *workerPool) run(jobs int, runJob func(worker, job int)) {
 	c.caller.await(func() bool { return c.busy.Load() == 0 })
 }
 
-// startPhase begins a new phase and wakes the helpers.
+// startPhase tells the helper goroutines that a new set of jobs is ready, and wakes those that are
+// blocked.
 func (c *workerPool) startPhase() {
 	c.phase.Add(1)
 	for _, h := range c.helpers {

@@ -7,8 +7,8 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// result returns the counters of the search and the findings for the Always and Sometimes
-// properties.
+// result returns the statistics of the search, and the verdicts and paths for the invariants and
+// reachability goals. Liveness properties are checked afterwards.
 func (s *search) result() *Result {
 	distinct, bytes := s.size()
 	r := &Result{
@@ -39,8 +39,9 @@ func (s *search) result() *Result {
 	return r
 }
 
-// collisionBound returns an upper bound on the probability that two of n states have the same
-// fingerprint: the number of pairs divided by the number of possible fingerprints.
+// collisionBound returns an upper bound on the probability that two of n states have the same hash:
+// the number of pairs divided by the number of possible hashes. Hashes have 128 bits if wide is
+// set, and otherwise 64. States of at most two 32-bit words (width) never collide.
 func collisionBound(n uint64, wide bool, width int) float64 {
 	if width <= 2 || n < 2 {
 		return 0 // the fingerprints are one to one

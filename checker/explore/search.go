@@ -30,24 +30,27 @@ type search struct {
 	shards  [shardCount]shard
 	workers []worker
 	pool    workerPool
-	// batches holds one batch for each block of a round.
+	// batches holds one successor buffer for each group of states that is expanded in parallel.
 	batches [roundBlocks]*Batch
-	// queues holds the states of the next level, in one queue for each position in a round.
+	// queues holds the states of the next search depth. Queue i receives the new states of batch i.
 	queues [roundBlocks]stateQueue
 	level  []*block
 	depth  int
-	// distinctAtLevelStart is the number of distinct states when the current level began.
+	// distinctAtLevelStart is the number of distinct states when the search began the current
+	// depth.
 	distinctAtLevelStart uint64
 
-	// levelBytes is the memory used by the blocks of the current level.
+	// levelBytes is the memory used by the unexpanded states of the current depth.
 	levelBytes uint64
 
 	generated, terminal, frontier uint64
 	peakBytes                     uint64
 	bound                         Bound
-	// discoveries lists the first state that matched each property, in the order found.
+	// discoveries lists the first counterexample or example state of each property, in the order
+	// found.
 	discoveries []discovery
-	// undiscovered has a bit for each Always or Sometimes property that no state has matched yet.
+	// undiscovered has a bit for each invariant or reachability goal that has no counterexample or
+	// example yet.
 	undiscovered uint64
 	overflow     atomic.Bool
 	started      time.Time
@@ -57,15 +60,15 @@ type search struct {
 	checkpointErr error
 	// useSleepSets is true if the search keeps sleep sets.
 	useSleepSets bool
-	// parity alternates between 0 and 1 from level to level.
+	// parity alternates between 0 and 1 from one search depth to the next.
 	parity int
-	// proviso holds the states of this level that the cycle proviso requires to be expanded in
-	// full.
+	// proviso holds the states of the current depth that must be expanded again without
+	// partial-order reduction, so that no step is postponed forever.
 	proviso provisoQueue
 }
 
-// shard holds the visited states whose fingerprints have the same leading bits. Only one worker
-// uses a shard at a time.
+// shard is one partition of the set of visited states: those whose hashes have the same leading
+// bits. Only one worker uses a shard at a time, so it needs no lock.
 type shard struct {
 	table       fingerprintTable
 	parentLinks wordLog
@@ -74,20 +77,24 @@ type shard struct {
 	// prefetchSink receives the prefetched words, so that the compiler keeps the loads.
 	prefetchSink uint64
 	audit        *collisionAudit
-	// sleepRecords holds the sleep record of each state, if sleep sets are on.
+	// sleepRecords holds each state's sleep set and related flags (see sleep.go), if sleep sets are
+	// on.
 	sleepRecords wordLog
-	// advanceLevel holds the fingerprints of the next level's states, for the cycle proviso.
+	// nextLevel holds the fingerprints of the states at the next search depth. Partial-order
+	// reduction uses it to detect steps that may close a cycle.
 	nextLevel map[uint64]struct{}
 	_         intern.CacheLinePad
 }
 
-// worker holds the expander and the reducer of one search goroutine.
+// worker holds what one search goroutine needs for itself: a generator of successor states, and a
+// helper for partial-order reduction.
 type worker struct {
 	expander Expander
 	reducer  *reducer // nil without partial-order reduction
 }
 
-// discovery records the first state that matched some properties, which are given as a bit mask.
+// discovery records the first state found that violates some invariants or reaches some goals. The
+// field properties is a bit mask of these.
 type discovery struct {
 	properties uint64
 	state      stateID
@@ -95,7 +102,8 @@ type discovery struct {
 
 // Run explores a model breadth first and checks its properties. It returns a partial result if the
 // context is canceled or a limit in the options is reached. It returns an error if the options are
-// invalid for the model, or if a checkpoint or a simulated suffix fails.
+// invalid for the model, if a checkpoint cannot be written, or if a simulated run that continues
+// from an explored state fails.
 func Run(ctx context.Context, model Model, options Options) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {
@@ -106,7 +114,8 @@ func Run(ctx context.Context, model Model, options Options) (*Result, error) {
 	return s.run(ctx)
 }
 
-// run expands the remaining levels, checks liveness and simulated suffixes, and returns the result.
+// run continues the breadth-first search to its end and returns the result. Before returning, it
+// checks the liveness properties, and those that need a simulated run from an explored state.
 func (s *search) run(ctx context.Context) (*Result, error) {
 	for s.bound == Unbounded && s.checkpointErr == nil && s.advanceLevel() {
 		s.expandLevel(ctx)
@@ -183,12 +192,13 @@ func newSearch(model Model, options Options) (*search, error) {
 // ErrNotSymmetric is returned when symmetry is requested for a model that has none.
 var ErrNotSymmetric = errors.New("explore: this model does not support symmetry reduction")
 
-// roundBlocks is the number of blocks that are expanded in one round. It is chosen so that their
-// successors fit in the caches of two cores.
+// roundBlocks is how many groups of queued states the workers expand in parallel before they insert
+// the successors into the visited set. It is chosen so that the successors fit in the caches of two
+// cores.
 const roundBlocks = 12
 
-// canonicalizer returns a worker's function for symmetry reduction, or nil if that reduction is
-// off.
+// canonicalizer returns the function with which the given worker replaces a state by its
+// representative under symmetry reduction, or nil if that reduction is off.
 func (s *search) canonicalizer(worker int) func([]uint32) {
 	if !s.options.Symmetry {
 		return nil
@@ -196,7 +206,8 @@ func (s *search) canonicalizer(worker int) func([]uint32) {
 	return s.workers[worker].expander.(Symmetric).Canonical
 }
 
-// emptyBatch resets and returns the i'th batch of the round, for the worker with the given number.
+// emptyBatch empties and returns the search's i'th buffer for successor states, set up for use by
+// the worker goroutine with the given number.
 func (s *search) emptyBatch(number, i int) *Batch {
 	b := s.batches[i]
 	if b == nil {
@@ -209,7 +220,7 @@ func (s *search) emptyBatch(number, i int) *Batch {
 	return b
 }
 
-// insertInitial inserts the initial states, which form the first level.
+// insertInitial adds the model's initial states to the visited set, and queues them for expansion.
 func (s *search) insertInitial() {
 	b := s.emptyBatch(0, 0)
 	b.parentID = stateID(noParent)
@@ -217,8 +228,9 @@ func (s *search) insertInitial() {
 	s.insertAll(s.batches[:1], s.queues[:1])
 }
 
-// expandLevel expands as much of the current level as the limits allow. It checks the properties in
-// all states of the level, even after a limit is reached.
+// expandLevel expands the states at the current depth of the breadth-first search, as far as the
+// resource limits allow. It checks the properties in all states of that depth, even after a limit
+// is reached.
 func (s *search) expandLevel(ctx context.Context) {
 	s.expandBlocks(ctx, s.level, s.options.PartialOrder && !s.options.NoPersistentSets)
 	if s.bound == Unbounded {
@@ -231,8 +243,9 @@ func (s *search) expandLevel(ctx context.Context) {
 	}
 }
 
-// expandBlocks expands blocks of the current level, round by round. If reduce is set, it uses
-// persistent sets.
+// expandBlocks expands the given groups of states, several groups at a time. In between, it checks
+// the resource limits and writes a checkpoint if one is due. If reduce is set, it applies
+// partial-order reduction with persistent sets.
 func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool) {
 	for from := 0; from < len(blocks); from += roundBlocks {
 		round := blocks[from:min(from+roundBlocks, len(blocks))]
@@ -254,8 +267,8 @@ func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool)
 	}
 }
 
-// expandRound expands the blocks of one round in parallel, and appends the new successors of block
-// i to queue i.
+// expandRound expands several groups of states in parallel, and appends the new successors of
+// round[i] to queues[i]. If reduce is set, it applies partial-order reduction with persistent sets.
 func (s *search) expandRound(round []*block, queues []stateQueue, reduce bool) {
 	s.runParallel(len(round), func(number, i int) { s.expandBlock(number, s.emptyBatch(number, i), round[i], reduce) })
 	s.insertAll(s.batches[:len(round)], queues)
@@ -345,15 +358,17 @@ func (s *search) runParallel(jobs int, do func(number, job int)) {
 	s.pool.run(jobs, do)
 }
 
-// runSerial calls do for each job in order, as worker 0.
+// runSerial calls do for each job in order, on the calling goroutine. It passes 0 as the worker's
+// number.
 func (s *search) runSerial(jobs int, do func(number, job int)) {
 	for job := range jobs {
 		do(0, job)
 	}
 }
 
-// expandBlock checks the properties in the states of a block. Unless a limit has been reached, it
-// also adds their successors to the batch.
+// expandBlock checks the properties in a group of states, on the worker with the given number.
+// Unless a resource limit has been reached, it also adds the states' successors to the batch, with
+// partial-order reduction if reduce is set.
 func (s *search) expandBlock(number int, batch *Batch, b *block, reduce bool) {
 	w := &s.workers[number]
 	if s.options.PartialOrder {
@@ -399,7 +414,7 @@ func (s *search) expandBlock(number int, batch *Batch, b *block, reduce bool) {
 	}
 }
 
-// hasViolation reports whether some state has violated an Always property.
+// hasViolation reports whether the search has found a state that violates an invariant.
 func (s *search) hasViolation() bool {
 	for i, p := range s.model.Properties() {
 		if p.Expectation == Always && s.undiscovered>>i&1 == 0 {

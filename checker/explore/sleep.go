@@ -8,40 +8,44 @@ package explore
 //
 // Sleep sets alone save steps, but every state is still reached.
 
-// A set of actors is a bit mask. A step without a declared actor belongs to the extra actor
-// noActor, which never sleeps.
+// These constants define the bit masks with which partial-order reduction represents sets of
+// processes (actors). A step whose process the model did not declare belongs to the extra process
+// noActor, which is never in a sleep set.
 const (
 	maxSleepActors = 14
 	noActor        = maxSleepActors
 	allActors      = 1<<(maxSleepActors+1) - 1
 )
 
-// footprint holds the actor of a step and the set of actors that the step affects. Two steps are
-// independent if they have different actors and neither affects the actor of the other.
+// footprint holds the process (actor) that takes a step, and a bit mask of the processes whose
+// steps it can enable, disable or change. Partial-order reduction treats two steps as independent
+// if different processes take them and neither affects the other's process.
 type footprint struct {
 	Actor    int
 	Affected uint32
 }
 
-// globalFootprint is the footprint of a step without a declared actor, which depends on every other
-// step.
+// globalFootprint stands for a step that affects every process, so that partial-order reduction
+// never reorders it. It is assumed when the model does not say which process takes a step.
 var globalFootprint = footprint{noActor, allActors}
 
-// SetActor declares the actor of the next successor's step, and a bit mask of the actors that the
-// step affects. A step affects an actor if it enables, disables or changes one of that actor's
-// steps, or does not commute with one. A step without this declaration depends on every other step.
+// SetActor declares, for partial-order reduction, which process (actor) takes the step that is
+// added next, and gives a bit mask of the processes that the step affects. A step affects a process
+// if it enables, disables or changes one of its steps, or does not commute with one. A step without
+// this declaration depends on every other step.
 func (b *Batch) SetActor(actor int, affected uint32) { b.nextFootprint = footprint{actor, affected} }
 
-// takeFootprint returns the footprint that SetActor declared for the successor being added, and
-// resets it.
+// takeFootprint returns what the model declared with SetActor for the step being added: the process
+// that takes it and the processes that it affects. It clears the declaration for the next step.
 func (b *Batch) takeFootprint() footprint {
 	owner := b.nextFootprint
 	b.nextFootprint = globalFootprint
 	return owner
 }
 
-// admitStep reports whether a step's actor is to be expanded. If so, it records the sleep set of
-// the successor.
+// admitStep reports whether the search must explore a step, which it need not if the process that
+// takes the step is in the sleep set or was explored earlier. If it must, admitStep also records
+// the successor's sleep set.
 func (b *Batch) admitStep(o footprint) bool {
 	if b.actorsToExpand>>o.Actor&1 == 0 {
 		return false
@@ -51,13 +55,14 @@ func (b *Batch) admitStep(o footprint) bool {
 	return true
 }
 
-// These constants give the layout of a sleep record, the word that is stored for each state when
-// sleep sets are on. From the lowest bit, it holds the sleep set; the actors that were woken for an
-// even level, and for an odd level; the actors that have been expanded; whether the state is queued
-// in an even level, and in an odd level; and whether it has been expanded at all.
+// These constants give the layout of the 64-bit record that is stored for each state when
+// partial-order reduction uses sleep sets. From the lowest bit, it holds: the sleep set; the
+// processes that left the sleep set and must be explored at the next even search depth, and at the
+// next odd one; the processes whose steps have been explored; whether the state is queued for an
+// even depth, and for an odd one; and whether it has been expanded at all.
 //
-// A change during the level in which the state is expanded takes effect in the next level, so the
-// order of expansion within a level does not matter.
+// A change made at the depth at which the state is expanded takes effect at the next depth, so the
+// order of expansion within one depth does not matter.
 const (
 	recordWoken    = maxSleepActors
 	recordDone     = 3 * maxSleepActors
@@ -67,17 +72,18 @@ const (
 	realActors = 1<<maxSleepActors - 1
 )
 
-// wokenShift returns the position in a sleep record of the actors woken for levels of the given
-// parity.
+// wokenShift returns a bit position in the per-state record for sleep sets. The field there holds
+// the processes that left the state's sleep set, and whose steps must be explored at the next even
+// (parity 0) or odd (parity 1) search depth.
 func wokenShift(parity int) int { return recordWoken + parity*maxSleepActors }
 
-// queuedBit returns the bit of a sleep record that marks the state as queued in a level of the
-// given parity.
+// queuedBit returns the bit, in the per-state record for sleep sets, that says that the state is
+// queued for expansion at an even (parity 0) or odd (parity 1) search depth.
 func queuedBit(parity int) uint64 { return 1 << (recordQueued + parity) }
 
-// mergeSleepSet stores the sleep set of a new successor, or intersects it with the stored set of a
-// known state. It returns the state's number in its shard, and whether the caller must queue the
-// state for the next level.
+// mergeSleepSet stores the sleep set of the batch's successor with index at if the state is new,
+// and otherwise intersects it with the stored one. It returns the state's sequence number in the
+// shard g of the visited set, and whether the caller must queue the state for expansion.
 func (s *search) mergeSleepSet(g *shard, batch *Batch, at uint32, slot int, isNew bool) (number int, queued bool) {
 	asleep, next := uint64(batch.sleepSets[at]), 1-s.parity
 	if isNew {
@@ -98,10 +104,10 @@ func (s *search) mergeSleepSet(g *shard, batch *Batch, at uint32, slot int, isNe
 	return number, queued
 }
 
-// expandAwake adds the successors of a state for the actors that are awake. If reduce is set, it
-// adds only a persistent set where it finds one. If again is set, it adds the steps that an earlier
-// persistent set left out. It reports whether it used a persistent set, and whether the state has
-// no successor.
+// expandAwake adds a state's successors to the batch, skipping the steps of the processes in its
+// sleep set. If reduce is set, it adds only a persistent set where it finds one. If again is set,
+// it adds the steps that an earlier persistent set left out. It reports whether it used a
+// persistent set, and whether the state has no successor.
 func (s *search) expandAwake(w *worker, state []uint32, p stateID, batch *Batch, reduce, again bool) (reduced, terminal bool) {
 	record := s.shards[p.shard()].sleepRecords.ref(p.number())
 	asleep := uint32((*record | *record>>wokenShift(1-s.parity)) & realActors) // This is the sleep set at the start of the level.

@@ -8,7 +8,8 @@ type Stepper struct {
 	batch    *Batch
 }
 
-// NewStepper returns a stepper of a model.
+// NewStepper returns a Stepper, which lists the model's initial states and the successors of any
+// state without running a search.
 func NewStepper(model Model) *Stepper {
 	s := &Stepper{expander: model.Expander(), batch: newBatch(model.Width(), &Options{}, nil)}
 	s.batch.keepLabels, s.batch.needsActors = true, true
@@ -22,16 +23,17 @@ func (s *Stepper) Initial() [][]uint32 {
 	return s.copyStates()
 }
 
-// Successors returns the successors of a state, with the labels of the steps.
+// Successors returns the successors of a state, and for each the identifier of the step that leads
+// to it.
 func (s *Stepper) Successors(state []uint32) ([][]uint32, []Label) {
 	s.batch.reset()
 	s.expander.Expand(state, s.batch)
 	return s.copyStates(), slices.Clone(s.batch.labels)
 }
 
-// ActorSuccessors returns the successors and labels of one actor's enabled steps. The result ok is
-// false if these steps may not be explored ahead of other actors' steps, or if the model is not
-// Reducible.
+// ActorSuccessors returns the successors of a state that the steps of one process (actor) lead to,
+// and the identifiers of these steps. The result ok is false if the steps may not be explored ahead
+// of other processes' steps, or if the model does not support partial-order reduction.
 func (s *Stepper) ActorSuccessors(state []uint32, actor int) (states [][]uint32, labels []Label, ok bool) {
 	reducible, ok := s.expander.(Reducible)
 	if !ok {
@@ -42,8 +44,8 @@ func (s *Stepper) ActorSuccessors(state []uint32, actor int) (states [][]uint32,
 	return s.copyStates(), slices.Clone(s.batch.labels), ok
 }
 
-// Canonical returns a state's representative: the state itself if the model is not
-// symmetric.
+// Canonical returns the state that represents the given one under symmetry reduction. If the model
+// has no symmetry, it returns an unchanged copy.
 func (s *Stepper) Canonical(state []uint32) []uint32 {
 	state = slices.Clone(state)
 	if symmetric, ok := s.expander.(Symmetric); ok {
@@ -52,7 +54,8 @@ func (s *Stepper) Canonical(state []uint32) []uint32 {
 	return state
 }
 
-// copyStates returns copies of the states in the stepper's batch.
+// copyStates returns copies of the states that the model generated last, so that they stay valid
+// when the buffer is reused.
 func (s *Stepper) copyStates() [][]uint32 {
 	states := make([][]uint32, s.batch.count)
 	words, width := slices.Clone(s.batch.words), s.batch.width

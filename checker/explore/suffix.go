@@ -9,12 +9,12 @@ import (
 )
 
 // SuffixSimulator is a Model with properties that only a complete run in simulated time can show,
-// such as "a write reaches every replica within a second". After the search, the model continues
-// the path to each quiescent state with one simulated run, the suffix, and checks these properties
-// on it.
+// such as "a write reaches every replica within a second". After the search, the model takes the
+// path to each state with no message in flight, continues it with one simulated run, called the
+// suffix, and checks these properties on that run.
 type SuffixSimulator interface {
 	Model
-	// MaxSuffixes returns the maximum number of suffixes to simulate.
+	// MaxSuffixes returns the maximum number of paths to continue with a simulated run.
 	MaxSuffixes() int
 	// IsQuiescent reports whether nothing is in flight in a state, given the steps that are enabled
 	// in it.
@@ -23,9 +23,9 @@ type SuffixSimulator interface {
 	SimulateSuffix(ctx context.Context, path *Path) ([]verdict.Verdict, error)
 }
 
-// checkSuffixes updates the findings of the properties that are checked on simulated suffixes. It
-// visits the quiescent states breadth first, so the path before a violating suffix is a shortest
-// one.
+// checkSuffixes checks the properties that need a complete run in simulated time, and updates their
+// verdicts in r. It continues a simulated run from each reachable state with no message in flight.
+// It visits these states breadth first, so the path before a violating run is a shortest one.
 func (r *Result) checkSuffixes(ctx context.Context, model Model, o *Options) error {
 	open := func(f Finding) bool { return f.Property.CheckedOnSuffixes && f.Verdict != verdict.Violated }
 	m, hasSuffixes := model.(SuffixSimulator)
@@ -62,7 +62,8 @@ func (r *Result) checkSuffixes(ctx context.Context, model Model, o *Options) err
 	return nil
 }
 
-// checkSuffix simulates the suffix of one path, and merges its verdicts into the findings.
+// checkSuffix continues one explored path with a simulated run, and merges that run's verdicts on
+// the properties into r.
 func (r *Result) checkSuffix(ctx context.Context, m SuffixSimulator, path *Path) error {
 	verdicts, err := m.SimulateSuffix(ctx, path)
 	r.Suffixes++
@@ -78,8 +79,9 @@ func (r *Result) checkSuffix(ctx context.Context, m SuffixSimulator, path *Path)
 	return err
 }
 
-// SuffixViolation describes how the simulated suffix of a path violates the named property. It
-// returns the zero Message if the property is not violated or the path has no suffix.
+// SuffixViolation continues an explored path with a simulated run, and describes how that run
+// violates the named property. It returns the zero Message if the property is not violated, or if
+// the model does not continue this path.
 func SuffixViolation(model Model, path *Path, property string) i18n.Message {
 	m, hasSuffixes := model.(SuffixSimulator)
 	if !hasSuffixes || m.MaxSuffixes() == 0 {

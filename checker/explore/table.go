@@ -2,21 +2,22 @@ package explore
 
 import "math/bits"
 
-// The visited states are divided into shards by the highest bits of their fingerprints.
+// The set of visited states is divided into shardCount shards by the highest bits of each state's
+// hash, so that workers can insert in parallel.
 const (
 	shardBits  = 6
 	shardCount = 1 << shardBits
 	shardShift = 64 - shardBits
 )
 
-// fingerprintTable is a hash set of fingerprints, with open addressing and linear probing. Its
-// slots lie in segments that never move, so the table grows in place and never holds two copies.
-// Probes do not wrap around, but continue into extra slots at the end.
+// fingerprintTable is a set of state hashes (fingerprints), with open addressing and linear
+// probing. Its slots lie in segments that never move, so the table grows in place and never holds
+// two copies. Probes do not wrap around, but continue into extra slots at the end.
 type fingerprintTable struct {
 	slots []*segment
-	// secondHashes holds the other 64 bits of each fingerprint, if the table is wide.
+	// secondHashes holds the other half of each fingerprint, if fingerprints have 128 bits.
 	secondHashes []*segment
-	// numbers holds a state number for each fingerprint, if the table is numbered.
+	// numbers holds the number of each fingerprint's state, if the field numbered is set.
 	numbers []*segment
 	// homeSlots is the number of slots at which a probe can begin.
 	homeSlots int
@@ -28,39 +29,45 @@ type fingerprintTable struct {
 	wide, numbered bool
 }
 
-// segment is a fixed-size part of the slots of a fingerprintTable.
+// segment is a fixed-size array of hash table slots. The table of visited states grows by adding
+// segments, so that it is never copied.
 type segment [segmentSlots]uint64
 
+// These constants give the number of slots in one segment of the hash table, and split a slot's
+// index into a segment and an offset.
 const (
 	segmentBits  = 6
 	segmentSlots = 1 << segmentBits
 	segmentMask  = segmentSlots - 1
 )
 
-// movingEntry is an entry that grow has removed from its old slot and not yet put into its new
-// slot.
+// movingEntry is a hash table entry that has been removed from its old slot while the table grows,
+// and not yet put into its new slot.
 type movingEntry struct {
 	hash, second, number uint64
 	home                 int
 }
 
-// A fingerprintTable grows by about 1/tableGrowth of its size when it is four-fifths full. Its last
-// tailSlots slots are not home slots, and only take the overflow of probes.
+// The hash table of visited states grows by about 1/tableGrowth of its size when it is four-fifths
+// full. No probe begins in its last tailSlots slots, which only take the overflow of probes that
+// began earlier.
 const (
 	tableGrowth = 4
 	tailSlots   = segmentSlots / 4
 )
 
-// home returns the slot at which the probe for a fingerprint begins. At any table size, a
-// greater fingerprint never has an earlier home.
+// home returns the slot at which linear probing for a hash begins. At any table size, the probe for
+// a greater hash never begins at an earlier slot.
 func (t *fingerprintTable) home(hash uint64) int {
 	high, _ := bits.Mul64(hash<<shardBits, uint64(t.homeSlots))
 	return int(high)
 }
 
+// slot returns a pointer to the hash table slot with the given index.
 func (t *fingerprintTable) slot(at int) *uint64 { return slotIn(t.slots, at) }
 
-// slotIn returns a pointer to the slot with the given index in a list of segments.
+// slotIn returns a pointer to the slot with the given index, in a hash table that is stored as a
+// list of fixed-size arrays.
 func slotIn(column []*segment, at int) *uint64 { return &column[at>>segmentBits][at&segmentMask] }
 
 // grow enlarges the table by about a quarter, and moves the entries to their new slots in place.
@@ -101,7 +108,8 @@ func (t *fingerprintTable) grow() {
 	}
 }
 
-// unstash reinserts the stashed entries whose home is the given slot or a later one.
+// unstash puts back entries that were set aside while the table grows: those whose probe now begins
+// at slot index at or later.
 func (t *fingerprintTable) unstash(at int) {
 	kept := t.stash[:0]
 	for _, moved := range t.stash {
@@ -128,7 +136,8 @@ func (t *fingerprintTable) extend() {
 // slotCount returns the number of slots.
 func (t *fingerprintTable) slotCount() int { return len(t.slots) * segmentSlots }
 
-// reinsert puts an entry that is not in the table into the first free slot at or after its home.
+// reinsert puts back an entry that was taken out while the table grows. It uses the first free slot
+// on the entry's probe sequence.
 func (t *fingerprintTable) reinsert(moved movingEntry) {
 	at := moved.home
 	for ; *t.slot(at) != 0; at++ {
@@ -145,8 +154,8 @@ func (t *fingerprintTable) reinsert(moved movingEntry) {
 	}
 }
 
-// insert adds a fingerprint to the table, together with its second half if the table is wide. It
-// returns the slot, which is valid until the next insertion, and whether the fingerprint is new.
+// insert adds a state's hash to the table. If hashes have 128 bits, second is the other half. It
+// returns the slot, which is valid until the next insertion, and whether the hash is new.
 func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
 	if t.used >= t.limit {
 		t.grow()
@@ -169,8 +178,8 @@ func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
 	}
 }
 
-// insertSuccessor inserts the fingerprint of the batch's successor with the given index. Its
-// results are those of insert.
+// insertSuccessor adds the hash of the batch's state with index at to the table. It returns the
+// slot, which is valid until the next insertion, and whether the hash is new.
 func (t *fingerprintTable) insertSuccessor(b *Batch, at int) (slot int, isNew bool) {
 	var second uint64
 	if t.wide {
@@ -179,8 +188,8 @@ func (t *fingerprintTable) insertSuccessor(b *Batch, at int) (slot int, isNew bo
 	return t.insert(b.fingerprints[at], second)
 }
 
-// insertEach inserts many fingerprints into a table that is not wide. It replaces those that were
-// already present with 0, and appends the indexes of the others to newIndexes.
+// insertEach inserts many hashes into a table of 64-bit hashes. It overwrites those that were
+// already present with 0, appends the indexes of the others to isNew, and returns that slice.
 func (t *fingerprintTable) insertEach(hashes []uint64, isNew []uint32) []uint32 {
 next:
 	for i, hash := range hashes {
@@ -206,8 +215,9 @@ next:
 	return isNew
 }
 
-// prefetch reads the home slots of the fingerprints, so that the memory accesses overlap before the
-// insertions need them. The returned sum only keeps the compiler from removing the reads.
+// prefetch reads the slots at which the probes for the given hashes begin, so that the memory
+// accesses overlap before the insertions need them. The returned sum only keeps the compiler from
+// removing the reads.
 func (t *fingerprintTable) prefetch(hashes []uint64) uint64 {
 	var sum uint64
 	if len(t.slots) == 0 {
@@ -219,6 +229,7 @@ func (t *fingerprintTable) prefetch(hashes []uint64) uint64 {
 	return sum
 }
 
+// bytes returns the memory that the table uses.
 func (t *fingerprintTable) bytes() uint64 {
 	const segmentBytes = 8*segmentSlots + 8 // and the pointer to it
 	return segmentBytes * uint64(len(t.slots)+len(t.secondHashes)+len(t.numbers))

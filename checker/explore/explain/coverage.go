@@ -2,20 +2,22 @@ package explain
 
 import "quorumlab/checker/explore"
 
-// BranchReporter is a model that measures coverage in more detail than by kinds of step.
+// BranchReporter is a model that counts which cases of its logic a search exercised, such as a
+// node's handling of each message type. This is finer coverage than the count of each kind of step.
 type BranchReporter interface {
 	explore.Model
-	// Coverage lists the known branches, including those not taken. Call it only while no
-	// worker is running.
+	// Coverage lists the known cases with their counts, including those that never occurred. Call
+	// it only while no worker is running.
 	Coverage() []Branch
 }
 
 // Branch counts how often one case occurred in a search, such as a node's handling of one message
 // type.
 type Branch struct {
-	// Category groups related branches, for example as "event" or "note".
+	// Category groups related cases, for example "event" for the inputs that nodes handle, or
+	// "note" for the actions that they report.
 	Category string `json:"of"`
-	// Name identifies the branch within its category.
+	// Name identifies the case within its category.
 	Name string `json:"name"`
 	// Taken is the number of distinct situations in which the case occurred.
 	Taken uint64 `json:"taken"`
@@ -29,8 +31,9 @@ type KindCount struct {
 	Steps uint64 `json:"steps"`
 }
 
-// Coverage returns how often a search generated each kind of step and, for a BranchReporter, took
-// each branch. The last result names the kinds and branches that never occurred.
+// Coverage returns how often a search generated each kind of step. If the model counts finer cases,
+// such as a node's handling of each message type, branches holds those counts. The third result
+// names the kinds and cases that never occurred.
 func Coverage(r *explore.Result, m explore.Model) (kinds []KindCount, branches []Branch, never []string) {
 	kinds, never = []KindCount{}, []string{}
 	for kind, name := range m.Kinds() {

@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Step describes one step of a path for people.
+// Step describes, for people, one step of a counterexample or example that the model checker found.
 type Step struct {
 	// Description says what happened.
 	Description i18n.Message `json:"step"`
@@ -15,8 +15,8 @@ type Step struct {
 	Changes []Change `json:"changes"`
 }
 
-// Path describes each step of a path. It lists changes only if the model is a Differ or a
-// StateDescriber.
+// Path describes, for people, each step of a counterexample or example. It also lists what each
+// step changed, if the model can describe its states or the differences between them.
 func Path(m explore.Model, path *explore.Path) []Step {
 	steps := []Step{}
 	for i, label := range path.Steps {

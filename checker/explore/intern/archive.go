@@ -11,8 +11,9 @@ import (
 	"unsafe"
 )
 
-// Archivable is implemented by models that intern values and support checkpoints. After a search
-// resumes, the numbers in its states must refer to the same values as before.
+// Archivable is implemented by models that replace large values by numbers (interning) and support
+// checkpoints. They must save their tables of values, so that the numbers in the states of a
+// resumed search mean the same as before.
 type Archivable interface {
 	// Archive writes all interned values to a, or reads them into a newly built model. No worker is
 	// running during the call.
@@ -28,6 +29,7 @@ type Archive struct {
 	err  error
 }
 
+// archiveBuffer is the size in bytes of the buffer for reading or writing a checkpoint file.
 const archiveBuffer = 1 << 16
 
 // NewArchiveWriter returns an Archive that writes to w. The caller must call Finish.
@@ -88,6 +90,8 @@ func (a *Archive) Bytes(b []byte) {
 // strings, and slices, arrays, structs and pointers made of them. It panics on other types.
 func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) }
 
+// value writes v to the checkpoint file, or fills it from the file, recursing into its fields and
+// elements.
 func (a *Archive) value(v reflect.Value) {
 	at := unsafe.Pointer(v.UnsafeAddr())
 	if isRaw(v.Type()) {
@@ -150,11 +154,13 @@ func (a *Archive) slice(v reflect.Value) {
 	}
 }
 
-// Archive writes all keys and values to a, or reads them from it.
+// Archive saves all interned keys and their values in a checkpoint file, or loads them from one if
+// a is a reader.
 func (n *Interner[K, T]) Archive(a *Archive) { n.ArchiveKeys(a, nil) }
 
-// ArchiveKeys writes or reads the keys in the order of their numbers. When reading, it calls
-// content to rebuild each key's value. If content is nil, the values are archived too.
+// ArchiveKeys saves the interned keys in a checkpoint file in the order of their numbers, or loads
+// them if a is a reader. When loading, it calls content to rebuild each key's value. If content is
+// nil, the values are saved and loaded too.
 func (n *Interner[K, T]) ArchiveKeys(a *Archive, content func(K) (T, error)) {
 	count := n.items.Len()
 	a.Value(&n.bytes)

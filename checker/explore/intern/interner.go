@@ -21,9 +21,9 @@ type Interner[K comparable, T any] struct {
 	_     CacheLinePad
 }
 
-// internerTable is the hash table of an Interner, with open addressing. A free slot is 0. A used
-// slot has 1 plus the key's number in its lower half, and the upper half of the key's hash in its
-// upper half.
+// internerTable is the hash table, with open addressing, that finds the number assigned to an
+// interned key. A free slot is 0. A used slot has 1 plus the key's number in its lower half, and
+// the upper half of the key's hash in its upper half.
 type internerTable struct {
 	seed  maphash.Seed
 	slots []atomic.Uint64
@@ -36,9 +36,10 @@ type entry[K comparable, T any] struct {
 	content T
 }
 
+// minInternerSlots is the initial number of slots in an Interner's hash table.
 const minInternerSlots = 16
 
-// find returns the number of a key in table t, and whether the key is there.
+// find returns the number that was assigned to a key, and whether the key is in the hash table t.
 func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, known bool) {
 	if t == nil {
 		return 0, false
@@ -54,7 +55,7 @@ func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, 
 	}
 }
 
-// put stores an entry in the first free slot for its hash.
+// put stores the value slot, an encoded table entry, in the first free position for the given hash.
 func (t *internerTable) put(slot uint64, hash uint64) {
 	at := int(hash) & (len(t.slots) - 1)
 	for t.slots[at].Load() != 0 {
@@ -80,9 +81,10 @@ func (n *Interner[K, T]) tableWithRoom(t *internerTable) *internerTable {
 	return next
 }
 
-// Intern returns the number of a key. If the key is new, it calls make for the value, and adds size
-// to the memory use as the number of bytes that the key and the value refer to. Concurrent callers
-// may each call make, but only one result is stored.
+// Intern returns the number assigned to a key, and assigns the next one if the key is new. For a
+// new key it calls make to get the value to store with it, and adds size, the bytes that key and
+// value refer to, to the memory count. Concurrent callers may each call make, but only one result
+// is stored.
 func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	t := n.current.Load()
 	var hash uint64
@@ -109,7 +111,9 @@ func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	return id
 }
 
-// Bytes is like Interner.Intern for a key in a byte slice, which it copies only if the key is new.
+// Bytes returns the number that n assigns to a key given as a byte slice, and copies the key only
+// if it is new. For a new key, it stores the result of make with it, and adds size bytes to n's
+// memory count.
 func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))
@@ -120,7 +124,7 @@ func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) u
 	return n.Intern(string(key), len(key)+size, make)
 }
 
-// At returns the value that is stored under a number.
+// At returns the value that is stored with the key to which Intern assigned the number id.
 func (n *Interner[K, T]) At(id uint32) T { return *n.Ref(id) }
 
 // Key returns the key that was interned under a number.
@@ -138,7 +142,8 @@ func (n *Interner[K, T]) Bytes() uint64 {
 	return sum
 }
 
-// Set is an Interner that stores only keys.
+// Set assigns consecutive numbers from 0 to distinct values, so that a state can hold a small
+// number in place of a large value. It is safe for concurrent use.
 type Set[K comparable] struct{ Interner[K, struct{}] }
 
 // Intern returns the number of a value, and assigns the next number if the value is new.

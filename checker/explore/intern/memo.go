@@ -21,23 +21,28 @@ type Memo struct {
 // memoTable is the hash table of a Memo. It uses open addressing, and its length is a power of two.
 type memoTable []memoSlot
 
-// memoSlot is one entry of a memoTable. The key and the value are adjacent, so that a lookup causes
-// one cache miss. The value is written before the key, which publishes it.
+// memoSlot is one entry of the hash table of a memoized function. The key and the value are
+// adjacent, so that a lookup causes one cache miss. The value is written before the key, so a
+// reader that sees the key also sees the value.
 type memoSlot struct {
 	key   atomic.Uint64
 	value uint32
 }
 
+// minMemoSlots is the initial number of slots in a Memo's hash table.
 const minMemoSlots = 64
 
+// memoKey packs the two arguments of a memoized function into one hash table key. It adds 1,
+// because 0 marks a free slot.
 func memoKey(a, b uint32) uint64 { return (uint64(a)<<32 | uint64(b)) + 1 }
 
-// slotsPerCacheLine is how many slots share a line of the processor's cache.
+// slotsPerCacheLine is how many slots of a Memo's hash table share a line of the processor's cache.
 const slotsPerCacheLine = 4
 
-// find returns the slot that holds a key, or else the free slot where the key belongs. Pairs with
-// the same first number are often read together, so the probe starts in a cache line chosen by that
-// number. If that line is full, it continues at the hash of the whole key.
+// find returns the slot that holds a key, or else the free slot where the key belongs. A key packs
+// a pair of numbers. Pairs with the same first number are often read together, so the probe starts
+// in a cache line chosen by that number. If that line is full, it continues at the hash of the
+// whole key.
 func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
 	at := int(fingerprint.Fold(key>>32, fingerprint.KeyB)) & (len(t) - slotsPerCacheLine)
 	for probed := 1; ; probed++ {
@@ -135,6 +140,8 @@ type Arena[T any] struct {
 	_      CacheLinePad
 }
 
+// These constants give the size of an Arena's first chunk, and the number of chunks, each twice as
+// large as the last, that 32-bit item numbers need.
 const (
 	arenaBits   = 4 // The first chunk has 1<<arenaBits items.
 	arenaChunks = 32 - arenaBits

@@ -46,7 +46,7 @@ type Parameter struct {
 	IsFreeForm bool
 }
 
-// Values holds the value of each parameter by name.
+// Values maps the name of each parameter of a model to its value, as text.
 type Values map[string]string
 
 // Int returns the value of an integer parameter. It panics if the value is not an integer, which
@@ -127,8 +127,8 @@ func (w *ParameterError) Error() string {
 	return fmt.Sprintf("%s: %s=%s: found %s, expected %s", w.Model, w.Name, w.Value, w.Found, w.Expected)
 }
 
-// withChoices completes the error for a word that is not among the allowed words, and suggests the
-// closest one.
+// withChoices completes the error for a parameter name or value (word) that is not among the
+// allowed ones. It lists these, and suggests the closest.
 func (w *ParameterError) withChoices(word string, allowed []string) error {
 	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
 		w.Expected = "no parameter, because this model has none"

@@ -17,7 +17,7 @@ import (
 // Scheduler is a strategy for choosing the next step of a random walk.
 type Scheduler string
 
-// The schedulers.
+// These are the strategies for choosing the next step of a random walk.
 const (
 	// Uniform picks any of the steps with equal chance.
 	Uniform Scheduler = "uniform"
@@ -32,7 +32,7 @@ const (
 	Delay Scheduler = "delay"
 )
 
-// Schedulers returns the names of all schedulers.
+// Schedulers returns the names of all strategies for choosing the next step of a random walk.
 func Schedulers() []string { return []string{string(Uniform), string(PCT), string(Delay)} }
 
 // Options configures a series of random walks.
@@ -55,8 +55,9 @@ type Options struct {
 	Progress func(walks int, steps uint64)
 }
 
-// Run takes random walks through a model. Walks can find violations but prove nothing, so a
-// property that no walk matches is Unknown. Result.Distinct is 0, because no states are stored.
+// Run takes random walks through a model's state space. Walks can find violations but prove
+// nothing, so a property for which no walk finds a counterexample or example is Unknown.
+// Result.Distinct is 0, because no states are stored.
 func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, error) {
 	started := time.Now()
 	w := walker{options: o, model: model, stepper: explore.NewStepper(model), expander: model.Expander()}
@@ -112,7 +113,8 @@ func (w *walker) randomInt(n int) int {
 	return int(fingerprint.Mix(w.random) % uint64(n))
 }
 
-// walk takes one random walk, and adds its counts and findings to r.
+// walk takes one random walk from an initial state. It adds the number of steps, and any
+// counterexamples or examples that it finds, to r.
 func (w *walker) walk(r *explore.Result) {
 	initial := w.stepper.Initial()
 	path := &explore.Path{States: initial[w.randomInt(len(initial)):][:1]}
@@ -143,8 +145,9 @@ func (w *walker) walk(r *explore.Result) {
 	}
 }
 
-// checkState records the path to a state for each property that the state matches, unless a path
-// that is no longer is already known.
+// checkState evaluates the properties in the state now, the last state of path. For each invariant
+// that is violated or goal that is reached there, it stores the path in r, unless r already has one
+// that is at least as short.
 func (w *walker) checkState(r *explore.Result, path *explore.Path, now []uint32) {
 	hits := w.expander.Matches(now)
 	for i := range r.Findings {
@@ -157,8 +160,9 @@ func (w *walker) checkState(r *explore.Result, path *explore.Path, now []uint32)
 	}
 }
 
-// pickStep returns the index of the step that the scheduler chooses among the enabled steps. If
-// change is set, the step is a change point.
+// pickStep returns the index of the step that the scheduling strategy chooses among the enabled
+// steps, which labels identifies. If change is set, the process that would run is first demoted or
+// skipped.
 func (w *walker) pickStep(labels []explore.Label, change bool) int {
 	if w.options.Scheduler == Uniform {
 		return w.randomInt(len(labels))
@@ -182,7 +186,8 @@ func (w *walker) pickStep(labels []explore.Label, change bool) int {
 	return of[w.randomInt(len(of))]
 }
 
-// topActor returns the actor with the highest rank among those that have an enabled step.
+// topActor returns the process with the highest scheduling priority among those that take one of
+// the given enabled steps.
 func (w *walker) topActor(labels []explore.Label) int {
 	first, highest := -1, math.MinInt
 	for _, label := range labels {
@@ -194,8 +199,9 @@ func (w *walker) topActor(labels []explore.Label) int {
 	return first
 }
 
-// rank returns an actor's priority. PCT draws the priority on first use. Delay ranks highest the
-// actor that is next in round-robin order.
+// rank returns the scheduling priority of a process (actor). Probabilistic concurrency testing
+// draws it at random on first use. Delay bounding gives the highest priority to the process that is
+// next in round-robin order.
 func (w *walker) rank(actor int) int {
 	if w.options.Scheduler == Delay {
 		if actor < w.nextActor {

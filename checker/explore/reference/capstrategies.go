@@ -20,21 +20,25 @@ import (
 // answered when the link is cut before or after M.
 type CapStrategies struct{ packedModel }
 
-// These are the decisions of a node in CapStrategies: return V0, return V1, or wait.
+// These are the decisions that a node can make about an open request in the model of the CAP proof:
+// return the old value V0, return the new value V1, or wait.
 const (
 	answerOld = iota
 	answerNew // For N1, this acknowledges the write.
 	wait
 )
 
-// capSituation describes a situation in which a node must decide, and lists its possible decisions.
-// A node cannot return V1 before it knows that value.
+// capSituation describes a situation in which a node in the CAP proof must answer or wait, and
+// lists its possible decisions. A node cannot return the newly written value before it knows that
+// value.
 type capSituation struct {
 	description string
 	answers     []int
 }
 
-// These are the situations in which a node decides. Each is the index of a word in a strategy.
+// These are the situations in which a node in the CAP proof must answer or wait. N1 gets the write,
+// N2 gets the read, and the message M tells N2 about the write. A strategy is a vector with one
+// decision per situation, indexed by these constants.
 const (
 	capWrite       = iota // N1 receives the write.
 	capAcked              // N1 receives the acknowledgement of M.
@@ -44,6 +48,8 @@ const (
 	capSituations
 )
 
+// capTable gives the description and the possible decisions for each situation in which a node in
+// the CAP proof must answer or wait.
 var capTable = [capSituations]capSituation{
 	capWrite:       {"N1 is asked to write", []int{answerNew, wait}},
 	capAcked:       {"N1 learns that N2 has V1", []int{answerNew, wait}},
@@ -52,11 +58,14 @@ var capTable = [capSituations]capSituation{
 	capMDuringRead: {"N2 gets M while a read waits", []int{answerOld, answerNew, wait}},
 }
 
+// newCapStrategies returns the model that enumerates all strategies of the two nodes in the CAP
+// proof. It has no parameters.
 func newCapStrategies(modeldef.Values) (explore.Model, error) {
 	return &CapStrategies{packedModel{width: capSituations}}, nil
 }
 
-// Expander returns the successor generator for one worker.
+// Expander returns the model itself as the generator of successor states. All search workers can
+// share it.
 func (m *CapStrategies) Expander() explore.Expander { return m }
 
 // Properties returns the properties that the search checks.
@@ -68,10 +77,12 @@ func (*CapStrategies) Properties() []explore.Property {
 	}
 }
 
-// Initial adds the initial states to the batch.
+// Initial adds one initial state to the batch for each strategy, that is, for each way to decide
+// when and what the two nodes answer.
 func (m *CapStrategies) Initial(b *explore.Batch) { m.addStrategies(b, nil) }
 
-// addStrategies adds to the batch every strategy that begins with the given decisions.
+// addStrategies adds to the batch every strategy that begins with the given decisions. A strategy
+// is a vector with one decision, to answer or to wait, for each situation in the CAP proof.
 func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
 	if len(decided) == capSituations {
 		copy(b.Reserve(), decided)
@@ -83,10 +94,11 @@ func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
 	}
 }
 
-// Expand adds all successors of a state to the batch.
+// Expand adds nothing, because this model has only initial states and no steps.
 func (*CapStrategies) Expand([]uint32, *explore.Batch) {}
 
-// capRun records which events have happened in one run of a strategy.
+// capRun records what has happened so far in one run of the CAP proof's scenario: a write at one
+// node, a read at the other, a message M about the write, and its acknowledgement.
 type capRun struct {
 	writeInvoked, mDelivered, ackDelivered, readInvoked bool // what has happened
 	// writeDone is true once N1 has answered the write.
@@ -97,7 +109,9 @@ type capRun struct {
 	read int
 }
 
-// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
+// Matches checks one strategy, the two nodes' rules for when and what to answer. Bit 0 of the
+// result is set if it is both linearizable and available, which would refute the CAP theorem. Bit 1
+// says that it is linearizable, and bit 2 that it is available.
 func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	linearizable, available := m.checkRuns(strategy, capRun{read: wait})
 	var matches uint64
@@ -113,9 +127,9 @@ func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	return matches
 }
 
-// checkRuns extends a run of a strategy in every possible way. It reports whether all extensions
-// are linearizable, and whether both requests are answered in all extensions in which the link is
-// cut.
+// checkRuns continues the partial run r in every possible way, with the two nodes answering the
+// read and the write as the strategy says. It reports whether all continuations are linearizable,
+// and whether both requests are answered in all those in which the link between the nodes is cut.
 func (m *CapStrategies) checkRuns(strategy []uint32, r capRun) (linearizable, available bool) {
 	linearizable = r.read != answerOld || !r.readAfterWrite
 	available = !r.writeInvoked || !r.readInvoked || r.ackDelivered || r.writeDone && r.read != wait
@@ -166,11 +180,13 @@ func (m *CapStrategies) DescribeState(strategy []uint32) []string {
 	return lines
 }
 
-// Processes returns a single name, because the model has no steps.
+// Processes returns the names of the model's processes. There is only a placeholder, because the
+// model has no steps.
 func (*CapStrategies) Processes() []string { return []string{"cap-strategies"} }
 
-// Actor returns the index in Processes of the process that takes a step.
+// Actor returns the index of the process that takes a step. It is always 0, because the model has
+// no steps.
 func (*CapStrategies) Actor(explore.Label) int { return 0 }
 
-// DescribeStep returns the name and the arguments of the action that a label identifies.
+// DescribeStep returns a placeholder text, because the model has no steps to describe.
 func (*CapStrategies) DescribeStep(explore.Label) i18n.Message { return i18n.Plain("strategy") }

@@ -5,7 +5,8 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// All returns the definitions of all reference models.
+// All returns the definitions of all reference models: small built-in models, most of whose state
+// counts are known from other model checkers.
 func All() []modeldef.Definition {
 	return []modeldef.Definition{
 		{
@@ -60,8 +61,9 @@ func All() []modeldef.Definition {
 	}
 }
 
-// registerDefinition returns the definition of a Register model with the given default number of
-// servers.
+// registerDefinition returns the catalog entry for a model of a replicated read/write register. Its
+// parameters are the numbers of clients and servers and the kind of network; servers is the default
+// number of servers.
 func registerDefinition(name, summary string, servers int, create func(modeldef.Values) (explore.Model, error)) modeldef.Definition {
 	return modeldef.Definition{
 		Name: name, Summary: summary, New: create,

@@ -7,34 +7,37 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// packedModel is embedded by the models that pack their whole state into the words and intern
-// nothing. It provides the initial state in which all words are 0.
+// packedModel is the common base of the models whose whole state fits into bit fields of a few
+// uint32 values, so that they need no side tables. It provides an initial state in which all bits
+// are 0.
 type packedModel struct {
 	width int
 	kinds []string
 }
 
-// Width returns the number of words in a state.
+// Width returns the length of the uint32 vector that encodes one state of the model.
 func (s *packedModel) Width() int { return s.width }
 
-// Kinds returns the names of the actions.
+// Kinds returns the names of the model's kinds of step, which TLA+ calls actions.
 func (s *packedModel) Kinds() []string { return s.kinds }
 
-// Bytes returns the memory used by interned values.
+// Bytes returns the memory that the model uses for side tables. It is 0, because these models keep
+// everything in the state vector.
 func (s *packedModel) Bytes() uint64 { return 0 }
 
-// Initial adds the initial states to the batch.
+// Initial adds the only initial state, in which all bits are 0, to the batch.
 func (s *packedModel) Initial(b *explore.Batch) {
 	clear(b.Reserve())
 	b.Add(0)
 }
 
-// Project implements explore.Reducible. It changes nothing, because these models decide
-// ExpandOthers from the full state.
+// Project would blank out the parts of a state that do not matter when partial-order reduction
+// looks ahead. It does nothing here, because these models decide from the state itself whether
+// processes affect each other.
 func (s *packedModel) Project([]uint32, int) {}
 
-// decisionProperties returns the properties of the transaction commit models: TCConsistent, and
-// that both outcomes are reachable.
+// decisionProperties returns the properties of the transaction commit models: no resource manager
+// commits while another aborts (TCConsistent), all can commit, and all can abort.
 func decisionProperties() []explore.Property {
 	return []explore.Property{
 		{Name: "consistent", Statement: i18n.New("explore.commit.consistent")},
@@ -43,8 +46,9 @@ func decisionProperties() []explore.Property {
 	}
 }
 
-// decisionMatches returns the decisionProperties that a state matches, given the number of resource
-// managers in each rmState.
+// decisionMatches evaluates the properties of the transaction commit models, given how many
+// resource managers are working, prepared, committed and aborted. Bit 0 of the result says that one
+// committed and another aborted, bit 1 that all committed, and bit 2 that all aborted.
 func decisionMatches(counts [4]int) uint64 {
 	var matches uint64
 	if counts[committed] > 0 && counts[aborted] > 0 {

@@ -9,42 +9,44 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// paxosInstance is one instance of single-decree Paxos, as in the specifications Paxos and
-// PaxosCommit. It has acceptors, a leader for each ballot, and the set msgs of all messages ever
-// sent.
+// paxosInstance is one instance of single-decree Paxos, as in the TLA+ specifications Paxos and
+// PaxosCommit. It has acceptors, a leader for each ballot, and the set of all messages ever sent.
 //
-// It uses one word of the state for each acceptor's variables and messages, and one word for the
-// leaders' messages. This suffices because an acceptor sends one 1b message per ballot, and a
+// In the state vector, it uses one uint32 for each acceptor's variables and messages, and one for
+// the leaders' messages. This suffices because an acceptor sends one 1b message per ballot, and a
 // ballot has one value.
 //
-// For partial-order reduction, acceptors and leaders are actors, and an acceptor's number is the
-// index of its word. Messages 1a and 2a affect the acceptors that have not promised a later ballot,
-// 1b affects a leader that has not yet proposed, and 2b affects the learners.
+// Partial-order reduction treats each acceptor and leader as a process (actor). An acceptor's
+// process number is its index in the state vector. Messages 1a and 2a affect the acceptors that
+// have not promised a later ballot, 1b affects a leader that has not yet proposed, and 2b affects
+// the learners.
 type paxosInstance struct {
 	acceptors, ballots int
 	// values holds the names of the values.
 	values  []string
 	quorums []uint32
-	// index is the number of this instance. Acceptor a uses word index+a*instanceCount.
+	// index is the number of this instance. Acceptor a is at position index+a*instanceCount of the
+	// state vector.
 	index         int
 	instanceCount int
-	// leadersWord is the index of the word that holds the 1a and 2a messages.
+	// leadersWord is the position in the state vector of the 1a and 2a messages.
 	leadersWord int
-	// leaderActorBase is the actor number of the leader of ballot 0. The leader of ballot b has the
-	// number leaderActorBase+b.
+	// leaderActorBase is the process number, for partial-order reduction, of the leader of ballot
+	// 0. The leader of ballot b has the number leaderActorBase+b.
 	leaderActorBase int
-	// learners is the set of actors that wait for 2b messages from a quorum.
+	// learners is a bit mask of the processes that wait for 2b messages from a quorum.
 	learners uint32
 	// isPaxosCommit is true in an instance of Paxos Commit. Ballot 0 then belongs to the resource
 	// manager, and a leader that is free to choose proposes "aborted".
 	isPaxosCommit bool
 }
 
+// maxBallots is the largest number of ballots that the Paxos models can encode.
 const maxBallots = 4
 
-// These are the bit positions in an acceptor's word. A vote is stored as 1 + ballot × values +
-// value, or 0 for none. A 1b message is stored as 1 plus the vote that it reports, or 0 if it has
-// not been sent.
+// These are the bit positions in the uint32 that encodes one acceptor's variables and sent
+// messages. A vote is stored as 1 + ballot × values + value, or 0 for none. A 1b message is stored
+// as 1 plus the vote that it reports, or 0 if it has not been sent.
 const (
 	maxBalShift = 0  // 3 bits: 1 + maxBal
 	voteShift   = 3  // 5 bits
@@ -52,14 +54,15 @@ const (
 	msg2bShift  = 28 // 1 bit for each ballot
 )
 
-// These are the bit positions of the 1a and 2a messages in the leaders' word.
+// These are the bit positions of the 1a and 2a messages in the uint32 that encodes what the leaders
+// of all ballots have sent.
 const (
 	msg1aShift = 0 // 1 bit for each ballot
 	msg2aShift = 8 // 3 bits for each ballot: 1 + value, or 0
 )
 
-// These are the actions of a Paxos instance. A label also holds the instance's index, the ballot,
-// and the acceptor or the proposed value.
+// These are the kinds of step in one Paxos instance. The identifier of a step also holds the
+// instance's index, the ballot, and the acceptor or the proposed value.
 const (
 	phase1a = iota
 	phase2a
@@ -70,23 +73,28 @@ const (
 
 var paxosActions = []string{phase1a: "Phase1a", phase2a: "Phase2a", phase1b: "Phase1b", phase2b: "Phase2b"}
 
+// label returns the encoded identifier of a step in this Paxos instance. The last argument is the
+// acceptor in phases 1b and 2b, and the proposed value in phase 2a.
 func (s *paxosInstance) label(kind, ballot, which int) explore.Label {
 	return makeLabel(kind, s.index|ballot<<8|which<<16)
 }
 
-// splitPaxosLabel returns the instance, the ballot, and the acceptor or value in the label of a
-// Paxos action.
+// splitPaxosLabel decodes the identifier of a Paxos step. It returns the number of the Paxos
+// instance, the ballot, and either the acceptor or the proposed value.
 func splitPaxosLabel(label explore.Label) (number, ballot, which int) {
 	return int(label >> 8 & 0xff), int(label >> 16 & 0xff), int(label >> 24)
 }
 
-// newPaxosInstance returns an instance with the given parameters and values. The caller must set
-// the positions of its words and actors.
+// newPaxosInstance returns a Paxos instance with the acceptors, ballots and quorums that p
+// specifies, which chooses among the named values. The caller must still set the instance's
+// positions in the state vector and the numbers of its processes.
 func newPaxosInstance(p modeldef.Values, values []string) paxosInstance {
 	acceptors := p.Int("acceptors")
 	return paxosInstance{acceptors: acceptors, ballots: p.Int("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
 }
 
+// word returns the index in the state vector of the uint32 that encodes an acceptor of this Paxos
+// instance.
 func (s *paxosInstance) word(acceptor int) int { return s.index + acceptor*s.instanceCount }
 
 // maxBal returns the highest ballot that an acceptor has taken part in, or -1 if there is none.
@@ -110,7 +118,7 @@ func (s *paxosInstance) msg2a(state []uint32, ballot int) uint32 {
 	return state[s.leadersWord] >> (msg2aShift + 3*ballot) & 7
 }
 
-// voters returns the acceptors that have voted in a ballot.
+// voters returns a bit mask of the acceptors that have voted in a ballot.
 func (s *paxosInstance) voters(state []uint32, ballot int) (set uint32) {
 	for a := range s.acceptors {
 		set |= state[s.word(a)] >> (msg2bShift + ballot) & 1 << a
@@ -120,8 +128,9 @@ func (s *paxosInstance) voters(state []uint32, ballot int) (set uint32) {
 
 func (s *paxosInstance) isMajority(set uint32) bool { return bits.OnesCount32(set) > s.acceptors/2 }
 
-// acceptorsBelow returns the acceptors whose maxBal is below the given ballot, as a mask of
-// acceptor numbers and as a mask of actor numbers.
+// acceptorsBelow returns the acceptors that have taken part only in ballots below the given one. It
+// returns two bit masks: by acceptor number, and by the process number that partial-order reduction
+// uses.
 func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (set, actors uint32) {
 	for a := range s.acceptors {
 		if s.maxBal(state, a) < ballot {
@@ -131,7 +140,8 @@ func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (set, actors 
 	return set, actors
 }
 
-// addWithWord adds to the batch a copy of a state in which the word at one index is replaced.
+// addWithWord adds a successor to the batch: a copy of the state vector with the element at index
+// at set to word. The label identifies the step that leads to it.
 func addWithWord(b *explore.Batch, state []uint32, at int, word uint32, label explore.Label) {
 	successor := b.Reserve()
 	copy(successor, state)
@@ -139,7 +149,8 @@ func addWithWord(b *explore.Batch, state []uint32, at int, word uint32, label ex
 	b.Add(label)
 }
 
-// expandLeader adds the Phase1a and Phase2a steps of a ballot.
+// expandLeader adds to the batch the successor states in which the leader of a ballot sends its 1a
+// (prepare) or 2a (accept) message.
 func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batch) {
 	var asks, proposes uint32 // the actors that Phase1a and Phase2a affect
 	if b.NeedsActors() {
@@ -160,9 +171,9 @@ func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batc
 	}
 }
 
-// countPhase2a returns how often TLC generates Phase2a for each value in a ballot: once for each
-// quorum whose 1b messages allow the value and, in the specification Paxos, for each message with
-// the quorum's highest vote.
+// countPhase2a returns, for each value, in how many ways a ballot's leader can propose it, because
+// the TLC model checker generates one successor for each. There is one way for each quorum whose 1b
+// messages allow the value and, in plain Paxos, for each message with that quorum's highest vote.
 func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxosValues]int) {
 	for _, quorum := range s.quorums {
 		lowest, highest, votes := ^uint32(0), uint32(0), 0
@@ -189,7 +200,8 @@ func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxos
 	return ways
 }
 
-// expandAcceptor adds the steps of an acceptor.
+// expandAcceptor adds to the batch the successor states in which acceptor a sends a 1b (promise) or
+// 2b (vote) message.
 func (s *paxosInstance) expandAcceptor(state []uint32, a int, b *explore.Batch) {
 	at, promised := s.word(a), s.maxBal(state, a)
 	word := state[at] &^ (7 << maxBalShift)
@@ -215,8 +227,9 @@ func (s *paxosInstance) expandAcceptor(state []uint32, a int, b *explore.Batch) 
 	}
 }
 
-// canAffectAcceptor reports whether the leader of ballot first, or of a later ballot, may still
-// enable a new step of acceptor a while a is idle.
+// canAffectAcceptor reports whether a leader whose ballot is at least the argument first may still
+// enable a new step of acceptor a, while a takes no step. Partial-order reduction needs to know
+// this.
 func (s *paxosInstance) canAffectAcceptor(state []uint32, a, first int) bool {
 	promised := s.maxBal(state, a)
 	for ballot := max(promised, first); ballot < s.ballots; ballot++ {
@@ -227,15 +240,15 @@ func (s *paxosInstance) canAffectAcceptor(state []uint32, a, first int) bool {
 	return false
 }
 
-// canAffectLeader reports whether the leader of a ballot has not yet proposed and may still get
-// another 1b message while it is idle.
+// canAffectLeader reports whether the leader of a ballot has not yet proposed, and may still be
+// sent another 1b message while it takes no step. Partial-order reduction needs to know this.
 func (s *paxosInstance) canAffectLeader(state []uint32, ballot int) bool {
 	able, _ := s.acceptorsBelow(state, ballot)
 	return s.msg2a(state, ballot) == 0 && s.hasSent1a(state, ballot) && able != 0
 }
 
 // canCompletePhase1 reports whether the leader of a ballot may still get 1b messages from a quorum
-// while the given acceptor is idle.
+// if the acceptor with the number idle takes no further step.
 func (s *paxosInstance) canCompletePhase1(state []uint32, ballot, idle int) bool {
 	able, _ := s.acceptorsBelow(state, ballot)
 	able &^= 1 << idle
@@ -247,6 +260,7 @@ func (s *paxosInstance) canCompletePhase1(state []uint32, ballot, idle int) bool
 	return s.isMajority(able)
 }
 
+// describeVote formats an acceptor's encoded vote as "value at ballot", or as "none".
 func (s *paxosInstance) describeVote(vote uint32) string {
 	if vote == 0 {
 		return "none"
@@ -254,6 +268,7 @@ func (s *paxosInstance) describeVote(vote uint32) string {
 	return fmt.Sprintf("%s at %d", s.values[int(vote-1)%len(s.values)], int(vote-1)/len(s.values))
 }
 
+// describeAcceptor formats the promise, the last vote and the sent messages of acceptor a.
 func (s *paxosInstance) describeAcceptor(state []uint32, a int) string {
 	var sent []string
 	for ballot := range s.ballots {
@@ -271,6 +286,7 @@ func (s *paxosInstance) describeAcceptor(state []uint32, a int) string {
 	return fmt.Sprintf("promised %d, voted %s, sent {%s}", promised, s.describeVote(state[s.word(a)]>>voteShift&31), strings.Join(sent, ", "))
 }
 
+// describeLeader formats the messages that the leader of a ballot has sent.
 func (s *paxosInstance) describeLeader(state []uint32, ballot int) string {
 	var sent []string
 	if s.hasSent1a(state, ballot) {
@@ -306,10 +322,12 @@ func countQuorumsIn(quorums []uint32, set uint32) (n int) {
 	return n
 }
 
+// quorumNames lists the values of the model parameter that chooses which sets of acceptors are
+// quorums.
 var quorumNames = []string{"majorities", "minimal"}
 
-// quorumParameter returns the parameter that chooses between all majorities and only the minimal
-// ones.
+// quorumParameter returns the model parameter that chooses whether all majorities of the acceptors
+// are quorums, or only the minimal ones.
 func quorumParameter(defaultValue string) modeldef.Parameter {
 	return modeldef.Parameter{
 		Name: "quorums", Default: defaultValue, Choices: quorumNames,

@@ -9,14 +9,15 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// PaxosCommit is the TLA+ specification PaxosCommit (Gray and Lamport, "Consensus on Transaction
-// Commit"). It runs one instance of Paxos for each resource manager, on shared acceptors.
+// PaxosCommit is a model of the TLA+ specification PaxosCommit (Gray and Lamport, "Consensus on
+// Transaction Commit"). It runs one instance of Paxos for each resource manager, on shared
+// acceptors.
 //
-// A state has one word for each pair of acceptor and instance. Then comes one word for each
-// resource manager, which also holds the messages of that instance's leaders, and last a word for
-// the Commit and Abort messages. For partial-order reduction, each word but the last is an actor.
-// These are followed by an actor for each ballot above 0 of each instance, and an actor for the
-// action Decide.
+// A state is a vector with one uint32 for each pair of acceptor and instance. Then comes one for
+// each resource manager, which also holds the messages of that instance's leaders, and last one for
+// the Commit and Abort messages. Partial-order reduction treats each element but the last as a
+// process. Further processes are the leader of each ballot above 0 of each instance, and one that
+// announces the decision.
 type PaxosCommit struct {
 	packedModel
 	rms, acceptors, ballots int
@@ -25,16 +26,20 @@ type PaxosCommit struct {
 	rmPermutations [][]int
 }
 
+// These are the largest numbers of resource managers and acceptors that the Paxos Commit model
+// supports.
 const (
 	maxPaxosCommitRMs       = 4
 	maxPaxosCommitAcceptors = 5
 )
 
-// pcRMStateShift is the position of the two bits of rmState in a resource manager's word.
+// pcRMStateShift is the position of the two bits that say whether a resource manager is working,
+// prepared, committed or aborted, within the uint32 that encodes it.
 const pcRMStateShift = msg1aShift + maxBallots
 
-// pcPrepared and pcAborted are the values that an instance can choose. pcCommit and pcAbort are the
-// bits for the Commit and Abort messages in the last word of a state.
+// pcPrepared and pcAborted are the values that a Paxos instance can choose for its resource
+// manager. pcCommit and pcAbort are the bits, in the last element of the state vector, that say
+// that the Commit or Abort message has been sent.
 const (
 	pcPrepared = 0
 	pcAborted  = 1
@@ -42,7 +47,7 @@ const (
 	pcAbort    = 2
 )
 
-// These are the actions that PaxosCommit adds to those of a Paxos instance.
+// These are the kinds of step that Paxos Commit has in addition to the four phases of Paxos.
 const (
 	pcRMPrepare = paxosActionCount + iota
 	pcRMChooseToAbort
@@ -52,6 +57,7 @@ const (
 	pcDecideAbort
 )
 
+// paxosCommitKinds names the kinds of step of the Paxos Commit model.
 var paxosCommitKinds = slices.Concat(paxosActions, []string{
 	"RMPrepare", "RMChooseToAbort", "RMRcvCommitMsg", "RMRcvAbortMsg", "Decide (commit)", "Decide (abort)",
 })
@@ -69,25 +75,30 @@ func newPaxosCommit(p modeldef.Values) (explore.Model, error) {
 	return m, nil
 }
 
-// Expander returns the successor generator for one worker.
+// Expander returns the model itself as the generator of successor states. All search workers can
+// share it.
 func (m *PaxosCommit) Expander() explore.Expander { return m }
 
 // Properties returns the properties that the search checks.
 func (m *PaxosCommit) Properties() []explore.Property { return decisionProperties() }
 
-// acceptorWord returns the index of the word for one acceptor in one resource manager's instance.
+// acceptorWord returns the index in the state vector of one acceptor's variables for the Paxos
+// instance of one resource manager.
 func (m *PaxosCommit) acceptorWord(manager, acceptor int) int { return acceptor*m.rms + manager }
 
-// rmWord returns the index of the word of resource manager i.
+// rmWord returns the index in the state vector of the variables of resource manager i.
 func (m *PaxosCommit) rmWord(i int) int { return m.rms*m.acceptors + i }
 
-// decisionWord returns the index of the word that holds the Commit and Abort messages.
+// decisionWord returns the index in the state vector of the bits that say whether Commit and Abort
+// have been sent.
 func (m *PaxosCommit) decisionWord() int { return m.rms*m.acceptors + m.rms }
 
-// decideActor returns the number of the actor that takes the action Decide.
+// decideActor returns the number of the process to which partial-order reduction attributes the
+// steps that announce Commit or Abort.
 func (m *PaxosCommit) decideActor() int { return m.rms * (m.acceptors + m.ballots) }
 
-// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
+// Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
+// an invariant that the state violates, or a reachability goal that it satisfies.
 func (m *PaxosCommit) Matches(state []uint32) uint64 {
 	var counts [4]int
 	for i := range m.rms {
@@ -96,8 +107,9 @@ func (m *PaxosCommit) Matches(state []uint32) uint64 {
 	return decisionMatches(counts)
 }
 
-// Expand implements explore.Expander. A step is generated as often as TLC
-// generates it: once for each choice of ballots and quorums that allows it.
+// Expand adds all successors of a state to the batch. So that the counts match those of the TLC
+// model checker, it adds a successor once for each choice of ballots and quorums that allows the
+// step.
 func (m *PaxosCommit) Expand(state []uint32, b *explore.Batch) {
 	for i := range m.instances {
 		m.expandRM(state, i, b)
@@ -113,11 +125,14 @@ func (m *PaxosCommit) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
+// isWorking reports whether resource manager i is still in its initial state, neither prepared nor
+// decided.
 func (m *PaxosCommit) isWorking(state []uint32, i int) bool {
 	return state[m.rmWord(i)]>>pcRMStateShift&3 == working
 }
 
-// expandRM adds the steps of a resource manager.
+// expandRM adds to the batch the successor states in which resource manager i prepares, aborts or
+// receives the decision.
 func (m *PaxosCommit) expandRM(state []uint32, i int, b *explore.Batch) {
 	at, decision := m.rmWord(i), state[m.decisionWord()]
 	become := func(kind int, now, affected uint32) {
@@ -137,9 +152,10 @@ func (m *PaxosCommit) expandRM(state []uint32, i int, b *explore.Batch) {
 	}
 }
 
-// decide adds the steps of the action Decide, as often as TLC generates them. Commit is generated
-// for each way to pick, in every instance, a ballot and a quorum that chose "prepared". Abort is
-// generated for each ballot and quorum that chose "aborted".
+// decide adds to the batch the successor states in which Commit or Abort is announced, as often as
+// the TLC model checker generates them. Commit is added once for each way to pick, in every Paxos
+// instance, a ballot and a quorum that chose "prepared". Abort is added once for each ballot and
+// quorum that chose "aborted".
 func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	commits, aborts := 1, 0
 	for i := range m.instances {
@@ -164,17 +180,21 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	announce(pcDecideAbort, aborts, pcAbort)
 }
 
-// ActorCount returns the number of actors for partial-order reduction.
+// ActorCount returns the number of processes among which partial-order reduction divides the steps:
+// the acceptors and ballot leaders of each Paxos instance, the resource managers, and one that
+// announces the decision.
 func (m *PaxosCommit) ActorCount() int { return m.decideActor() + 1 }
 
-// ballotOf returns the instance and the ballot that an actor leads.
+// ballotOf returns the Paxos instance and the ballot whose leader is the process with the number
+// actor.
 func (m *PaxosCommit) ballotOf(actor int) (*paxosInstance, int) {
 	s := &m.instances[(actor-m.decisionWord())/(m.ballots-1)]
 	return s, actor - s.leaderActorBase
 }
 
-// ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
-// steps, such as sending a message again.
+// ExpandActor adds to the batch the successors for the enabled steps of one process (actor), for
+// partial-order reduction. It returns false if none of these steps changes the state, as when a
+// message is sent again.
 func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	switch {
@@ -191,8 +211,9 @@ func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) b
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers implements explore.Reducible. It decides from the state alone, and adds no
-// successors.
+// ExpandOthers reports whether the other processes may still enable a new step of the given one
+// (actor) while it waits. Partial-order reduction needs to know this. The answer follows from the
+// state alone, so nothing is added to the batch.
 func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	switch {
 	case actor < m.rmWord(0):
@@ -207,8 +228,8 @@ func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) 
 	return m.canVotesEnableDecide(state)
 }
 
-// canVotesEnableDecide reports whether an acceptor may still send a 2b message that enables another
-// Decide step.
+// canVotesEnableDecide reports whether an acceptor may still send a 2b message that completes a new
+// quorum, and so may give another way to announce Commit or Abort.
 func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
 	for i := range m.instances {
 		for s, ballot := &m.instances[i], 0; ballot < m.ballots; ballot++ {
@@ -222,9 +243,10 @@ func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
 	return false
 }
 
-// canDecisionArrive reports whether a new Commit or Abort message may be sent while the given
-// resource manager is idle. Ballot 0 belongs to the resource manager. Leaders of later ballots may
-// propose "aborted" or any value that has a vote.
+// canDecisionArrive reports whether a new Commit or Abort message may be sent while the resource
+// manager with the number idle takes no step. In each Paxos instance, only the resource manager
+// proposes in ballot 0. Leaders of later ballots may propose "aborted" or any value that has a
+// vote.
 func (m *PaxosCommit) canDecisionArrive(state []uint32, idle int) bool {
 	commits, aborts := true, m.ballots > 1
 	for i := range m.instances {
@@ -235,9 +257,9 @@ func (m *PaxosCommit) canDecisionArrive(state []uint32, idle int) bool {
 	return commits && decision&pcCommit == 0 || aborts && decision&pcAbort == 0
 }
 
-// Canonical implements explore.Symmetric. Resource managers and acceptors are interchangeable. For
-// each permutation of the resource managers it sorts the acceptors, and it keeps the smallest
-// result.
+// Canonical replaces a state with its representative under symmetry reduction, in which resource
+// managers and acceptors are interchangeable. For each permutation of the resource managers it
+// sorts the acceptors, and it keeps the smallest result.
 func (m *PaxosCommit) Canonical(state []uint32) {
 	const maxWidth = maxPaxosCommitRMs*maxPaxosCommitAcceptors + maxPaxosCommitRMs + 1
 	var best, now [maxWidth]uint32
@@ -282,7 +304,8 @@ func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
 	return append(lines, "decision: "+decided)
 }
 
-// DescribeStep returns the name and the arguments of the action that a label identifies.
+// DescribeStep describes a step by the name and the arguments of its action in the specification.
+// The label is the step's encoded identifier.
 func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	i, ballot, which := splitPaxosLabel(label)
 	name := paxosCommitKinds[label.Kind()]
@@ -299,8 +322,8 @@ func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", name, i+1))
 }
 
-// Processes returns the names of one process for all leaders, the acceptors and
-// the resource managers.
+// Processes returns the names under which steps are shown: "leaders" for all ballot leaders
+// together, then each acceptor, then each resource manager.
 func (m *PaxosCommit) Processes() []string {
 	return append(append([]string{"leaders"}, numberedNames("a", m.acceptors)...), numberedNames("r", m.rms)...)
 }

@@ -10,9 +10,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// PaxosSpec is Lamport's TLA+ specification Paxos, which describes single-decree Paxos. A state has
-// one word for each acceptor, and one for the leaders' messages. The actors are the acceptors,
-// followed by the leaders of the ballots.
+// PaxosSpec is a model of Lamport's TLA+ specification of single-decree Paxos. A state is a vector
+// with one uint32 for each acceptor, and one for the leaders' messages. For partial-order
+// reduction, the processes are the acceptors, followed by the leaders of the ballots.
 type PaxosSpec struct {
 	packedModel
 	paxosInstance
@@ -20,6 +20,8 @@ type PaxosSpec struct {
 	valuePermutations [][]int
 }
 
+// These are the largest numbers of acceptors and of proposable values that the Paxos model
+// supports.
 const (
 	maxPaxosAcceptors = 7
 	maxPaxosValues    = 4
@@ -31,7 +33,8 @@ func newPaxosSpec(p modeldef.Values) (explore.Model, error) {
 	return &PaxosSpec{packedModel{s.acceptors + 1, paxosActions}, s, permutations(len(s.values))}, nil
 }
 
-// Expander returns the successor generator for one worker.
+// Expander returns the model itself as the generator of successor states. All search workers can
+// share it.
 func (m *PaxosSpec) Expander() explore.Expander { return m }
 
 // Properties returns the properties that the search checks.
@@ -42,7 +45,8 @@ func (m *PaxosSpec) Properties() []explore.Property {
 	}
 }
 
-// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
+// Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
+// an invariant that the state violates, or a reachability goal that it satisfies.
 func (m *PaxosSpec) Matches(state []uint32) uint64 {
 	var chosen uint32
 	for ballot := range m.ballots {
@@ -53,9 +57,9 @@ func (m *PaxosSpec) Matches(state []uint32) uint64 {
 	return [...]uint64{0, 2, 3}[min(bits.OnesCount32(chosen), 2)]
 }
 
-// Expand implements explore.Expander. A step is generated as often as TLC
-// generates it: once for each quorum, and each highest vote in it, that allows
-// it.
+// Expand adds all successors of a state to the batch. So that the counts match those of the TLC
+// model checker, it adds a proposal once for each quorum that allows it, and for each highest vote
+// in that quorum.
 func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 	for ballot := range m.ballots {
 		m.expandLeader(state, ballot, b)
@@ -65,11 +69,13 @@ func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// ActorCount returns the number of actors for partial-order reduction.
+// ActorCount returns the number of processes among which partial-order reduction divides the steps:
+// one for each acceptor, and one for each ballot's leader.
 func (m *PaxosSpec) ActorCount() int { return m.acceptors + m.ballots }
 
-// ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
-// steps, such as sending a message again.
+// ExpandActor adds to the batch the successors for the enabled steps of one acceptor or leader
+// (actor), for partial-order reduction. It returns false if none of these steps changes the state,
+// as when a message is sent again.
 func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor < m.acceptors {
@@ -80,8 +86,9 @@ func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) boo
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers implements explore.Reducible. It decides from the state alone, and adds no
-// successors.
+// ExpandOthers reports whether the other processes may still enable a new step of the given
+// acceptor or leader (actor) while it waits. Partial-order reduction needs to know this. The answer
+// follows from the state alone, so nothing is added to the batch.
 func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.acceptors {
 		return m.canAffectAcceptor(state, actor, 0)
@@ -89,8 +96,9 @@ func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (a
 	return m.canAffectLeader(state, actor-m.acceptors)
 }
 
-// Canonical implements explore.Symmetric. Acceptors and values are interchangeable. For each
-// permutation of the values it sorts the acceptors, and it keeps the smallest result.
+// Canonical replaces a state with its representative under symmetry reduction, in which acceptors
+// and values are interchangeable. For each permutation of the values it sorts the acceptors, and it
+// keeps the smallest result.
 func (m *PaxosSpec) Canonical(state []uint32) {
 	var best, now [maxPaxosAcceptors + 1]uint32
 	for i, order := range m.valuePermutations {
@@ -103,7 +111,8 @@ func (m *PaxosSpec) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// permuteValues writes to into a copy of a state in which every value v is replaced by order[v].
+// permuteValues fills the slice into with a copy of a state in which every proposable value v is
+// replaced by order[v].
 func (m *PaxosSpec) permuteValues(into, state []uint32, order []int) {
 	rename := func(vote uint32) uint32 {
 		if vote == 0 {
@@ -143,7 +152,8 @@ func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	return lines
 }
 
-// DescribeStep returns the name and the arguments of the action that a label identifies.
+// DescribeStep describes a step by the name and the arguments of its action in the specification.
+// The label is the step's encoded identifier.
 func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	_, ballot, which := splitPaxosLabel(label)
 	switch label.Kind() {
@@ -155,7 +165,8 @@ func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(a%d), ballot %d", m.kinds[label.Kind()], which+1, ballot))
 }
 
-// Processes returns the names of one process for all leaders, and the acceptors.
+// Processes returns the names under which steps are shown: "leaders" for all ballot leaders
+// together, then each acceptor.
 func (m *PaxosSpec) Processes() []string {
 	return append([]string{"leaders"}, numberedNames("a", m.acceptors)...)
 }

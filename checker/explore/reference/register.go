@@ -10,13 +10,15 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Register is a system of servers that implement a register, and of clients that each write their
-// own value and then read. It transcribes Stateright's examples single-copy-register.rs,
-// linearizable-register.rs and paxos.rs. Servers are numbered from 0, and the clients follow them.
+// Register is a model of servers that implement a read/write register, and of clients that each
+// write their own value and then read. It transcribes the examples single-copy-register.rs,
+// linearizable-register.rs and paxos.rs of the Stateright model checker. Servers are numbered from
+// 0, and the clients follow them.
 //
-// A state has one word for each actor, which is the number of an interned endpoint, and one word
-// for the clients' history. On a duplicating network, a further word holds the envelope delivered
-// last. The effect of a delivery is computed once for each endpoint and then cached.
+// A state is a vector with one number for each server or client, which stands for its local state
+// and the messages in flight to it, and one number for the clients' history. On a duplicating
+// network, a further number stands for the message delivered last. The effect of each delivery is
+// computed once and then cached.
 type Register struct {
 	protocol         protocol
 	servers, clients int
@@ -25,15 +27,16 @@ type Register struct {
 	envelopes   intern.Set[envelope]
 	actorStates intern.Set[actorState]
 	inboxes     intern.Interner[string, []envelope]
-	// endpoints stores with each endpoint the result of computeTransitions, or 0 before it is
-	// computed.
+	// endpoints numbers the pairs of a process's local state and inbox. It stores with each the
+	// result of computeTransitions, or 0 before that is computed.
 	endpoints intern.Interner[endpoint, atomic.Uint64]
 	outcomes  intern.Interner[delivery, outcome]
 	// histories stores with each history whether it is linearizable.
 	histories intern.Interner[history, bool]
-	// sendCache maps an endpoint and an envelope to the endpoint with that envelope in flight.
+	// sendCache maps a process's state and inbox, and a message, to the same with that message
+	// added to the inbox.
 	sendCache intern.Memo
-	// historyCache maps a history and an event to the extended history.
+	// historyCache maps a history and a client's completed operation to the extended history.
 	historyCache intern.Memo
 
 	// transitionsLock guards additions to transitions.
@@ -41,12 +44,13 @@ type Register struct {
 	transitions     intern.Arena[transition]
 }
 
-// protocol is the behavior of the servers of a Register.
+// protocol is the algorithm that the servers run in the read/write register model: a single copy
+// per server, ABD or Paxos.
 type protocol interface {
 	// start returns the state in which a server starts.
 	start(self int) actorState
-	// handle processes an envelope at a server. It reports whether it assigned to the server's
-	// state, even if the value is the same, because Stateright counts that as a step.
+	// handle processes a message at a server. It reports whether it assigned to the server's state,
+	// even if the value is the same, because the Stateright model checker counts that as a step.
 	handle(self int, c *actorState, e envelope, out *outbox) (affected bool)
 	// kinds names the messages between servers.
 	kinds() []string
@@ -56,48 +60,57 @@ type protocol interface {
 	describeMessage(e envelope) string
 }
 
-// endpoint holds the numbers of an actor's interned state and inbox. The inbox number is shifted
-// left by endpointFlagBits to make room for flags.
+// endpoint is the local state of one server or client together with its inbox, the messages in
+// flight to it. Both are stored as numbers of interned values. The inbox number is shifted left by
+// endpointFlagBits to make room for flags.
 type endpoint struct{ state, inbox uint32 }
 
+// These are the flags in the low bits of the number that identifies a process's messages in flight,
+// and the count of those bits.
 const (
-	// flagValueChosen marks an endpoint whose inbox has a GetOk message with a written value.
+	// flagValueChosen says that a reply to a read, carrying a written value, is in flight to the
+	// process.
 	flagValueChosen  = 1 << iota
 	endpointFlagBits = iota
 )
 
-// inboxOf returns the messages in flight to an endpoint.
+// inboxOf returns the messages in flight to the server or client that s describes.
 func (m *Register) inboxOf(s endpoint) inbox { return m.inboxes.At(s.inbox >> endpointFlagBits) }
 
-// transition is the effect of delivering one message at an endpoint. It holds the numbers of the
-// new endpoint and of the handler's outcome.
+// transition is the cached effect of delivering one message to a server or client. It holds two
+// numbers of interned values: the receiver's new local state and inbox (endpoint), and what its
+// message handler did (outcome).
 type transition struct{ endpoint, outcome uint32 }
 
-// delivery holds the numbers of an interned actor state and of the envelope that the actor
-// receives.
+// delivery is the cache key for running a message handler: the numbers under which the receiver's
+// local state and the received message are interned.
 type delivery struct{ state, envelope uint32 }
 
-// outcome is the result of running an actor's handler on one envelope. It does not depend on the
+// outcome is the result of running a server's or client's handler on one message: its new local
+// state, the messages that it sent, and any operation that completed. It does not depend on the
 // other messages in flight.
 type outcome struct {
 	state    uint32
 	envelope uint32 // the envelope that was handled
 	kind     uint8
 	noop     bool
-	// event is the event to record in the history, or 0 for none.
+	// event encodes the client operation that completed, or is 0 if none did.
 	event uint32
 	sent  []outgoing
 }
 
-// outgoing holds the receiver and the number of an interned envelope that a handler sent.
+// outgoing is a message that a handler sent: its receiver, and the number under which the message
+// is interned.
 type outgoing struct{ to, envelope uint32 }
 
+// newRegister returns a model of a read/write register whose servers run the given protocol. The
+// parameters p give the numbers of servers and clients, and the kind of network.
 func newRegister(p modeldef.Values, protocol protocol) *Register {
 	network := networkKind(slices.Index(networkNames, p["network"]))
 	return &Register{protocol: protocol, servers: p.Int("servers"), clients: p.Int("clients"), network: network}
 }
 
-// Width returns the number of words in a state.
+// Width returns the length of the uint32 vector that encodes one state of the model.
 func (m *Register) Width() int {
 	if m.network == unorderedDuplicating {
 		return m.servers + m.clients + 2
@@ -105,16 +118,19 @@ func (m *Register) Width() int {
 	return m.servers + m.clients + 1
 }
 
-// Expander returns the successor generator for one worker.
+// Expander returns the model itself as the generator of successor states. All search workers can
+// share it.
 func (m *Register) Expander() explore.Expander { return m }
 
-// Bytes returns the memory used by interned values.
+// Bytes returns the memory used by the tables of values to which the model's states refer by
+// number, and by its caches.
 func (m *Register) Bytes() uint64 {
 	return m.envelopes.Bytes() + m.actorStates.Bytes() + m.inboxes.Bytes() + m.endpoints.Bytes() + m.outcomes.Bytes() +
 		m.histories.Bytes() + m.sendCache.Bytes() + m.historyCache.Bytes() + m.transitions.Bytes()
 }
 
-// Archive writes the interned values to a checkpoint, or reads them from one.
+// Archive saves in a checkpoint file the tables of values to which the model's states refer by
+// number, or loads them if a is a reader.
 func (m *Register) Archive(a *intern.Archive) {
 	m.envelopes.Archive(a)
 	m.actorStates.Archive(a)
@@ -134,7 +150,8 @@ func (m *Register) Properties() []explore.Property {
 	}
 }
 
-// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
+// Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
+// an invariant that the state violates, or a reachability goal that it satisfies.
 func (m *Register) Matches(state []uint32) uint64 {
 	actors := m.servers + m.clients
 	var matches uint64
@@ -149,7 +166,8 @@ func (m *Register) Matches(state []uint32) uint64 {
 	return matches
 }
 
-// Initial implements explore.Expander. In the initial state, every client has sent its write.
+// Initial adds the only initial state to the batch. In it, every client's write request is already
+// in flight.
 func (m *Register) Initial(b *explore.Batch) {
 	state := b.Reserve()
 	actors := m.servers + m.clients
@@ -176,15 +194,17 @@ func (m *Register) Initial(b *explore.Batch) {
 	b.Add(0)
 }
 
-// Expand implements explore.Expander. Each delivery that Stateright counts as a step gives one
-// successor.
+// Expand adds to the batch one successor for each message that can be delivered in a state. Like
+// the Stateright model checker, it skips deliveries that have no effect, except on an ordered
+// network.
 func (m *Register) Expand(state []uint32, b *explore.Batch) {
 	for actor := range m.servers + m.clients {
 		m.expandActor(state, actor, b)
 	}
 }
 
-// expandActor adds the steps of one actor.
+// expandActor adds to the batch one successor for each message that can be delivered to one server
+// or client (actor).
 func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	actors := m.servers + m.clients
 	first, moves := m.transitionsAt(state[actor])
@@ -210,7 +230,8 @@ func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	}
 }
 
-// internEndpoint returns the number of the endpoint with the given actor state and inbox.
+// internEndpoint returns the number that stands, in a state vector, for a server or client with the
+// given local state and the given messages in flight to it.
 func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 	s := endpoint{stateID, internSlice(&m.inboxes, box) << endpointFlagBits}
 	if slices.ContainsFunc(box, func(e envelope) bool { return e.kind() == getOkMessage && e.value() != 0 }) {
@@ -219,8 +240,9 @@ func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 	return m.endpoints.Intern(s, 0, func() (moves atomic.Uint64) { return })
 }
 
-// transitionsAt returns the index of an endpoint's first transition in m.transitions, and the
-// number of its transitions.
+// transitionsAt returns the range of m.transitions that holds the effects of all possible message
+// deliveries to one server or client. The argument is the number of that process's local state and
+// inbox. The effects are computed on first use.
 func (m *Register) transitionsAt(id uint32) (first, count uint32) {
 	known := m.endpoints.Ref(id)
 	moves := known.Load()
@@ -231,8 +253,10 @@ func (m *Register) transitionsAt(id uint32) (first, count uint32) {
 	return uint32(moves>>16 - 1), uint32(moves & 0xffff)
 }
 
-// computeTransitions appends an endpoint's transitions to m.transitions. It returns 1 plus the
-// first index, shifted left by 16 bits, with the count in the low bits.
+// computeTransitions works out the effect of each message that can be delivered to a server or
+// client with the given local state and inbox, and appends the effects to m.transitions. It returns
+// their range, packed: 1 plus the first index, shifted left by 16 bits, with the count in the low
+// bits.
 func (m *Register) computeTransitions(at endpoint) uint64 {
 	box := m.inboxOf(at)
 	var found []transition
@@ -255,8 +279,8 @@ func (m *Register) computeTransitions(at endpoint) uint64 {
 	return (first+1)<<16 | uint64(len(found))
 }
 
-// internOutcome returns the number of the outcome of handling an envelope in the given actor state.
-// It runs the handler on first use.
+// internOutcome returns the number of the cached result of handling message e at a receiver whose
+// local state has the number stateID. It runs the message handler on first use.
 func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
 	envelopeID := m.envelopes.Intern(e)
 	const sentBytes = 16 // bytes
@@ -277,8 +301,9 @@ func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
 	})
 }
 
-// addInFlight returns the number of the endpoint that results from adding an envelope to an
-// endpoint's inbox.
+// addInFlight puts a message in flight to a server or client. It takes the numbers of the
+// receiver's local state and inbox (id) and of the message, and returns the number that replaces id
+// in the state vector.
 func (m *Register) addInFlight(id, envelopeID uint32) uint32 {
 	if known, ok := m.sendCache.Get(id, envelopeID); ok {
 		return known
@@ -289,12 +314,15 @@ func (m *Register) addInFlight(id, envelopeID uint32) uint32 {
 	return after
 }
 
-// internHistory returns the number of a history, and checks its linearizability if it is new.
+// internHistory returns the number that stands for a history of client operations in a state
+// vector. If the history is new, it also checks and caches whether it is linearizable.
 func (m *Register) internHistory(h history) uint32 {
 	return m.histories.Intern(h, 0, h.isLinearizable)
 }
 
-// record returns the number of the history that results from appending an event to history id.
+// record extends the history of client operations that has the number id, and returns the number of
+// the result. The event encodes a client's completed operation, and whether that client then
+// invokes its read.
 func (m *Register) record(id, event uint32) uint32 {
 	return m.historyCache.GetOrCompute(id, event, func() uint32 {
 		h, client := m.histories.Key(id), int(event&0xff)

@@ -13,11 +13,14 @@ import (
 // values, and then records the newest value, or a new one, at a majority.
 type abd struct{ servers int }
 
+// newABD returns the model of a register that is replicated with the algorithm of Attiya, Bar-Noy
+// and Dolev.
 func newABD(p modeldef.Values) (explore.Model, error) {
 	return newRegister(p, abd{p.Int("servers")}), nil
 }
 
-// These are the kinds of message between servers, with their payloads.
+// These are the kinds of message between ABD servers. Each carries a request ID, and some also a
+// stamp: a value with its sequence number.
 const (
 	abdQuery     = firstProtocolKind + iota // request
 	abdAckQuery                             // request, stamp
@@ -25,36 +28,49 @@ const (
 	abdAckRecord                            // request
 )
 
+// kinds returns the names of the messages that ABD servers send to each other.
 func (abd) kinds() []string { return []string{"Query", "AckQuery", "Record", "AckRecord"} }
 
-// A stamp packs a sequence number (clock, server) and a value into stampBits bits, so that stamps
-// are ordered by sequence number. In a payload, a stamp takes the place of the value.
+// stampBits is the size of a stamp, a register value packed with its ABD sequence number (clock,
+// server). The sequence number is in the high bits, so a newer stamp is greater. In a message, a
+// stamp takes the place of the plain value.
 const stampBits = 31
 
+// stamp returns the register value that an ABD message carries, packed together with its sequence
+// number.
 func (e envelope) stamp() uint32 { return e.field(requestBits, stampBits) }
 
+// stampOf packs an ABD sequence number (clock, server) and a register value into one number, which
+// is greater for a newer value.
 func stampOf(clock uint32, server int, value uint32) uint32 {
 	return (clock<<actorBits|uint32(server))<<valueBits | value
 }
 
+// valueOf extracts the register value from a number that packs it with an ABD sequence number or a
+// Paxos ballot.
 func valueOf(stamp uint32) uint32 { return stamp & (1<<valueBits - 1) }
 
-// abdServer is the state of an ABD server. All fields except newest belong to the operation in
-// progress.
+// abdServer is the state of a server of the ABD register. The field newest holds its copy of the
+// value, packed with the sequence number. The other fields belong to the client operation that it
+// is running.
 type abdServer struct {
 	newest             uint32 // a stamp
 	request, requester uint32
 	// operand is 1 plus the value to write during the query phase, and 1 plus the value read during
 	// the record phase. Otherwise it is 0.
 	operand uint32
-	// responses holds the stamps received in the query phase.
+	// responses holds the values, with their sequence numbers, received in the query phase.
 	responses responseSet
 	// acked is the set of servers that have acknowledged the record phase.
 	acked uint32
 }
 
+// start returns the initial state of ABD server self, which holds no value and the sequence number
+// (0, self).
 func (abd) start(self int) actorState { return actorState{abd: abdServer{newest: stampOf(0, self, 0)}} }
 
+// handle processes the message e at ABD server self, whose state is c, and puts any messages that
+// it sends into out. It returns false if the server ignores the message.
 func (a abd) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	s := &c.abd
 	isQuerying, isCurrent := s.responses[self] != 0, s.request == e.request()
@@ -91,8 +107,9 @@ func (a abd) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	return true
 }
 
-// startRecordPhase broadcasts the stamp to record: the newest one received for a read, or a higher
-// one with the new value for a write.
+// startRecordPhase begins ABD's second phase, which stores a value at a majority. For a read, it
+// broadcasts the newest value that the first phase found. For a write, it broadcasts the new value
+// with a higher sequence number.
 func (a abd) startRecordPhase(self int, s *abdServer, out *outbox) {
 	stamp := s.responses.highest()
 	if s.operand != 0 {

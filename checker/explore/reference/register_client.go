@@ -8,16 +8,19 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// A history event is a word with the client's index in its low byte and the operation's result in
-// the next. The flag invokesRead says that the client then invokes its read.
+// invokesRead is a flag in the number that encodes a client's completed operation. It says that the
+// client then invokes its read. The low byte of that number is the client's index, and the next
+// byte the operation's result.
 const invokesRead = 1 << 16
 
+// event packs the completion of a client's operation into one number, for recording in the history.
+// The answer is the operation's encoded result.
 func event(client int, answer uint32) uint32 { return uint32(client) | answer<<8 }
 
-// handleClient processes an envelope at a client. After its write is acknowledged, the client reads
-// from the next server, and after the read it stops. The results say whether the client's state
-// changed, and which event to record in the history. As in Stateright, even an unexpected response
-// is recorded.
+// handleClient processes a server's reply at a client. After its write is acknowledged, the client
+// reads from the next server, and after the read it stops. The results say whether the client's
+// state changed, and encode the completed operation to record in the history. As in the Stateright
+// model checker, even an unexpected reply is recorded.
 func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox) (affected bool, recorded uint32) {
 	client := self - m.servers
 	awaited := c.pendingRequest != 0 && e.request() == c.pendingRequest
@@ -39,17 +42,21 @@ func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox
 	panic("reference: a client received a message that is meant for servers")
 }
 
-// Kinds returns the names of the actions.
+// Kinds returns the names of the model's kinds of step. Each step delivers a message, so these are
+// the names of the message types.
 func (m *Register) Kinds() []string {
 	return append([]string{"Put", "Get", "PutOk", "GetOk"}, m.protocol.kinds()...)
 }
 
-// DescribeStep returns the name and the arguments of the action that a label identifies.
+// DescribeStep describes a step, the delivery of one message, as "sender → receiver: message". The
+// label is the step's encoded identifier.
 func (m *Register) DescribeStep(label explore.Label) i18n.Message {
 	e := m.envelopes.At(uint32(label >> 8))
 	return i18n.Plain(fmt.Sprintf("%s → %s: %s", m.actorName(e.from()), m.actorName(e.to()), m.describeEnvelope(e)))
 }
 
+// actorName returns "server N" or "client N" for the process with the given number. The servers
+// come first.
 func (m *Register) actorName(number int) string {
 	if number < m.servers {
 		return fmt.Sprintf("server %d", number)
@@ -66,6 +73,7 @@ func valueName(value uint32) string {
 	return string(rune('A' + value - 1))
 }
 
+// describeEnvelope formats a message's type and contents, without its sender and receiver.
 func (m *Register) describeEnvelope(e envelope) string {
 	switch e.kind() {
 	case putMessage:
@@ -142,7 +150,8 @@ func (m *Register) Processes() []string {
 	return names
 }
 
-// Actor implements explore.Model: the actor is the receiver.
+// Actor returns the number of the server or client that takes the given step, which is the receiver
+// of the delivered message.
 func (m *Register) Actor(label explore.Label) int {
 	return m.envelopes.At(uint32(label >> 8)).to()
 }

@@ -11,13 +11,16 @@ type operation struct {
 	completedBefore [maxClients]uint8
 }
 
+// These encode the result of a client's operation: writeOK for a completed write, and readOK+v for
+// a read that returned the value v.
 const (
 	writeOK = 1
 	readOK  = 2
 )
 
-// history records the operations of each client of a Register, like Stateright's
-// LinearizabilityTester. A client invokes at most two.
+// history records the reads and writes of each client of the register model, for checking
+// linearizability in the same way as the Stateright model checker. A client invokes at most two
+// operations.
 type history struct {
 	// invalid is true once a client has received a response without a pending operation, or has
 	// invoked two operations at once. Nothing is recorded afterwards.
@@ -111,8 +114,9 @@ func (h *history) linearize(done [maxClients]uint8, value uint8) bool {
 	return false
 }
 
-// areAllLinearized reports whether, for every client, at least the required number of operations
-// are in the partial linearization.
+// areAllLinearized reports whether done[c] is at least required[c] for every client c. The
+// linearizability check uses it to test that all operations that must precede a given one have
+// already been ordered.
 func areAllLinearized(required, done *[maxClients]uint8) bool {
 	for client, n := range required {
 		if done[client] < n {

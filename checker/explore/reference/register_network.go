@@ -5,6 +5,7 @@ import "slices"
 // networkKind says how the network treats messages in flight.
 type networkKind uint8
 
+// These are the kinds of network in the register model.
 const (
 	// unorderedNonDuplicating keeps the messages in flight as a multiset, from which a delivery
 	// removes one.
@@ -16,13 +17,15 @@ const (
 	ordered
 )
 
+// networkNames gives the name by which users select each kind of network.
 var networkNames = []string{unorderedNonDuplicating: "nondup", unorderedDuplicating: "dup", ordered: "ordered"}
 
-// inbox holds the messages in flight to one actor. Envelopes are sorted; on an ordered
-// network, each sender's are in sending order.
+// inbox holds the messages in flight to one server or client. They are sorted by their encoding,
+// except that an ordered network keeps each sender's messages in sending order.
 type inbox []envelope
 
-// add returns the inbox with one more envelope.
+// add returns a receiver's messages in flight (box) with the message e added, as this kind of
+// network stores them. It does not modify box.
 func (k networkKind) add(box inbox, e envelope) inbox {
 	at, found := slices.BinarySearch(box, e)
 	switch {
@@ -35,7 +38,8 @@ func (k networkKind) add(box inbox, e envelope) inbox {
 	return slices.Insert(slices.Clone(box), at, e)
 }
 
-// afterDelivery returns the inbox that remains after its i'th envelope has been delivered.
+// afterDelivery returns the messages that are still in flight to a receiver after box[i] has been
+// delivered. A duplicating network keeps the delivered message.
 func (k networkKind) afterDelivery(box inbox, i int) inbox {
 	if k == unorderedDuplicating {
 		return box
@@ -43,9 +47,9 @@ func (k networkKind) afterDelivery(box inbox, i int) inbox {
 	return slices.Delete(slices.Clone(box), i, i+1)
 }
 
-// canDeliver reports whether the i'th envelope of an inbox can be delivered next. An ordered
-// network delivers only each sender's first envelope. The other networks deliver only the first of
-// several equal envelopes.
+// canDeliver reports whether box[i], one of the messages in flight to a receiver, can be delivered
+// next. An ordered network delivers only each sender's first message. The other networks deliver
+// only the first of several equal messages.
 func (k networkKind) canDeliver(box inbox, i int) bool {
 	switch {
 	case i == 0:
@@ -60,8 +64,9 @@ func (k networkKind) canDeliver(box inbox, i int) bool {
 // highest bits, so envelopes sort by sender first.
 type envelope uint64
 
-// These constants give the layout of an envelope. The meaning of the payload depends on the kind of
-// message.
+// These constants give the layout of a message that is packed into 64 bits: from the top, the
+// sender, the receiver, the message type and the payload. The meaning of the payload depends on the
+// type.
 const (
 	payloadBits = 48
 	kindBits    = 4
@@ -70,17 +75,22 @@ const (
 	fromShift   = toShift + actorBits
 )
 
+// makeEnvelope packs a message's sender, receiver, type and payload into 64 bits.
 func makeEnvelope(from, to int, kind int, payload uint64) envelope {
 	return envelope(uint64(from)<<fromShift | uint64(to)<<toShift | uint64(kind)<<payloadBits | payload)
 }
 
+// from returns the number of the message's sender.
 func (e envelope) from() int { return int(e >> fromShift) }
 
+// to returns the number of the message's receiver.
 func (e envelope) to() int { return int(e >> toShift & (1<<actorBits - 1)) }
 
+// kind returns the message's type, such as putMessage.
 func (e envelope) kind() int { return int(e >> payloadBits & (1<<kindBits - 1)) }
 
-// field returns the size bits of the payload that begin at bit shift.
+// field extracts a bit field from the message's payload. The field is size bits wide, and begins at
+// bit position shift.
 func (e envelope) field(shift, size int) uint32 { return uint32(e >> shift & (1<<size - 1)) }
 
 // These are the kinds of message between clients and servers, with their payloads. A protocol
@@ -93,21 +103,24 @@ const (
 	firstProtocolKind
 )
 
-// A payload between a client and a server has the request ID in its low 8 bits, and the value in
-// the next 5.
+// These are the widths of the fields in a message between a client and a server: the request ID in
+// the low bits of the payload, and then the register value.
 const (
 	requestBits = 8
 	valueBits   = 5
 )
 
+// request returns the ID of the client request to which the message belongs.
 func (e envelope) request() uint32 { return e.field(0, requestBits) }
 
+// value returns the register value that the message carries.
 func (e envelope) value() uint32 { return e.field(requestBits, valueBits) }
 
+// payload packs a request ID and a register value into the payload of a message.
 func payload(request, value uint32) uint64 { return uint64(request) | uint64(value)<<requestBits }
 
-// actorState is the local state of a client or server of a Register. An actor uses only the field
-// for its own role.
+// actorState is the local state of one client or server in the register model. Each uses only the
+// field for its own role and protocol.
 type actorState struct {
 	// pendingRequest is the ID of the request that a client waits for, or 0 if the client has
 	// finished.
@@ -121,6 +134,7 @@ type actorState struct {
 // responseSet holds, for each server, 1 plus its response, or 0 if the server has not responded.
 type responseSet [maxServers]uint32
 
+// count returns the number of servers that have responded.
 func (a *responseSet) count() (n int) {
 	for _, answer := range a {
 		n += int(min(answer, 1))
@@ -128,6 +142,7 @@ func (a *responseSet) count() (n int) {
 	return n
 }
 
+// highest returns the greatest of the servers' responses. At least one server must have responded.
 func (a *responseSet) highest() uint32 { return slices.Max(a[:]) - 1 }
 
 // These are the largest numbers of servers and clients in a Register.
@@ -136,12 +151,13 @@ const (
 	maxClients = 8
 )
 
-// outbox collects the messages that an actor sends while it handles one message.
+// outbox collects the messages that a server or client sends while it handles one message.
 type outbox struct {
 	self int
 	sent []envelope
 }
 
+// send records a message of the given type to the server or client with the number to.
 func (o *outbox) send(to, kind int, payload uint64) {
 	o.sent = append(o.sent, makeEnvelope(o.self, to, kind, payload))
 }

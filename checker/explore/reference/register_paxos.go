@@ -8,11 +8,13 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// paxos is single-decree Paxos as in Stateright's paxos.rs. Each server proposes the first write
-// that it receives, with a ballot of its own. A server handles its own Prepare and Accept at once,
-// without messages.
+// paxos implements the register with single-decree Paxos, as the example paxos.rs of the Stateright
+// model checker does. Each server proposes the first write that it receives, with a ballot of its
+// own. A server handles its own Prepare and Accept at once, without messages.
 type paxos struct{ servers int }
 
+// newPaxos returns the model of a write-once register whose value is decided by single-decree
+// Paxos.
 func newPaxos(p modeldef.Values) (explore.Model, error) {
 	return newRegister(p, paxos{p.Int("servers")}), nil
 }
@@ -26,13 +28,15 @@ const (
 	paxosDecided                             // ballot, proposal
 )
 
+// kinds returns the names of the messages that the Paxos servers send to each other.
 func (paxos) kinds() []string {
 	return []string{"Prepare", "Prepared", "Accept", "Accepted", "Decided"}
 }
 
-// These are the field widths of the Paxos register. A ballot packs (round, server) into one number
-// with the same order. A proposal is 1 plus the index of the client whose value it carries. A vote
-// packs an accepted ballot and proposal. Both are 0 if there is none.
+// These are the widths in bits of the values in the Paxos register's messages. A ballot packs
+// (round, server) into one number with the same order. A proposal is 1 plus the index of the client
+// whose value it carries. A vote packs an accepted ballot and proposal. A proposal or vote of 0
+// means none.
 const (
 	roundBits    = 8
 	ballotBits   = roundBits + actorBits
@@ -49,8 +53,11 @@ type paxosServer struct {
 	decided  bool
 }
 
+// start returns the initial state of a Paxos server, which has no ballot, proposal or vote.
 func (paxos) start(int) actorState { return actorState{} }
 
+// handle processes the message e at Paxos server self, whose state is c, and puts any messages that
+// it sends into out. It reports whether it assigned to the server's state.
 func (p paxos) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	s := &c.paxos
 	ballot := e.field(0, ballotBits)
@@ -114,6 +121,8 @@ func ballotName(ballot uint32) string {
 	return fmt.Sprintf("(%d,%d)", ballot>>actorBits, ballot&(1<<actorBits-1))
 }
 
+// voteName formats an accepted value and its ballot as "value at (round,server)", or returns
+// "nothing" for 0.
 func voteName(vote uint32) string {
 	if vote == 0 {
 		return "nothing"

@@ -13,7 +13,9 @@ import (
 // network the state holds the envelope delivered last, so every step depends on every
 // other, and nothing is reduced.
 
-// WhyIrreducible explains why partial-order reduction has no effect, or returns the zero Message.
+// WhyIrreducible explains why partial-order reduction cannot skip any step on a duplicating
+// network: the state includes the message delivered last, so no two steps commute. For other
+// networks it returns the zero Message.
 func (m *Register) WhyIrreducible() i18n.Message {
 	if m.network != unorderedDuplicating {
 		return i18n.Message{}
@@ -21,11 +23,13 @@ func (m *Register) WhyIrreducible() i18n.Message {
 	return i18n.New("explore.irreducible.duplicating-network")
 }
 
-// ActorCount returns the number of actors for partial-order reduction.
+// ActorCount returns the number of processes among which partial-order reduction divides the steps:
+// the servers and the clients.
 func (m *Register) ActorCount() int { return m.servers + m.clients }
 
-// affectedActors returns the actors that an outcome affects: the receivers of its messages and, if
-// it records a history event, all clients.
+// affectedActors returns, for partial-order reduction, a bit mask of the processes that one run of
+// a message handler affects. These are the receivers of the messages that it sent and, if it
+// completed a client operation, all clients.
 func (m *Register) affectedActors(o *outcome) uint32 {
 	var mask uint32
 	for _, s := range o.sent {
@@ -37,14 +41,17 @@ func (m *Register) affectedActors(o *outcome) uint32 {
 	return mask
 }
 
-// ExpandActor adds the successors for the enabled steps of one actor.
+// ExpandActor adds to the batch the successors in which one server or client (actor) receives a
+// message. It always returns true, which lets partial-order reduction take these steps ahead of
+// others.
 func (m *Register) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	m.expandActor(state, actor, b)
 	return true
 }
 
-// Project implements explore.Reducible. It clears the history, which influences no step. On an
-// unordered network it also clears the idle actor's endpoint.
+// Project blanks out the parts of a state that do not matter when partial-order reduction looks
+// ahead at what the other processes can do while one (actor) waits. These are the clients' history
+// and, on an unordered network, the waiting process's own state and inbox.
 func (m *Register) Project(state []uint32, actor int) {
 	state[m.servers+m.clients] = 0
 	if m.network == unorderedNonDuplicating {
@@ -52,7 +59,9 @@ func (m *Register) Project(state []uint32, actor int) {
 	}
 }
 
-// ExpandOthers adds the steps of all other actors, and reports whether one affects this actor.
+// ExpandOthers adds to the batch the successors for the steps of all processes except the given one
+// (actor). It reports whether one of these steps affects that process, for example by sending it a
+// message. Partial-order reduction uses it to look ahead.
 func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (affected bool) {
 	for other, id := range state[:m.servers+m.clients] {
 		if other == actor {
@@ -82,7 +91,8 @@ func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (af
 	return false
 }
 
-// hasMessageFrom reports whether a message from the given sender is in flight to an endpoint.
+// hasMessageFrom reports whether a message from the given sender is in flight to a server or
+// client. The argument id is the number of that receiver's local state and inbox.
 func (m *Register) hasMessageFrom(id uint32, sender int) bool {
 	return slices.ContainsFunc(m.inboxOf(m.endpoints.Key(id)), func(e envelope) bool { return e.from() == sender })
 }

@@ -9,10 +9,15 @@ import (
 // copy. It is not linearizable with more than one server.
 type singleCopy struct{}
 
+// newSingle returns the model of a register without replication, in which each server keeps its own
+// copy.
 func newSingle(p modeldef.Values) (explore.Model, error) { return newRegister(p, singleCopy{}), nil }
 
+// start returns the initial state of a server, whose copy of the register is empty.
 func (singleCopy) start(int) actorState { return actorState{} }
 
+// handle answers a client's write or read from the server's own copy of the register, which is in
+// c. It returns true for a write.
 func (singleCopy) handle(_ int, c *actorState, e envelope, out *outbox) bool {
 	switch e.kind() {
 	case putMessage:
@@ -25,8 +30,12 @@ func (singleCopy) handle(_ int, c *actorState, e envelope, out *outbox) bool {
 	return false
 }
 
+// kinds returns the names of the messages between servers. There are none without replication.
 func (singleCopy) kinds() []string { return nil }
 
+// describeServer formats the value in a server's copy of the register.
 func (singleCopy) describeServer(c *actorState) string { return valueName(c.value) }
 
+// describeMessage would format a message between servers. It returns "", because these servers
+// exchange none.
 func (singleCopy) describeMessage(envelope) string { return "" }

@@ -9,33 +9,40 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// TCommit is the TLA+ specification TCommit (Gray and Lamport), which defines transaction commit.
-// Its only variable is rmState, stored in two bits for each resource manager.
+// TCommit is a model of the TLA+ specification TCommit (Gray and Lamport), which defines
+// transaction commit. A state has two bits for each resource manager, which say whether it is
+// working, prepared, committed or aborted.
 type TCommit struct {
 	packedModel
 	rms int
 }
 
+// These are the kinds of step that a resource manager can take in the transaction commit model.
 const (
 	tcPrepare = iota
 	tcCommit  // from prepared to committed
 	tcAbort   // from working or prepared to aborted
 )
 
+// tcommitKinds names the kinds of step of the transaction commit model.
 var tcommitKinds = []string{tcPrepare: "Prepare", tcCommit: "Decide (commit)", tcAbort: "Decide (abort)"}
 
+// maxTCommitRMs is the largest number of resource managers that the transaction commit model
+// supports.
 const maxTCommitRMs = 16
 
 func newTCommit(p modeldef.Values) (explore.Model, error) {
 	return &TCommit{packedModel{1, tcommitKinds}, p.Int("rms")}, nil
 }
 
-// Expander returns the successor generator for one worker.
+// Expander returns the model itself as the generator of successor states. All search workers can
+// share it.
 func (m *TCommit) Expander() explore.Expander { return m }
 
 // Properties returns the properties that the search checks.
 func (m *TCommit) Properties() []explore.Property { return decisionProperties() }
 
+// rmState returns whether resource manager i is working, prepared, committed or aborted in a state.
 func rmState(state []uint32, i int) uint32 { return state[0] >> (2 * i) & 3 }
 
 // countRMStates returns how many resource managers are in each state.
@@ -46,7 +53,8 @@ func countRMStates(state []uint32, managers int) (counts [4]int) {
 	return counts
 }
 
-// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
+// Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
+// an invariant that the state violates, or a reachability goal that it satisfies.
 func (m *TCommit) Matches(state []uint32) uint64 {
 	return decisionMatches(countRMStates(state, m.rms))
 }
@@ -59,8 +67,8 @@ func (m *TCommit) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// expandRM adds the steps of resource manager i. The counts say how many resource managers are in
-// each rmState.
+// expandRM adds to the batch the successor states in which resource manager i prepares, commits or
+// aborts. The counts say how many resource managers are working, prepared, committed and aborted.
 func (m *TCommit) expandRM(state []uint32, i int, counts [4]int, b *explore.Batch) {
 	now := rmState(state, i)
 	become := func(next uint32, kind int) {
@@ -97,6 +105,7 @@ func (m *TCommit) Canonical(state []uint32) {
 // DescribeState formats a state with one line for each of its parts.
 func (m *TCommit) DescribeState(state []uint32) []string { return describeRMs(state, m.rms) }
 
+// describeRMs formats the state of each resource manager as a line such as "r1: prepared".
 func describeRMs(state []uint32, managers int) (lines []string) {
 	for i := range managers {
 		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, rmStateNames[rmState(state, i)]))
@@ -104,7 +113,8 @@ func describeRMs(state []uint32, managers int) (lines []string) {
 	return lines
 }
 
-// DescribeStep returns the name and the arguments of the action that a label identifies.
+// DescribeStep describes a step by the name and the arguments of its action in the specification.
+// The label is the step's encoded identifier.
 func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1))
 }
@@ -112,11 +122,13 @@ func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 // For partial-order reduction, each resource manager is an actor. It depends on the others through
 // the conditions canCommit and notCommitted.
 
-// ActorCount returns the number of actors for partial-order reduction.
+// ActorCount returns the number of processes among which partial-order reduction divides the steps:
+// one for each resource manager.
 func (m *TCommit) ActorCount() int { return m.rms }
 
-// affectedActors returns the actors that a step of resource manager i affects. These are all the
-// others if the step changes canCommit or notCommitted, and otherwise none.
+// affectedActors returns, for partial-order reduction, a bit mask of the resource managers affected
+// when manager i, whose state is now, takes a step of the given kind. These are all the others if
+// the step changes whether they may commit or abort, and otherwise none.
 func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
 	var changes bool
 	switch ready := counts[prepared]+counts[committed] == m.rms; kind {
@@ -133,14 +145,18 @@ func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
 	return (1<<m.rms - 1) &^ (1 << i)
 }
 
-// ExpandActor adds the successors for the enabled steps of one actor.
+// ExpandActor adds to the batch the successors for the enabled steps of one resource manager
+// (actor). It always returns true, which lets partial-order reduction take these steps ahead of
+// others.
 func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	m.expandRM(state, actor, countRMStates(state, m.rms), b)
 	return true
 }
 
-// ExpandOthers implements explore.Reducible without adding successors. While the actor is working,
-// no other can commit. A prepared actor can be affected until some resource manager has decided.
+// ExpandOthers reports, for partial-order reduction, whether the other resource managers may enable
+// or disable a step of the given one (actor) while it waits. They cannot if it has not prepared,
+// because then none can commit. If it has, they can until some manager has decided. Nothing is
+// added to the batch.
 func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	counts := countRMStates(state, m.rms)
 	return rmState(state, actor) == prepared && counts[committed] == 0 && counts[aborted] == 0

@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// These are the values of rmState, the state of a resource manager.
+// These are the states of a resource manager in the transaction commit models.
 const (
 	working = iota
 	prepared
@@ -20,24 +20,27 @@ const (
 
 var rmStateNames = [...]string{working: "working", prepared: "prepared", committed: "committed", aborted: "aborted"}
 
-// tmStateNames names the values of tmStateShift, the state of the transaction manager.
+// tmStateNames names the states of the transaction manager, in the order of their encoding.
 var tmStateNames = [...]string{"init", "committed", "aborted"}
 
-// TwoPhase is the TLA+ specification TwoPhase of the transaction_commit
-// examples (Gray and Lamport, "Consensus on Transaction Commit", 2006): resource
-// managers, a transaction manager, and a set of messages that never shrinks.
+// TwoPhase is a model of the TLA+ specification of two-phase commit (Gray and Lamport, "Consensus
+// on Transaction Commit", 2006). It has resource managers, a transaction manager, and a set of
+// messages that never shrinks.
 //
-// A state is two words. The first has two state bits per resource manager, and the set of
-// those that have sent Prepared; the second has the transaction manager's set of prepared
-// ones, its own state, and the messages Commit and Abort.
+// A state is two uint32 values. The first has two bits for each resource manager's state, and the
+// set of managers that have sent Prepared. The second has the set of managers that the transaction
+// manager knows to be prepared, its own state, and whether Commit and Abort were sent.
 type TwoPhase struct {
 	packedModel
 	rms int
 }
 
+// maxTwoPhaseRMs is the largest number of resource managers that the two-phase commit model
+// supports.
 const maxTwoPhaseRMs = 10
 
-// These are the bit positions of the variables in the two words of a TwoPhase state.
+// These are the bit positions of the variables in the two uint32 values (words) that encode a state
+// of two-phase commit.
 const (
 	rmStateShift     = 0                  // first word, 2 bits for each resource manager
 	preparedMsgShift = 2 * maxTwoPhaseRMs //
@@ -48,7 +51,8 @@ const (
 	rmSetMask        = 1<<maxTwoPhaseRMs - 1
 )
 
-// These are the actions of the specification TwoPhase.
+// These are the kinds of step in two-phase commit, by the transaction manager (tm) or a resource
+// manager (rm).
 const (
 	tmCommit = iota
 	tmAbort
@@ -59,6 +63,7 @@ const (
 	rmRcvAbort
 )
 
+// twoPhaseKinds gives each kind of step its name in the TLA+ specification of two-phase commit.
 var twoPhaseKinds = []string{
 	tmCommit: "TMCommit", tmAbort: "TMAbort", tmRcvPrepared: "TMRcvPrepared", rmPrepare: "RMPrepare",
 	rmChooseToAbort: "RMChooseToAbort", rmRcvCommit: "RMRcvCommitMsg", rmRcvAbort: "RMRcvAbortMsg",
@@ -68,25 +73,28 @@ func newTwoPhase(p modeldef.Values) (explore.Model, error) {
 	return &TwoPhase{packedModel{2, twoPhaseKinds}, p.Int("rms")}, nil
 }
 
-// Expander returns the successor generator for one worker.
+// Expander returns the model itself as the generator of successor states. All search workers can
+// share it.
 func (m *TwoPhase) Expander() explore.Expander { return m }
 
 // Properties returns the properties that the search checks.
 func (m *TwoPhase) Properties() []explore.Property { return decisionProperties() }
 
-// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
+// Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
+// an invariant that the state violates, or a reachability goal that it satisfies.
 func (m *TwoPhase) Matches(state []uint32) uint64 {
 	return decisionMatches(countRMStates(state, m.rms))
 }
 
-// makeLabel returns the label of a step of the given kind, with an argument in the bits above the
-// kind.
+// makeLabel returns the encoded identifier of a step. The kind of step goes into the low byte, and
+// its argument, such as the number of a resource manager, into the bits above.
 func makeLabel(kind int, argument int) explore.Label {
 	return explore.Label(kind) | explore.Label(argument)<<8
 }
 
-// addSuccessor adds the state with the two given words to the batch, and declares the step's actor
-// and the actors that it affects.
+// addSuccessor adds the state vector (first, second) to the batch, as reached by a step of the
+// given kind and argument. For partial-order reduction, actor is the process that takes the step,
+// and affected is a bit mask of the processes whose steps it can enable.
 func (m *TwoPhase) addSuccessor(b *explore.Batch, first, second uint32, kind, argument, actor int, affected uint32) {
 	successor := b.Reserve()
 	successor[0], successor[1] = first, second
@@ -102,7 +110,8 @@ func (m *TwoPhase) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// expandTM adds the steps of the transaction manager.
+// expandTM adds to the batch the successor states in which the transaction manager commits, aborts
+// or receives a Prepared message.
 func (m *TwoPhase) expandTM(state []uint32, b *explore.Batch) {
 	s, t := state[0], state[1]
 	if t>>tmStateShift&3 != 0 {
@@ -120,7 +129,8 @@ func (m *TwoPhase) expandTM(state []uint32, b *explore.Batch) {
 	}
 }
 
-// expandRM adds the steps of a resource manager.
+// expandRM adds to the batch the successor states in which resource manager i prepares, aborts or
+// receives the decision.
 func (m *TwoPhase) expandRM(state []uint32, i int, b *explore.Batch) {
 	s, t := state[0], state[1]
 	at := rmStateShift + 2*i
@@ -137,8 +147,8 @@ func (m *TwoPhase) expandRM(state []uint32, i int, b *explore.Batch) {
 	}
 }
 
-// Canonical implements explore.Symmetric. Resource managers are interchangeable, so it sorts them
-// by the four bits of state that belong to each.
+// Canonical replaces a state with its representative under symmetry reduction. Resource managers
+// are interchangeable, so it sorts them by the four bits of state that belong to each.
 func (m *TwoPhase) Canonical(state []uint32) {
 	var counts [maxTwoPhaseRMs]uint32
 	for i := range m.rms {
@@ -174,7 +184,8 @@ func (m *TwoPhase) DescribeState(state []uint32) []string {
 	return append(lines, "msgs: {"+strings.Join(sent, ", ")+"}")
 }
 
-// DescribeStep returns the name and the arguments of the action that a label identifies.
+// DescribeStep describes a step by the name and the arguments of its action in the specification.
+// The label is the step's encoded identifier.
 func (m *TwoPhase) DescribeStep(label explore.Label) i18n.Message {
 	switch label.Kind() {
 	case tmCommit, tmAbort:
@@ -198,11 +209,13 @@ func formatSet(prefix string, mask uint32) string {
 // (explore.Reducible). Their steps depend on each other only through messages: Prepared
 // enables the transaction manager, Commit and Abort enable the resource managers.
 
-// ActorCount returns the number of actors for partial-order reduction.
+// ActorCount returns the number of processes among which partial-order reduction divides the steps:
+// the resource managers and the transaction manager.
 func (m *TwoPhase) ActorCount() int { return m.rms + 1 }
 
-// ExpandActor implements explore.Reducible. It returns false if the actor has only stuttering
-// steps, such as receiving a message again.
+// ExpandActor adds to the batch the successors for the enabled steps of one resource manager or of
+// the transaction manager (actor), for partial-order reduction. It returns false if none of these
+// steps changes the state, as when a message is received again.
 func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor == m.rms {
@@ -213,9 +226,10 @@ func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers implements explore.Reducible without adding successors. A resource manager can be
-// affected until the transaction manager decides, and the transaction manager as long as some
-// resource manager is working.
+// ExpandOthers reports, for partial-order reduction, whether the other processes may still enable a
+// new step of the given one (actor) while it waits. For a resource manager they may until the
+// transaction manager decides. For the transaction manager they may while some resource manager can
+// still prepare. Nothing is added to the batch.
 func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.rms {
 		return state[1]>>tmStateShift&3 == 0

@@ -9,17 +9,17 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// ZabSpec is the TLA+ specification of Zab in the ZooKeeper repository
+// ZabSpec is a model of the TLA+ specification of Zab in the ZooKeeper repository
 // (zookeeper-specifications/protocol-spec/Zab.tla). It describes the protocol of the 2011 paper,
-// with an oracle in place of leader election. The state includes all its variables, even the
-// recorder of the last action.
+// with an oracle in place of leader election. The state includes all the specification's variables,
+// even the one that records the last action.
 //
 // The parameter "edition" selects the authors' variant, high-level-spec/Zab.tla in
 // Disalg-ICS-NJU/zookeeper-tla-spec. That variant starts with one transaction committed everywhere,
 // and limits restarts only by their own bound.
 //
-// A state has one word for each server, one for each channel, and one for the global variables.
-// Each word is the number of an interned value.
+// A state is a vector with one element for each server, one for each message channel, and one for
+// the global variables. Each element is the number of an interned value.
 type ZabSpec struct {
 	zabInterners
 	n                  int
@@ -57,6 +57,7 @@ const (
 	zabFilter
 )
 
+// zabActions gives each kind of step its name in the TLA+ specification of Zab.
 var zabActions = []string{
 	zabUpdateLeader: "UpdateLeader", zabFollowLeader: "FollowLeader", zabTimeout: "Timeout", zabRestart: "Restart",
 	zabConnect: "ConnectAndFollowerSendCEPOCH", zabLeaderCEPOCH: "LeaderProcessCEPOCH",
@@ -67,6 +68,8 @@ var zabActions = []string{
 	zabLeaderACK: "LeaderProcessACK", zabFollowerCOMMIT: "FollowerProcessCOMMIT", zabFilter: "FilterNonexistentMessage",
 }
 
+// zabEditions names the two published variants of the TLA+ specification of Zab: ZooKeeper's own,
+// and one that starts with a committed transaction.
 var zabEditions = []string{"protocol-spec", "high-level-spec"}
 
 func newZabSpec(p modeldef.Values) (explore.Model, error) {
@@ -84,28 +87,30 @@ func newZabSpec(p modeldef.Values) (explore.Model, error) {
 	return m, nil
 }
 
-// Width returns the number of words in a state.
+// Width returns the length of the uint32 vector that encodes one state of the model.
 func (m *ZabSpec) Width() int { return m.n*m.n + 1 }
 
-// Bytes returns the memory used by interned values.
+// Bytes returns the memory used by the tables of values to which the model's states refer by
+// number, and by its caches.
 func (m *ZabSpec) Bytes() uint64 {
 	return m.bytes() + m.renamedServers.Bytes() + m.renamedChannels.Bytes() +
 		m.renamedGlobals.Bytes() + m.renamedHistories.Bytes()
 }
 
-// Kinds returns the names of the actions.
+// Kinds returns the names of the model's kinds of step, which TLA+ calls actions.
 func (m *ZabSpec) Kinds() []string { return zabActions }
 
-// WhyIrreducible explains why partial-order reduction has no effect, or returns the zero Message.
+// WhyIrreducible explains why partial-order reduction cannot skip any step of this model: the state
+// records the last action, so no two steps commute.
 func (m *ZabSpec) WhyIrreducible() i18n.Message {
 	return i18n.New("explore.irreducible.recorder")
 }
 
-// Expander returns the successor generator for one worker.
+// Expander returns a new generator of successor states, for the use of one search worker.
 func (m *ZabSpec) Expander() explore.Expander { return &zabExpander{ZabSpec: m} }
 
-// zabExpander generates the successors of ZabSpec states for one worker. It decodes the current
-// state into now, and builds each successor in next.
+// zabExpander generates the successors of the Zab model's states for one search worker. It decodes
+// the current state into the field now, and builds each successor in the field next.
 type zabExpander struct {
 	*ZabSpec
 	words     []uint32 // of the state that is expanded
@@ -113,11 +118,11 @@ type zabExpander struct {
 	batch     *explore.Batch
 }
 
-// channelAt returns the index of the word for the channel between two servers. If from equals to,
-// the word holds that server's variables.
+// channelAt returns the index in the state vector of the message channel from one server to
+// another. If the two servers are the same, that element holds the server's own variables.
 func (m *ZabSpec) channelAt(from, to int) int { return from*m.n + to }
 
-// decode expands the words of a state into s.
+// decode unpacks a state vector (words) into the servers, channels and global variables of s.
 func (m *ZabSpec) decode(words []uint32, s *zabState) {
 	for i := range m.n {
 		for j := range m.n {
@@ -132,8 +137,8 @@ func (m *ZabSpec) decode(words []uint32, s *zabState) {
 	s.zabGlobal = m.globals.At(words[m.n*m.n])
 }
 
-// encode writes state s into words. For servers that are the same as in before, it reuses the
-// numbers in beforeWords.
+// encode packs the state s into the state vector words. The state before is its predecessor, and
+// beforeWords that state's vector, from which the elements for unchanged servers are copied.
 func (m *ZabSpec) encode(s, before *zabState, beforeWords, words []uint32) {
 	copy(words, beforeWords)
 	for i := range m.n {
@@ -165,8 +170,8 @@ func (x *zabExpander) Initial(b *explore.Batch) {
 	b.Add(0)
 }
 
-// commitInitialTxn gives every server a history with one committed transaction, as in the
-// high-level edition.
+// commitInitialTxn gives every server in s a history with one committed transaction. One of the two
+// published variants of the Zab specification starts in this state.
 func (x *zabExpander) commitInitialTxn(s *zabState) {
 	first := zxid{0, 1}
 	history := x.internHistory([]txn{{zxid: first, ackSid: 1<<x.n - 1}})
@@ -195,12 +200,14 @@ func (x *zabExpander) Expand(words []uint32, b *explore.Batch) {
 	x.forEachServer(x.filterNonexistentMessage)
 }
 
+// forEachServer calls do with the index of each server.
 func (x *zabExpander) forEachServer(do func(i int)) {
 	for i := range x.n {
 		do(i)
 	}
 }
 
+// forEachPair calls do for each ordered pair of different servers.
 func (x *zabExpander) forEachPair(do func(i, j int)) {
 	for i := range x.n {
 		for j := range x.n {
@@ -217,8 +224,9 @@ func (x *zabExpander) begin() *zabState {
 	return &x.next
 }
 
-// finishStep updates the specification's recorder for an action of server i, and adds the successor
-// to the batch. The action's second server is j, or -1 if it has none.
+// finishStep adds the successor state that has been built to the batch. It first updates the
+// specification's bookkeeping: the counters that bound the model, and the record of the last
+// action. Server i takes the action, and j is the other server involved, or -1.
 func (x *zabExpander) finishStep(action, i, j int) {
 	s := &x.next
 	switch action {
@@ -247,10 +255,11 @@ func (x *zabExpander) finishStep(action, i, j int) {
 	x.batch.Add(explore.Label(action) | explore.Label(i)<<8 | explore.Label(1+j)<<16)
 }
 
+// isQuorum reports whether the servers in a bit mask are a majority.
 func (m *ZabSpec) isQuorum(set uint8) bool { return 2*bits.OnesCount8(set) > m.n }
 
-// sids returns, as a bit mask, the servers that have a record in one of a leader's sets, such as
-// cepochRecv.
+// sids returns a bit mask of the servers from which a leader has received one kind of message, such
+// as CEPOCH. The argument holds the leader's record of that message for each server.
 func sids(set *[maxZabServers]peerRecord) uint8 {
 	var mask uint8
 	for sid, r := range set {
@@ -261,8 +270,9 @@ func sids(set *[maxZabServers]peerRecord) uint8 {
 	return mask
 }
 
-// connectedSids returns, as a bit mask, the servers that have a record in one of a leader's sets
-// and are still connected.
+// connectedSids returns a bit mask of the servers from which a leader has received one kind of
+// message, such as CEPOCH, and which are still connected to it. The argument holds the leader's
+// record of that message for each server.
 func connectedSids(set *[maxZabServers]peerRecord) uint8 {
 	var mask uint8
 	for sid, r := range set {
@@ -273,7 +283,9 @@ func connectedSids(set *[maxZabServers]peerRecord) uint8 {
 	return mask
 }
 
-// These are the bits for the fields of the specification's variable violatedInvariants.
+// These flags record that a server met a situation that should be impossible, such as a message in
+// the wrong phase. They are the fields of the variable violatedInvariants in the TLA+ specification
+// of Zab.
 const (
 	zabStateInconsistent = 1 << iota
 	zabProposalInconsistent

@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
+// These are the names of Zab's server roles, phases and message types, for describing states.
 var (
 	zabStateNames = [...]string{zabLooking: "looking", zabFollowing: "following", zabLeading: "leading"}
 	zabPhaseNames = [...]string{
@@ -21,7 +22,8 @@ var (
 
 func (z zxid) String() string { return fmt.Sprintf("%d.%d", z.epoch, z.counter) }
 
-// describeHistory formats an interned history, with the servers that acknowledged each transaction.
+// describeHistory formats the transaction history that is interned under the number id, with the
+// servers that acknowledged each transaction.
 func (m *ZabSpec) describeHistory(id uint32) string {
 	var parts []string
 	for _, t := range m.histories.At(id) {
@@ -81,7 +83,8 @@ func (m *ZabSpec) DescribeState(words []uint32) []string {
 		fmt.Sprintf("counted: %d timeouts, %d restarts, %d transactions, impossible: %05b", s.timeouts, s.restarts, s.txns, s.violatedInvariants))
 }
 
-// DescribeStep returns the name and the arguments of the action that a label identifies.
+// DescribeStep describes a step by the name and the arguments of its action in the specification.
+// The label is the step's encoded identifier.
 func (m *ZabSpec) DescribeStep(label explore.Label) i18n.Message {
 	name, i, j := zabActions[label.Kind()], label>>8&0xff, label>>16
 	if j == 0 {

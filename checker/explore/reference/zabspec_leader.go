@@ -36,8 +36,8 @@ func (x *zabExpander) onCEPOCH(i, j int, m zabMessage) {
 	x.finishStep(zabLeaderCEPOCH, i, j)
 }
 
-// expectPhase sets the flag stateInconsistent in the successor unless server i is in the given
-// phase.
+// expectPhase checks that server i is in the given Zab phase. If it is not, it flags the successor
+// state that is being built as inconsistent, which violates an invariant.
 func (x *zabExpander) expectPhase(i int, phase uint8) {
 	if x.now.servers[i].phase != phase {
 		x.next.violatedInvariants |= zabStateInconsistent
@@ -74,8 +74,9 @@ func (x *zabExpander) onACKEPOCH(i, j int, m zabMessage) {
 	x.finishStep(zabLeaderACKEPOCH, i, j)
 }
 
-// mostRecentHistory returns the history in leader i's ackeRecv that has the highest epoch and,
-// within that epoch, the highest last zxid.
+// mostRecentHistory returns the most recent of the histories that leader i has received in ACKEPOCH
+// messages, including its own: the one with the highest epoch and, within that, the highest last
+// zxid. The result is the history's interned number.
 func (x *zabExpander) mostRecentHistory(i int) uint32 {
 	best := -1
 	acke := &x.next.servers[i].ackeRecv
@@ -91,6 +92,8 @@ func (x *zabExpander) mostRecentHistory(i int) uint32 {
 	return acke[best].history
 }
 
+// lastZxid returns the zxid of the last transaction in the history with the given interned number,
+// or the zero zxid if the history is empty.
 func (m *ZabSpec) lastZxid(history uint32) zxid {
 	h := m.histories.At(history)
 	if len(h) == 0 {
@@ -99,14 +102,17 @@ func (m *ZabSpec) lastZxid(history uint32) zxid {
 	return h[len(h)-1].zxid
 }
 
-// recordProposals adds each transaction of a history that leader i sends to the specification's
-// variable proposalMsgsLog.
+// recordProposals notes each transaction of a history that leader i sends to followers in the
+// global set of all proposals ever made (proposalMsgsLog in the specification). Only the invariants
+// read that set.
 func (x *zabExpander) recordProposals(i int, history uint32) {
 	for _, t := range x.histories.At(history) {
 		x.recordProposal(zabProposal{uint8(i), x.next.servers[i].acceptedEpoch, t.zxid, t.value})
 	}
 }
 
+// recordProposal adds p to the global set of all proposals ever made, in the successor state that
+// is being built.
 func (x *zabExpander) recordProposal(p zabProposal) {
 	known := x.proposals.At(x.next.zabGlobal.proposals)
 	if slices.Contains(known, p) {
@@ -117,6 +123,8 @@ func (x *zabExpander) recordProposal(p zabProposal) {
 	x.next.zabGlobal.proposals = x.internProposals(set)
 }
 
+// compareProposals orders proposals by leader, epoch, zxid and data, so that equal sets of them
+// have the same encoding.
 func compareProposals(a, b zabProposal) int {
 	key := func(p zabProposal) uint64 {
 		return uint64(p.source)<<32 | uint64(p.epoch)<<24 | uint64(p.zxid.epoch)<<16 | uint64(p.zxid.counter)<<8 | uint64(p.data)
@@ -193,8 +201,9 @@ func (x *zabExpander) broadcast(i int) {
 	x.finishStep(zabLeaderPROPOSE, i, -1)
 }
 
-// indexOf returns the position of a zxid in a history, from 1: 0 for the null zxid, the
-// length plus 1 if it is absent, -1 if it occurs twice.
+// indexOf returns the position, counted from 1, of a zxid in the history with the given interned
+// number. It returns 0 for the zero zxid, the history's length plus 1 if the zxid is absent, and -1
+// if it occurs twice.
 func (m *ZabSpec) indexOf(history uint32, z zxid) int {
 	if z == (zxid{}) {
 		return 0
@@ -212,9 +221,9 @@ func (m *ZabSpec) indexOf(history uint32, z zxid) int {
 	return found
 }
 
-// onACK is the action LeaderProcessACK. Leader i records the acknowledgement, and commits the
-// transaction once a quorum has acknowledged it. Like TLC, it generates a step that does not commit
-// once for each reason not to commit.
+// onACK is the action LeaderProcessACK. Leader i records the acknowledgement from follower j, and
+// commits the transaction once a quorum has acknowledged it. To match the counts of the TLC model
+// checker, a step that does not commit is generated once for each reason not to commit.
 func (x *zabExpander) onACK(i, j int, m zabMessage) {
 	now := &x.now.servers[i]
 	history := x.histories.At(now.history)
@@ -266,8 +275,8 @@ func (x *zabExpander) onACK(i, j int, m zabMessage) {
 	x.finishStep(zabLeaderACK, i, j)
 }
 
-// countTrue returns how many of the conditions are true. TLC generates one successor for each true
-// disjunct of an action.
+// countTrue returns how many of the conditions are true. The model needs this to match the TLC
+// model checker, which generates one successor for each true disjunct of an action.
 func countTrue(facts ...bool) int {
 	n := 0
 	for _, fact := range facts {

@@ -29,7 +29,8 @@ func (x *zabExpander) reply(i, j int, m zabMessage) {
 	x.send(i, j, m)
 }
 
-// sendAll sends a message from leader i to each of its learners that is in the set to.
+// sendAll sends a message from leader i to each follower that is connected to it and is in the bit
+// mask to.
 func (x *zabExpander) sendAll(i int, to uint8, m zabMessage) {
 	to &= x.now.servers[i].learners
 	for j := range x.n {
@@ -39,7 +40,7 @@ func (x *zabExpander) sendAll(i int, to uint8, m zabMessage) {
 	}
 }
 
-// cleanInputBuffers empties all channels that lead to the servers in the set to.
+// cleanInputBuffers discards all messages in flight to the servers in the given bit mask.
 func (x *zabExpander) cleanInputBuffers(to uint8) {
 	for i := range x.n {
 		for j := range x.n {
@@ -56,7 +57,8 @@ func (x *zabExpander) followerShutdown(i int) {
 	s.state, s.phase, s.connectInfo = zabLooking, zabElection, 0
 }
 
-// leaderShutdown sends a leader and its learners back to the election.
+// leaderShutdown sends leader i and its connected followers back to leader election, and discards
+// the messages in flight to them.
 func (x *zabExpander) leaderShutdown(i int) {
 	learners := x.now.servers[i].learners
 	for j := range x.n {
@@ -104,6 +106,8 @@ func (x *zabExpander) followLeader(i int) {
 	x.finishStep(zabFollowLeader, i, -1)
 }
 
+// switchToLeader makes server i a leader in the discovery phase, with no followers yet, in the
+// successor state that is being built.
 func (x *zabExpander) switchToLeader(i int) {
 	s := &x.next.servers[i]
 	s.state, s.phase, s.learners = zabLeading, zabDiscovery, 1<<i
@@ -126,8 +130,8 @@ func (x *zabExpander) timeout(i, j int) {
 	x.finishStep(zabTimeout, i, j)
 }
 
-// loseFollower disconnects follower j from leader i. If the remaining learners are not a quorum,
-// the leader shuts down.
+// loseFollower disconnects follower j from leader i. If the leader and its remaining followers are
+// not a quorum, they all return to leader election.
 func (x *zabExpander) loseFollower(i, j int) {
 	if x.isQuorum(x.now.servers[i].learners &^ (1 << j)) {
 		x.removeLearner(i, j)
@@ -155,7 +159,8 @@ func (x *zabExpander) restart(i int) {
 	x.finishStep(zabRestart, i, -1)
 }
 
-// connect is the action ConnectAndFollowerSendCEPOCH for leader i and follower j.
+// connect is the action ConnectAndFollowerSendCEPOCH, in which follower j connects to leader i and
+// sends it the last epoch that j has accepted.
 func (x *zabExpander) connect(i, j int) {
 	leader, follower := &x.now.servers[i], &x.now.servers[j]
 	if leader.state != zabLeading || leader.learners>>j&1 != 0 || follower.state != zabFollowing ||
@@ -185,7 +190,7 @@ func (x *zabExpander) receive(i, j int) {
 }
 
 // expects reports whether server i accepts a message of the given kind from server j. A leader
-// accepts messages from its learners, and a follower from its leader.
+// accepts messages from its connected followers, and a follower from its leader.
 func (x *zabExpander) expects(i, j int, kind uint8) bool {
 	server := &x.now.servers[i]
 	switch kind {

@@ -8,9 +8,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Properties implements explore.Model with the specification's invariants. The published
-// LocalPrimaryOrder demands the order only of some pair of a primary's transactions, which is
-// nearly always true. This model demands it of all pairs.
+// Properties returns the invariants of the TLA+ specification of Zab, and the goal that a follower
+// commits a transaction. One invariant is stronger than the published one: LocalPrimaryOrder there
+// demands the order only of some pair of a primary's transactions, which is nearly always true.
+// This model demands it of all pairs.
 func (m *ZabSpec) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "should not be triggered", Statement: i18n.New("explore.zab.not-triggered")},
@@ -26,7 +27,8 @@ func (m *ZabSpec) Properties() []explore.Property {
 	}
 }
 
-// Matches returns the invariants that a state violates and the goals that it reaches, as bits.
+// Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
+// an invariant that the state violates, or a reachability goal that it satisfies.
 func (x *zabExpander) Matches(words []uint32) (matches uint64) {
 	s := &x.now
 	x.decode(words, s)
@@ -76,8 +78,10 @@ type zabView struct {
 	proposals []zabProposal
 }
 
+// follows reports whether server i is a follower.
 func (v *zabView) follows(i int) bool { return v.servers[i].state == zabFollowing }
 
+// leads reports whether server i is a leader and has reached at least the Zab phase given by from.
 func (v *zabView) leads(i int, from uint8) bool {
 	return v.servers[i].state == zabLeading && v.servers[i].phase >= from
 }
@@ -85,27 +89,36 @@ func (v *zabView) leads(i int, from uint8) bool {
 // deliveryIndex returns the index of a transaction among those that server i has delivered, or -1.
 func (v *zabView) deliveryIndex(i int, t txn) int { return slices.IndexFunc(v.delivered[i], t.equal) }
 
-// inOrder reports whether server i has delivered a before b, or has not delivered b.
+// inOrder reports whether server i has delivered transaction a before transaction b, or has not
+// delivered b.
 func (v *zabView) inOrder(i int, a, b txn) bool {
 	first, second := v.deliveryIndex(i, a), v.deliveryIndex(i, b)
 	return second < 0 || first >= 0 && first < second
 }
 
+// leadership reports whether servers i and j respect the invariant that an epoch has at most one
+// leader past the discovery phase.
 func (v *zabView) leadership(i, j int) bool {
 	return !v.leads(i, zabSynchronization) || !v.leads(j, zabSynchronization) || v.servers[i].currentEpoch != v.servers[j].currentEpoch
 }
 
+// prefixes reports whether, of the transaction sequences that servers i and j have delivered, one
+// is a prefix of the other.
 func (v *zabView) prefixes(i, j int) bool {
 	shared := min(len(v.delivered[i]), len(v.delivered[j]))
 	return slices.EqualFunc(v.delivered[i][:shared], v.delivered[j][:shared], txn.equal)
 }
 
+// integrity reports whether every transaction that server i has delivered was proposed by some
+// leader. It is true if i is not a follower.
 func (v *zabView) integrity(i int) bool {
 	return !v.follows(i) || !slices.ContainsFunc(v.delivered[i], func(t txn) bool {
 		return !slices.ContainsFunc(v.proposals, func(p zabProposal) bool { return t.equal(p.txn()) })
 	})
 }
 
+// agreement reports whether servers i and j respect Zab's agreement property: if both are
+// followers, they must not each have delivered a transaction that the other lacks.
 func (v *zabView) agreement(i, j int) bool {
 	lacks := func(i, j int) bool {
 		return v.follows(i) && slices.ContainsFunc(v.delivered[j], func(t txn) bool { return v.deliveryIndex(i, t) < 0 })
@@ -124,6 +137,9 @@ func (v *zabView) totalOrder(i, j int) bool {
 	return true
 }
 
+// localOrder reports whether server i respects Zab's local primary order: if it has delivered a
+// transaction, it has first delivered all those that the same leader proposed earlier in that
+// epoch.
 func (v *zabView) localOrder(i int) bool {
 	for _, a := range v.proposals {
 		for _, b := range v.proposals {
@@ -135,10 +151,15 @@ func (v *zabView) localOrder(i int) bool {
 	return true
 }
 
+// globalOrder reports whether server i respects Zab's global primary order: it has delivered
+// transactions in the order of their epochs.
 func (v *zabView) globalOrder(i int) bool {
 	return slices.IsSortedFunc(v.delivered[i], func(a, b txn) int { return int(a.zxid.epoch) - int(b.zxid.epoch) })
 }
 
+// primaryIntegrity reports whether leader i has delivered every transaction of an earlier epoch
+// that its follower j has delivered. It is true unless the two are connected and both in the
+// broadcast phase.
 func (v *zabView) primaryIntegrity(i, j int) bool {
 	leader, follower := &v.servers[i], &v.servers[j]
 	if !v.leads(i, zabBroadcast) || leader.learners>>j&1 == 0 || !v.follows(j) || int(follower.connectInfo) != 1+i || follower.phase != zabBroadcast {

@@ -8,13 +8,14 @@ import (
 	"quorumlab/checker/explore/intern"
 )
 
-// These are the values of the specification's variable state, followed by those of zabState.
+// These are the roles of a Zab server: looking for a leader, following or leading.
 const (
 	zabLooking = iota
 	zabFollowing
 	zabLeading
 )
 
+// These are the phases of Zab that a server goes through, in order.
 const (
 	zabElection = iota
 	zabDiscovery
@@ -22,6 +23,7 @@ const (
 	zabBroadcast
 )
 
+// These are the largest number of servers and the highest epoch that the Zab model can encode.
 const (
 	maxZabServers = 5
 	maxZabEpoch   = 10 // MAXEPOCH
@@ -30,6 +32,7 @@ const (
 // zxid identifies a transaction by its epoch and a counter within that epoch.
 type zxid struct{ epoch, counter uint8 }
 
+// after reports whether z is later than other, comparing first the epochs and then the counters.
 func (z zxid) after(other zxid) bool {
 	return z.epoch > other.epoch || z.epoch == other.epoch && z.counter > other.counter
 }
@@ -43,6 +46,8 @@ type txn struct {
 	epoch  uint8
 }
 
+// equal reports whether two transactions have the same zxid and value, whoever has acknowledged
+// them.
 func (t txn) equal(other txn) bool { return t.zxid == other.zxid && t.value == other.value }
 
 // zabMessage is a message in a channel of ZabSpec. Its history field is the number of an interned
@@ -55,6 +60,7 @@ type zabMessage struct {
 	history uint32
 }
 
+// These are the types of Zab message, named as in the TLA+ specification.
 const (
 	zabCEPOCH = iota
 	zabNEWEPOCH
@@ -67,14 +73,15 @@ const (
 	zabCOMMIT
 )
 
-// peerRecord is a leader's record about one server in cepochRecv, ackeRecv or ackldRecv.
+// peerRecord is what a leader remembers of one server's CEPOCH, ACKEPOCH or ACKLD message: whether
+// it arrived, the epoch and history that it carried, and whether the server is still connected.
 type peerRecord struct {
 	isPresent, connected bool
 	epoch                uint8
 	history              uint32
 }
 
-// zabServer holds the specification's variables for one server.
+// zabServer holds the variables that the TLA+ specification of Zab has for one server.
 type zabServer struct {
 	state, phase                uint8
 	acceptedEpoch, currentEpoch uint8
@@ -91,7 +98,8 @@ type zabServer struct {
 	connectInfo uint8
 }
 
-// zabGlobal holds all variables that belong to no server or channel.
+// zabGlobal holds the variables of the Zab specification that belong to no server or channel: the
+// leader oracle, records for the invariants, and the counters that bound the model.
 type zabGlobal struct {
 	leaderOracle uint8 // 1 + the server, 0 if none
 	proposals    uint32
@@ -106,23 +114,28 @@ type zabGlobal struct {
 	pc                 [3]uint8 // the action, 1 + each of its servers
 }
 
-// zabProposal is an element of proposalMsgsLog.
+// zabProposal records that a leader (source) proposed a transaction in an epoch. The model keeps
+// the set of all proposals ever made, for checking the invariants.
 type zabProposal struct {
 	source, epoch uint8
 	zxid          zxid
 	data          uint8
 }
 
+// txn returns the transaction that was proposed.
 func (p zabProposal) txn() txn { return txn{zxid: p.zxid, value: p.data} }
 
-// zabState is a decoded state of ZabSpec. Its histories, channels and proposals remain interned.
+// zabState is a state of the Zab model, unpacked from its vector into servers, channels and global
+// variables. Histories, channel contents and the set of proposals are still numbers of interned
+// values.
 type zabState struct {
 	servers  [maxZabServers]zabServer
 	channels [maxZabServers][maxZabServers]uint32 // from, to
 	zabGlobal
 }
 
-// zabInterners interns the parts of ZabSpec states.
+// zabInterners holds the tables that assign a number to each distinct history, channel content,
+// server state and so on, so that a state of the Zab model is a short vector of numbers.
 type zabInterners struct {
 	histories intern.Interner[string, []txn]
 	channels  intern.Interner[string, []zabMessage]
@@ -131,24 +144,31 @@ type zabInterners struct {
 	globals   intern.Set[zabGlobal]
 }
 
+// bytes returns the memory that all the tables of interned values use.
 func (t *zabInterners) bytes() uint64 {
 	return t.histories.Bytes() + t.channels.Bytes() + t.proposals.Bytes() +
 		t.servers.Bytes() + t.globals.Bytes()
 }
 
-// internSlice returns the number of a slice, using its bytes in memory as the key. T must have no
-// pointers or padding.
+// internSlice returns the number that n assigns to a slice's contents, and stores a copy if they
+// are new. It uses the slice's bytes in memory as the key, so T must have no pointers or padding.
 func internSlice[T txn | zabProposal | envelope](n *intern.Interner[string, []T], items []T) uint32 {
 	data := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(items))), len(items)*int(unsafe.Sizeof(*new(T))))
 	return intern.Bytes(n, data, len(data), func() []T { return slices.Clone(items) })
 }
 
+// internHistory returns the number that stands for a transaction history. Equal histories get the
+// same number.
 func (t *zabInterners) internHistory(h []txn) uint32 { return internSlice(&t.histories, h) }
 
+// internProposals returns the number that stands for a sorted set of proposals. Equal sets get the
+// same number.
 func (t *zabInterners) internProposals(set []zabProposal) uint32 {
 	return internSlice(&t.proposals, set)
 }
 
+// internChannel returns the number that stands for a sequence of messages in flight. Equal
+// sequences get the same number.
 func (t *zabInterners) internChannel(c []zabMessage) uint32 {
 	var data []byte
 	for _, m := range c {
@@ -157,7 +177,8 @@ func (t *zabInterners) internChannel(c []zabMessage) uint32 {
 	return intern.Bytes(&t.channels, data, 2*len(data), func() []zabMessage { return slices.Clone(c) })
 }
 
-// Archive writes the interned values to a checkpoint, or reads them from one.
+// Archive saves in a checkpoint file the tables of values to which the model's states refer by
+// number, or loads them if a is a reader.
 func (m *ZabSpec) Archive(a *intern.Archive) {
 	m.histories.Archive(a)
 	m.channels.Archive(a)
@@ -166,8 +187,9 @@ func (m *ZabSpec) Archive(a *intern.Archive) {
 	m.globals.Archive(a)
 }
 
-// Canonical implements explore.Symmetric: the servers are interchangeable, because nothing
-// in the specification orders them. It takes the permutation with the smallest words.
+// Canonical replaces a state vector with its representative under symmetry reduction. The servers
+// are interchangeable, because nothing in the specification orders them, so it tries all their
+// permutations and keeps the smallest vector.
 func (x *zabExpander) Canonical(words []uint32) {
 	var bestBuffer, nowBuffer [maxZabServers*maxZabServers + 1]uint32
 	best, now := bestBuffer[:len(words)], nowBuffer[:len(words)]
@@ -180,7 +202,8 @@ func (x *zabExpander) Canonical(words []uint32) {
 	copy(words, best)
 }
 
-// permuteState writes to into a copy of a state in which the servers are renamed by permutation k.
+// permuteState fills the slice into with a copy of the state vector words, in which the servers are
+// renamed by their k'th permutation.
 func (m *ZabSpec) permuteState(k int, words, into []uint32) {
 	order := m.permutations[k]
 	for i := range m.n {
@@ -197,6 +220,7 @@ func (m *ZabSpec) permuteState(k int, words, into []uint32) {
 	into[m.n*m.n] = m.permuteGlobal(k, words[m.n*m.n])
 }
 
+// permuteMask renames the servers in a bit mask by their k'th permutation, for symmetry reduction.
 func (m *ZabSpec) permuteMask(k int, mask uint8) uint8 {
 	var into uint8
 	for i, to := range m.permutations[k] {
@@ -205,8 +229,8 @@ func (m *ZabSpec) permuteMask(k int, mask uint8) uint8 {
 	return into
 }
 
-// permuteServerRef applies permutation k to a server reference, which is 1 plus the server's index,
-// or 0 for no server.
+// permuteServerRef renames one server by the k'th permutation of the servers. The argument and the
+// result are 1 plus the server's index, or 0 for no server.
 func (m *ZabSpec) permuteServerRef(k int, name uint8) uint8 {
 	if name == 0 {
 		return 0
@@ -214,6 +238,8 @@ func (m *ZabSpec) permuteServerRef(k int, name uint8) uint8 {
 	return uint8(1 + m.permutations[k][name-1])
 }
 
+// permuteHistory renames the acknowledging servers in a transaction history by the k'th permutation
+// of the servers. The argument id and the result are numbers of interned histories.
 func (m *ZabSpec) permuteHistory(k int, id uint32) uint32 {
 	return m.renamedHistories.GetOrCompute(id, uint32(k), func() uint32 {
 		h := slices.Clone(m.histories.At(id))
@@ -224,6 +250,8 @@ func (m *ZabSpec) permuteHistory(k int, id uint32) uint32 {
 	})
 }
 
+// permuteChannel renames the servers mentioned in a channel's messages by the k'th permutation of
+// the servers. The argument id and the result are numbers of interned message sequences.
 func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 	return m.renamedChannels.GetOrCompute(id, uint32(k), func() uint32 {
 		c := slices.Clone(m.channels.At(id))
@@ -234,6 +262,8 @@ func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 	})
 }
 
+// permuteServer renames the servers mentioned in one server's variables by the k'th permutation of
+// the servers. The argument id and the result are numbers of interned server states.
 func (m *ZabSpec) permuteServer(k int, id uint32) uint32 {
 	return m.renamedServers.GetOrCompute(id, uint32(k), func() uint32 {
 		s := m.servers.At(id)
@@ -252,6 +282,8 @@ func (m *ZabSpec) permuteServer(k int, id uint32) uint32 {
 	})
 }
 
+// permuteGlobal renames the servers mentioned in the global variables by the k'th permutation of
+// the servers. The argument id and the result are numbers under which those variables are interned.
 func (m *ZabSpec) permuteGlobal(k int, id uint32) uint32 {
 	return m.renamedGlobals.GetOrCompute(id, uint32(k), func() uint32 {
 		g := m.globals.At(id)

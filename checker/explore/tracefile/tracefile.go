@@ -24,21 +24,22 @@ type Trace struct {
 	Model string `json:"model"`
 	// Parameters holds the values with which the model was built.
 	Parameters map[string]string `json:"parameters"`
-	// Mutant names the mutant that was applied to the nodes, if any.
+	// Mutant names the deliberate bug that was switched on in the nodes, if any.
 	Mutant string `json:"mutant,omitempty"`
 	// Property names the property for which the path is a counterexample or an example.
 	Property string `json:"property"`
 	// Steps identifies each step by the String form of Model.DescribeStep, which does not depend on
 	// a language or on interned numbers.
 	Steps []string `json:"steps"`
-	// Loop is the start of a lasso's cycle, as in explore.Path.
+	// Loop is nonzero if the path ends in a cycle, which then begins at the state with index
+	// Loop-1.
 	Loop int `json:"loop,omitempty"`
 }
 
 // Version is the version of the file format that this package writes and reads.
 const Version = 2
 
-// header is how a file written by Write begins, ignoring white space.
+// header is the text with which every trace file begins, ignoring white space.
 const header = `{"check":`
 
 // HasHeader reports whether the beginning of a file looks like a trace, even if a JSON tool has
@@ -99,7 +100,9 @@ func formatPosition(data []byte, at int) string {
 	return fmt.Sprintf("line %d, column %d: ", bytes.Count(before, []byte("\n"))+1, len(before)-bytes.LastIndexByte(before, '\n'))
 }
 
-// New returns the trace of a path of model m. The name, values and mutant say how m was built.
+// New converts a counterexample or example of the named property into a form that can be saved as
+// JSON. It also records how to build m again: the model's name, its parameter values, and the
+// deliberate bug (mutant) that was switched on, if any.
 func New(name string, m explore.Model, values modeldef.Values, mutant, property string, path *explore.Path) *Trace {
 	t := &Trace{
 		Version: Version, Model: name, Parameters: values, Mutant: mutant, Property: property,
@@ -111,8 +114,9 @@ func New(name string, m explore.Model, values modeldef.Values, mutant, property 
 	return t
 }
 
-// Replay takes the steps of a trace from the model's first initial state, and returns the path. It
-// returns an error if a step is not enabled or a lasso does not close.
+// Replay takes the saved steps of a trace from the model's first initial state, and returns the
+// path. It returns an error if a step is not enabled, or if a path that should end in a cycle does
+// not return to the cycle's first state.
 func Replay(m explore.Model, t *Trace) (*explore.Path, error) {
 	s := explore.NewStepper(m)
 	path := &explore.Path{States: s.Initial()[:1]}

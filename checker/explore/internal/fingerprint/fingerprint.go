@@ -4,8 +4,8 @@ package fingerprint
 
 import "math/bits"
 
-// KeyA, KeyB and keyC are odd multipliers without a regular bit pattern. The first two are the
-// leading digits of e and of the golden ratio.
+// KeyA, KeyB and keyC are the multipliers of the hash functions: odd numbers without a regular bit
+// pattern. The first two are the leading digits of e and of the golden ratio.
 const (
 	KeyA = 0xadf85458a2bb4a9b
 	KeyB = 0x9e3779b97f4a7c15
@@ -27,7 +27,7 @@ func Mix(x uint64) uint64 {
 	return x ^ x>>32
 }
 
-// Hash returns the 64-bit fingerprint of a state. It is one-to-one for states of up to two words,
+// Hash returns a 64-bit hash of a state vector. It is one-to-one for vectors of up to two elements,
 // so these never collide.
 func Hash(state []uint32, seed uint64) uint64 {
 	switch len(state) {
@@ -48,8 +48,8 @@ func Hash(state []uint32, seed uint64) uint64 {
 	return Mix(h)
 }
 
-// SecondHash returns a 64-bit hash of a state that is independent of Hash. The two together form a
-// wide fingerprint.
+// SecondHash returns a 64-bit hash of a state vector that is independent of Hash. The two together
+// form a 128-bit hash.
 func SecondHash(state []uint32, seed uint64) uint64 {
 	h := seed ^ keyC
 	for _, word := range state {
