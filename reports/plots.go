@@ -45,7 +45,8 @@ func (m *Measurements) drawPlots(r *Report) (plots []plot) {
 		r.visibilityPanels(m.plottedPhase()))
 	add("convergence.svg", i18n.New("report.plot.divergence.title"), i18n.New("report.plot.divergence.caption", "Phase", phase),
 		m.timePanels(r, charts.Panel{YLabel: r.axisLabel("divergence"), MinY: -0.1, MaxY: 4.1}, divergenceSeries))
-	add("cost.svg", i18n.New("report.plot.cost.title"), i18n.New("report.plot.cost.caption"), r.costPanels())
+	add("cost.svg", i18n.New("report.plot.cost.title"),
+		i18n.New("report.plot.cost.caption"), r.costPanels())
 	return plots
 }
 
