@@ -28,7 +28,8 @@ func (w *World) deliver(c Choice, step *Step) {
 	}
 }
 
-// applyNetworkFault applies a choice of the kind Drop, Duplicate, Corrupt or Break.
+// applyNetworkFault drops, duplicates or corrupts a packet in flight, or breaks a connection, as c
+// says. It records the result in step.
 func (w *World) applyNetworkFault(c Choice, step *Step) {
 	switch c.Kind {
 	case Drop:
@@ -48,6 +49,9 @@ func (w *World) applyNetworkFault(c Choice, step *Step) {
 	}
 }
 
+// breakStream breaks the TCP-like connection between the two nodes that c names, if it is
+// established. In each direction, only as many of the packets in flight as c specifies still
+// arrive.
 func (w *World) breakStream(c Choice, step *Step) {
 	if w.Network.Kind != protocols.Stream || !w.Network.Connection(c.Node, c.Peer).Established {
 		return
@@ -60,6 +64,8 @@ func (w *World) breakStream(c Choice, step *Step) {
 	recordMarkers(w.Network.Break(c.Node, c.Peer, int(c.Keep), int(c.ID)), step)
 }
 
+// fire fires the timer that c names, and lets its node handle the event. It does nothing if the
+// timer is no longer set, or the node is down or paused.
 func (w *World) fire(c Choice, step *Step) {
 	machine := w.machine(c.Node)
 	at := slices.IndexFunc(machine.Timers, func(t PendingTimer) bool { return t.ID == c.ID })
@@ -72,6 +78,9 @@ func (w *World) fire(c Choice, step *Step) {
 	w.handle(machine, protocols.TimerFired{Timer: timer}, step)
 }
 
+// sync completes the fsync in progress at the node that c names, tells the node, and starts the
+// next fsync if more writes are waiting. It does nothing if the node is not running or its disk is
+// faulty.
 func (w *World) sync(c Choice, step *Step) {
 	machine := w.machine(c.Node)
 	if !machine.Up || machine.Paused || machine.Disk.Syncing == 0 || machine.Disk.Full || machine.Disk.Failing || machine.Disk.Hung {
@@ -151,10 +160,10 @@ func (w *World) handle(machine *Machine, event protocols.Event, step *Step) {
 	}
 }
 
-// FromNewer changes the effects of a step into those that a newer version of the program might
-// have. Each message is encoded with an extra field and decoded again. After a start or a timer,
-// each message is also followed by a protocols.UnknownMessage. FromNewer panics if the codec cannot
-// decode a message.
+// FromNewer simulates a rolling upgrade: it changes the effects of a node's step into those that a
+// newer version of the program might have. Each message is encoded with an extra field and decoded
+// again. After a start or a timer, each message is also followed by one of an unknown type.
+// FromNewer panics if the codec cannot decode a message.
 func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (newer protocols.Effects) {
 	for _, effect := range effects {
 		e, sends := effect.(protocols.Send)
@@ -192,6 +201,8 @@ func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	}
 }
 
+// setTimer starts a node's timer, replacing any earlier setting of the same timer, and records it
+// in step so that it gets scheduled. It panics if the range of delays is invalid.
 func (w *World) setTimer(machine *Machine, e protocols.SetTimer, step *Step) {
 	if e.Min < 0 || e.Max < e.Min {
 		panic(fmt.Sprintf("sim: timer %q has the invalid range %v to %v", e.Timer.Name, e.Min, e.Max))
@@ -211,17 +222,20 @@ func (w *World) setTimer(machine *Machine, e protocols.SetTimer, step *Step) {
 	machine.Timers = append(machine.Timers, pending)
 }
 
-// recordMarkers adds to step the markers that the network has put in flight for broken streams.
+// recordMarkers adds the given markers to the packets that the step has sent, so that their
+// delivery gets scheduled. A marker is a pseudo-packet that tells its receiver that the connection
+// has broken.
 func recordMarkers(markers []network.Marker, step *Step) {
 	for _, m := range markers {
 		step.Sent = append(step.Sent, PacketRef{From: m.From, To: m.To, ID: m.ID, Marker: true})
 	}
 }
 
-// keepAll is the argument of Network.Crash for a crashed process: all messages that it has sent
-// have left the machine, and still arrive.
+// keepAll tells the network how many of a crashed node's messages in flight still arrive: all of
+// them, because only the process has died and they have already left the machine.
 func keepAll(_ protocols.NodeID, inFlight int) int { return inFlight }
 
+// count returns 1 if b is true, and 0 otherwise.
 func count(b bool) int {
 	if b {
 		return 1

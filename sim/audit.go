@@ -16,7 +16,8 @@ type auditor struct {
 	failure error
 }
 
-// before copies the node that is about to handle the choice, if this step is to be audited.
+// before prepares the determinism check for every n-th step: it copies the node that is about to
+// handle the event c, so that the step can be repeated on the copy.
 func (a *auditor) before(s *Simulator, c Choice) {
 	a.copy = nil
 	if s.config.AuditEvery == 0 {
@@ -33,7 +34,8 @@ func (a *auditor) before(s *Simulator, c Choice) {
 	a.node, a.copy = id, s.World.setup.Codec.Clone(s.World.machine(id).Node).(protocols.Node)
 }
 
-// after repeats the step on the copy, and records a Failure if the results differ.
+// after completes the determinism check of a step: it repeats the step on the copy of the node that
+// was made before, and records a Failure if the effects or the resulting states differ.
 func (a *auditor) after(s *Simulator) {
 	if a.copy == nil || s.step.Node != a.node {
 		return

@@ -8,10 +8,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// Kind is the kind of a Choice.
+// Kind says which type of event a scheduling Choice stands for, such as a packet's delivery, a
+// timer or a crash.
 type Kind uint8
 
-// These are the kinds of choice. Each comment names the fields of Choice that the kind uses.
+// These are the kinds of event that a scheduler can choose to happen next. In each comment, ID,
+// Node, Peer, Keep and Client are the fields of Choice that the kind uses.
 const (
 	// Deliver passes packet ID of the link from Node to Peer to its receiver. On a stream, ID must
 	// be the oldest packet in flight.
@@ -43,9 +45,10 @@ const (
 	Pause
 	// Resume lets a paused Node handle events again.
 	Resume
-	// Invoke lets Client start the next operation of its script.
+	// Invoke lets Client start the next of its scripted operations.
 	Invoke
-	// Arrive delivers the request or the reply of call ID.
+	// Arrive delivers a client's request to its node, or the node's reply to the client. ID
+	// identifies the call.
 	Arrive
 	// Expire makes call ID of Client time out.
 	Expire
@@ -53,14 +56,16 @@ const (
 	Lose
 )
 
-// These flags make up the ID of a Crash or FailSync.
+// These flags describe what a crash or a failed fsync does to the disk. Their sum is stored in the
+// ID field of the Choice.
 const (
-	// Torn means that the first write that is not kept was partly written.
+	// Torn means that the first write that the crash loses was partly written.
 	Torn = 1
 	// SnapshotLost means that the snapshot that was being written in the background is lost.
 	SnapshotLost = 2
 )
 
+// kindNames holds the name under which each kind of scheduling choice appears in traces.
 var kindNames = [...]string{
 	Deliver: "deliver", Drop: "drop", Duplicate: "duplicate", Corrupt: "corrupt", Break: "break",
 	Fire: "fire", Sync: "sync", FailSync: "fail-sync", Crash: "crash", Restart: "restart",
@@ -89,8 +94,8 @@ func (k *Kind) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Choice is one thing that can happen next in a world, such as the delivery of a packet. It is
-// small and comparable, because schedulers keep many of them.
+// Choice is one thing that can happen next in the simulated system, such as the delivery of a
+// packet. It is small and comparable, because schedulers keep many of them.
 type Choice struct {
 	// Kind says what happens, and which of the other fields are used.
 	Kind Kind `json:"kind"`
@@ -98,7 +103,8 @@ type Choice struct {
 	Node protocols.NodeID `json:"node,omitzero"`
 	// Peer is the receiver on a link.
 	Peer protocols.NodeID `json:"peer,omitzero"`
-	// Keep is the number of writes or packets that survive a crash or a break.
+	// Keep is the number of unsynced writes that survive a crash, or of packets in flight that
+	// survive a broken connection.
 	Keep uint32 `json:"keep,omitzero"`
 	// Client is the affected client.
 	Client protocols.ClientID `json:"client,omitzero"`
@@ -106,8 +112,8 @@ type Choice struct {
 	ID uint64 `json:"id,omitzero"`
 }
 
-// Step records what happened when one choice or fault was applied. A caller may reuse a Step, whose
-// slices are then overwritten.
+// Step records what happened in one step of a simulation, that is, when one event was delivered or
+// one fault injected. A caller may reuse a Step, whose slices are then overwritten.
 type Step struct {
 	// Number counts the steps of a run from 1. The scheduler sets it.
 	Number uint64
@@ -117,7 +123,8 @@ type Step struct {
 	Choice Choice
 	// Fault is the fault that was injected, or nil.
 	Fault *Fault
-	// Done is true if the choice was enabled. Otherwise nothing has changed.
+	// Done is true if the chosen event was possible and has happened. Otherwise nothing has
+	// changed.
 	Done bool
 	// Node is the node that handled Event, or 0 if no node was involved.
 	Node protocols.NodeID
@@ -143,8 +150,8 @@ type Step struct {
 	Calls []uint64
 	// Syncing is true if an fsync began on Node's disk.
 	Syncing bool
-	// Words describes a step that did not happen in a World: one of a model without nodes, or one of a
-	// client of real nodes. The simulator leaves it empty.
+	// Words describes, in English, a step that the simulator did not make: a step of an abstract
+	// model without nodes, or of a client of real servers. The simulator leaves it empty.
 	Words string
 }
 
@@ -176,8 +183,8 @@ type PendingTimer struct {
 	Set time.Duration
 }
 
-// reset clears everything except Number and Time. It runs before every step, and clearing the
-// fields one by one is several times faster than assigning a zero Step.
+// reset clears the record of a step for reuse, except for its Number and Time. It runs before every
+// step, and clearing the fields one by one is several times faster than assigning a zero Step.
 func (s *Step) reset() {
 	s.Choice, s.Fault, s.Done = Choice{}, nil, false
 	s.Node, s.Clock, s.Event, s.Effects = 0, 0, nil, s.Effects[:0]

@@ -12,14 +12,15 @@ type Client struct {
 	ID protocols.ClientID
 	// Name is the client's name in the scenario.
 	Name string
-	// Side names the group under which the client's availability is reported.
+	// Side names the group of clients, such as those on one side of a partition, under which this
+	// client's availability is reported.
 	Side string
 	// Place is the node at whose location the client runs. A partition between that node and another
 	// also separates the client from the other node. If Place is 0, no partition affects the client.
 	Place protocols.NodeID
 	// Contacts holds the nodes that the client tries, in order.
 	Contacts []protocols.NodeID
-	// Timeout is how long the client waits for each contact.
+	// Timeout is how long the client waits for a reply from each node that it tries.
 	Timeout time.Duration
 	// Script holds the client's operations.
 	Script []Operation
@@ -27,15 +28,16 @@ type Client struct {
 	Next int
 	// Open is true while Script[Next-1] is in flight.
 	Open bool
-	// Attempt counts the contacts that have been tried for the open operation.
+	// Attempt counts the nodes that have been tried for the operation in flight.
 	Attempt int
-	// Call is the ID of the latest call.
+	// Call is the ID of the client's latest request to a node.
 	Call uint64
-	// Unknown is true if an earlier attempt of the open operation may have been executed.
+	// Unknown is true if an earlier attempt of the operation in flight may have been executed.
 	Unknown bool
 }
 
-// Operation is one entry of a client's script.
+// Operation is one entry in the list of operations that a simulated client performs: a command and
+// the time at which to send it.
 type Operation struct {
 	// Number counts the operations of all clients in the run, from 1.
 	Number int
@@ -46,7 +48,7 @@ type Operation struct {
 	Command protocols.Command
 }
 
-// Call is one attempt of an operation: a request to one node, and its reply.
+// Call is one attempt of a client's operation: a request to one node, and its reply.
 type Call struct {
 	// ID identifies the call in the run.
 	ID uint64
@@ -83,7 +85,8 @@ const (
 	Info Outcome = "info"
 )
 
-// These are the reasons for a failed call that are not refusals by the protocol.
+// These are the reasons why a client's request can fail without the protocol refusing it: the node
+// has crashed, or no reply came in time.
 const (
 	Crashed  = "crashed"
 	TimedOut = "timeout"

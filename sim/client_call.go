@@ -20,8 +20,8 @@ func (w *World) invoke(id protocols.ClientID, step *Step) {
 	step.Client.Invoked = true
 }
 
-// sendRequest sends the client's open operation to its next contact. A retry carries the same
-// request number, so that the nodes can recognize it.
+// sendRequest sends the client's current operation to the next of the nodes that it tries in turn.
+// A retry carries the same request number, so that the nodes can recognize it.
 func (w *World) sendRequest(client *Client, step *Step) {
 	operation := client.Script[client.Next-1]
 	node := client.Contacts[client.Attempt%len(client.Contacts)]
@@ -35,7 +35,8 @@ func (w *World) sendRequest(client *Client, step *Step) {
 	step.Client = ClientStep{Client: client.ID, Operation: operation.Number, Node: node, Command: operation.Command}
 }
 
-// arrive delivers a call's request to its node, or its reply to the client.
+// arrive delivers a client's request to its node, or the node's reply to the client, whichever is
+// in flight for the call with the given ID. A partition between them loses it instead.
 func (w *World) arrive(id uint64, step *Step) {
 	at := w.callIndex(id)
 	if at < 0 || (w.Calls[at].Waiting && !w.Calls[at].Answered) {
@@ -76,8 +77,8 @@ func (w *World) arrive(id uint64, step *Step) {
 	w.handle(machine, event, step)
 }
 
-// lose drops a request or an answer in transit. The client is not notified and waits until
-// its timeout.
+// lose drops a client's request, or the reply to it, in transit. The client is not notified and
+// waits until its timeout.
 func (w *World) lose(id uint64, step *Step) {
 	if at := w.callIndex(id); at >= 0 && (w.Calls[at].Answered || !w.Calls[at].Waiting) {
 		w.Calls = slices.Delete(w.Calls, at, at+1)
@@ -85,8 +86,8 @@ func (w *World) lose(id uint64, step *Step) {
 	}
 }
 
-// receiver returns the node to which a call is in flight, or 0 if the call has been answered or has
-// ended.
+// receiver returns the node to which the client request with the given call ID was sent, or 0 if
+// the request has been answered or has ended.
 func (w *World) receiver(id uint64) protocols.NodeID {
 	if at := w.callIndex(id); at >= 0 && !w.Calls[at].Answered {
 		return w.Calls[at].Node
@@ -94,7 +95,8 @@ func (w *World) receiver(id uint64) protocols.NodeID {
 	return 0
 }
 
-// callIndex returns the index of a call in Calls, or -1 if the call has ended.
+// callIndex returns the index in w.Calls of the client request with the given ID, or -1 if that
+// request is no longer pending.
 func (w *World) callIndex(id uint64) int {
 	for i := range w.Calls {
 		if w.Calls[i].ID == id {
@@ -104,8 +106,9 @@ func (w *World) callIndex(id uint64) int {
 	return -1
 }
 
-// reaches reports whether a message can pass between a node and the location of a client, in the
-// given direction. The location 0 is unaffected by partitions.
+// reaches reports whether a message can pass between a client and a node, in the given direction.
+// The client is represented by the ID of the node at whose location it runs, or by 0 if no
+// partition affects it.
 func (w *World) reaches(from, to protocols.NodeID) bool {
 	return from == to || from == 0 || to == 0 || w.Network.Reachable(from, to)
 }
@@ -121,8 +124,9 @@ func (w *World) reply(node protocols.NodeID, e protocols.Reply, step *Step) {
 	}
 }
 
-// deliverReply passes a reply to its client. A reply to any but the latest call is ignored, because
-// the client has closed that connection.
+// deliverReply passes a node's reply to its client, which ends the operation or, after a refusal,
+// retries it. A reply to any but the client's latest attempt is ignored, because the client has
+// closed that connection.
 func (w *World) deliverReply(client *Client, call Call, step *Step) {
 	if !client.Open || client.Call != call.ID {
 		return
@@ -136,7 +140,8 @@ func (w *World) deliverReply(client *Client, call Call, step *Step) {
 	w.retry(client, call.Refusal, step)
 }
 
-// expire makes a client's call time out.
+// expire makes a client's request time out. The client then tries its next node, or gives up
+// without knowing the outcome.
 func (w *World) expire(c Choice, step *Step) {
 	client := w.client(c.Client)
 	if !client.Open || client.Call != c.ID {
@@ -150,8 +155,9 @@ func (w *World) expire(c Choice, step *Step) {
 	w.retry(client, TimedOut, step)
 }
 
-// retry sends the operation to the client's next contact, or ends it if none is left. The outcome
-// is Fail only if every attempt definitely failed.
+// retry sends the client's current operation to the next node on the client's list, or ends the
+// operation if none is left. The outcome is then Fail if every attempt definitely failed, and
+// unknown otherwise.
 func (w *World) retry(client *Client, reason string, step *Step) {
 	if client.Attempt < len(client.Contacts) {
 		w.sendRequest(client, step)
@@ -165,6 +171,7 @@ func (w *World) retry(client *Client, reason string, step *Step) {
 	step.Client.Reason = reason
 }
 
+// finish ends the client's current operation with the given outcome, and records that in step.
 func (w *World) finish(client *Client, outcome Outcome, step *Step) {
 	operation := client.Script[client.Next-1]
 	client.Open = false
@@ -174,7 +181,7 @@ func (w *World) finish(client *Client, outcome Outcome, step *Step) {
 	}
 }
 
-// contact returns the node to which the client sent its latest call.
+// contact returns the node to which the client sent its latest request.
 func (w *World) contact(client *Client) protocols.NodeID {
 	return client.Contacts[(client.Attempt-1)%len(client.Contacts)]
 }

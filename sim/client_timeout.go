@@ -2,9 +2,10 @@ package sim
 
 import "time"
 
-// clientTimeout tracks the timeout of a client's latest call. Most calls are answered long before
-// they time out, so to keep the event queue short, it holds only one timeout for each client. When
-// that one is due and belongs to an earlier call, the latest call's timeout is queued in its place.
+// clientTimeout tracks the timeout of a client's latest request. Most requests are answered long
+// before they time out, so to keep the event queue short, the queue holds only one timeout for each
+// client. When that timeout is due and belongs to an earlier request, the latest request's timeout
+// is queued in its place.
 type clientTimeout struct {
 	last scheduledChoice
 	// queued is the ID of the call whose timeout is in the queue, or 0. at is when that timeout is
@@ -32,8 +33,8 @@ func (s *Simulator) queueTimeout(p *clientTimeout) {
 	s.queue.push(p.last)
 }
 
-// timeoutIsStale reports whether an Expire belongs to an earlier call than the client's latest. If
-// so, it queues the latest call's timeout.
+// timeoutIsStale reports whether c, a client timeout that has become due, belongs to an earlier
+// request than the client's latest. If so, it queues the latest request's timeout in its place.
 func (s *Simulator) timeoutIsStale(c Choice) bool {
 	p := &s.timeouts[c.Client-1]
 	over := c.ID != p.last.choice.ID

@@ -14,9 +14,11 @@ type Clock struct {
 	Drift int64
 }
 
+// million is the denominator of a clock's drift, which is given in parts per million.
 const million = 1_000_000
 
-// Read returns what the clock shows at the simulated time now, which must not be before Base.
+// Read returns what the node's clock shows at the simulated time now. That time must not precede
+// the clock's last jump or change of drift.
 func (c Clock) Read(now time.Duration) time.Duration {
 	return c.Reading + c.AdvanceIn(now-c.Base)
 }
@@ -30,8 +32,9 @@ func (c Clock) TimeToAdvance(d time.Duration) time.Duration {
 	return (d/rate)*million + ((d%rate)*million+rate-1)/rate
 }
 
-// AdvanceIn returns how far the clock advances during the span d of simulated time. The product is
-// split so that it does not overflow within a century.
+// AdvanceIn returns how far the node's clock advances, given its drift, while the simulated time
+// advances by d. The multiplication is done in two parts, so that it does not overflow within a
+// century.
 func (c Clock) AdvanceIn(d time.Duration) time.Duration {
 	return d + (d/million)*time.Duration(c.Drift) + (d%million)*time.Duration(c.Drift)/million
 }
@@ -42,7 +45,8 @@ func (c *Clock) Jump(now, by time.Duration) {
 	c.Base, c.Reading = now, c.Read(now)+by
 }
 
-// SetDrift changes Drift from the time now on.
+// SetDrift makes the clock run fast or slow from the simulated time now on. The drift is in parts
+// per million, and negative for a slow clock.
 func (c *Clock) SetDrift(now time.Duration, drift int64) {
 	c.Base, c.Reading = now, c.Read(now)
 	c.Drift = drift

@@ -15,7 +15,7 @@ type Disk struct {
 	// Syncing is the number of entries of Pending that the fsync in progress covers. It is 0 if there
 	// is no such fsync.
 	Syncing int
-	// Saving is the redundant snapshot that is being written in the background, or nil.
+	// Saving is the snapshot that is being written in the background, or nil.
 	Saving protocols.Write
 	// Full makes every fsync fail (ENOSPC). A failed fsync stops the node, because the content of the
 	// disk is then unknown.
@@ -36,8 +36,8 @@ func (d *Disk) StartSync() bool {
 	return true
 }
 
-// CompleteSync ends the fsync in progress, and returns the mark of the last Persist that is now
-// durable.
+// CompleteSync ends the fsync in progress and makes its writes durable. It returns the sequence
+// number that the node gave the last batch of those writes.
 func (d *Disk) CompleteSync() uint64 {
 	mark := d.Pending[d.Syncing-1].Mark
 	for _, persist := range d.Pending[:d.Syncing] {
@@ -50,8 +50,8 @@ func (d *Disk) CompleteSync() uint64 {
 	return mark
 }
 
-// apply makes one write durable. A redundant snapshot is only started, and is completed before the
-// next snapshot.
+// apply makes one write durable. The exception is a snapshot that may be written in the background:
+// it is only started, and is completed before the next snapshot.
 func (d *Disk) apply(write protocols.Write) {
 	save, saves := write.(protocols.SaveSnapshot)
 	if saves && d.Saving != nil {
@@ -65,8 +65,8 @@ func (d *Disk) apply(write protocols.Write) {
 	}
 }
 
-// SavesSnapshot reports whether a redundant snapshot would be in progress after the first keep
-// unsynced writes have reached the disk.
+// SavesSnapshot reports whether a snapshot would be being written in the background once the given
+// number of unsynced writes has reached the disk. A crash at that point could lose the snapshot.
 func (d *Disk) SavesSnapshot(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {
@@ -80,7 +80,8 @@ func (d *Disk) SavesSnapshot(keep int) bool {
 	return saving
 }
 
-// Unsynced returns the number of writes that a crash may lose, not counting Saving.
+// Unsynced returns the number of writes that a crash may lose, not counting a snapshot that is
+// being written in the background.
 func (d *Disk) Unsynced() int {
 	n := 0
 	for _, persist := range d.Pending {
@@ -98,8 +99,9 @@ func (d *Disk) WritesInSync() int {
 	return n
 }
 
-// Crash makes the first keep unsynced writes durable and loses the rest. A redundant snapshot that
-// is in progress at that point is completed if saved is true, and lost otherwise.
+// Crash simulates a crash on the disk. The argument keep is the number of unsynced writes, oldest
+// first, that become durable; the rest are lost. A snapshot that is being written in the background
+// is completed if saved is true, and lost otherwise.
 func (d *Disk) Crash(keep int, saved bool) {
 	for _, persist := range d.Pending {
 		for _, write := range persist.Writes {
@@ -116,8 +118,9 @@ func (d *Disk) Crash(keep int, saved bool) {
 	d.Pending, d.Syncing, d.Saving, d.Failing = nil, 0, nil, false
 }
 
-// AfterCrash returns a copy of what Durable would be after Crash(0, saved). It does not change the
-// disk.
+// AfterCrash returns a copy of what the disk would hold after a crash that loses all unsynced
+// writes. A snapshot that is being written in the background is included if saved is true. The disk
+// itself is not changed.
 func (d *Disk) AfterCrash(saved bool) protocols.Disk {
 	left := Disk{Durable: d.Copy(), Saving: d.Saving}
 	left.Crash(0, saved)
@@ -141,8 +144,9 @@ func (d *Disk) CorruptRecord(position uint64) uint64 {
 	return index
 }
 
-// CorruptMeta makes the durable metadata unreadable, and gives the disk a new serial. It reports
-// false if there is no readable metadata.
+// CorruptMeta makes the durable metadata record unreadable. It also increments the disk's serial
+// number, which tells the protocol that the node has forgotten its promises. It reports false if
+// there is no readable metadata.
 func (d *Disk) CorruptMeta() bool {
 	rots := d.Durable.Meta != nil && !d.Durable.MetaDamaged
 	if rots {
@@ -160,25 +164,25 @@ func (d *Disk) CorruptSnapshot() bool {
 	return rots
 }
 
-// Replace replaces the disk with a copy of earlier contents. The copy gets a new serial, as
-// it would in reality from the node's peers, which know of a later incarnation
-// (network/tcp/founding.go). A copy indistinguishable from the disk is outside the model:
-// no protocol could be safe with it.
+// Replace replaces the disk's contents with an earlier copy, as when an operator restores an old
+// backup. It increments the disk's serial number, which tells the protocol that the node may have
+// forgotten its promises. In reality the node would learn that from its peers. A rollback that
+// nobody can detect is not modeled, because no protocol could be safe with it.
 func (d *Disk) Replace(earlier protocols.Disk) {
 	serial := d.Durable.Serial + 1
 	d.Durable = (&Disk{Durable: earlier}).Copy()
 	d.Durable.Serial = serial
 }
 
-// Copy returns a copy of Durable that shares no slice with the disk.
+// Copy returns a copy of the disk's synced contents that shares no slice with the disk.
 func (d *Disk) Copy() protocols.Disk {
 	durable := d.Durable
 	durable.Log, durable.Damaged = slices.Clone(durable.Log), slices.Clone(durable.Damaged)
 	return durable
 }
 
-// Image returns a copy of Durable as a restarting node reads it, with nil in place of damaged
-// records.
+// Image returns a copy of the disk's synced contents as a restarting node reads them, with nil in
+// place of damaged records.
 func (d *Disk) Image() protocols.Disk {
 	image := d.Copy()
 	for _, index := range image.Damaged {

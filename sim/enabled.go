@@ -5,10 +5,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choices returns all enabled choices, each once, in an order that depends only on the state:
-// links, connections, nodes, clients, calls. A Break is listed with the lower node first. The list
-// includes every possible fault, so it is long if many packets are in flight or many writes are
-// unsynced; the caller decides which faults to allow.
+// Choices returns every event that can happen next, each once, in an order that depends only on the
+// state: those of links, connections, nodes, clients and client requests. The breaking of a
+// connection is listed with the lower node ID first. The list includes every possible fault, so it
+// is long if many packets are in flight or many writes are unsynced; the caller decides which
+// faults to allow.
 func (w *World) Choices() []Choice {
 	var choices []Choice
 	for i := range w.Network.Links {
@@ -38,7 +39,8 @@ func (w *World) Choices() []Choice {
 	return choices
 }
 
-// addPackets appends the enabled choices for the packets of one link.
+// addPackets appends to choices everything that can happen next to the packets in flight on one
+// link: delivery, loss, duplication and corruption.
 func (w *World) addPackets(choices []Choice, link *network.Link) []Choice {
 	receiver := w.machine(link.To)
 	datagram := link.Kind == protocols.Datagram
@@ -66,7 +68,8 @@ func (c Choice) withKind(kind Kind) Choice {
 	return c
 }
 
-// addBreaks appends a Break between two nodes for every combination of surviving messages.
+// addBreaks appends to choices every way in which the connection between nodes a and b can break:
+// one for each combination of how many messages in flight still arrive in each direction.
 func (w *World) addBreaks(choices []Choice, a, b protocols.NodeID) []Choice {
 	for there := range w.Network.InFlight(a, b) + 1 {
 		for back := range w.Network.InFlight(b, a) + 1 {
@@ -76,8 +79,8 @@ func (w *World) addBreaks(choices []Choice, a, b protocols.NodeID) []Choice {
 	return choices
 }
 
-// addChoices appends the enabled choices that involve only this node: timers, fsyncs, pauses,
-// crashes and a restart.
+// addChoices appends to choices the events that can happen next and involve only this node: timers,
+// fsyncs, pauses, crashes and a restart.
 func (c *Machine) addChoices(choices []Choice) []Choice {
 	if !c.Up {
 		return append(choices, Choice{Kind: Restart, Node: c.ID})
@@ -99,8 +102,8 @@ func (c *Machine) addChoices(choices []Choice) []Choice {
 	return c.addCrashes(choices, Crash)
 }
 
-// addCrashes appends a choice of the given kind, Crash or FailSync, for every possible content of
-// the disk afterwards.
+// addCrashes appends to choices one crash of this node, or one failed fsync if kind says so, for
+// every possible content of the disk afterwards.
 func (c *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 	for keep := range c.Disk.Unsynced() + 1 {
 		for id := range uint64(Torn + SnapshotLost + 1) {
@@ -112,7 +115,8 @@ func (c *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 	return choices
 }
 
-// canStop reports whether a Crash or FailSync is enabled.
+// canStop reports whether the crash or failed fsync that choice describes is possible now. The node
+// must be up, and the writes that choice keeps, tears or loses must exist on its disk.
 func (c *Machine) canStop(choice Choice) bool {
 	keep, unsynced := uint64(choice.Keep), uint64(c.Disk.Unsynced())
 	return c.Up && keep <= unsynced && choice.ID <= Torn+SnapshotLost &&
@@ -121,8 +125,8 @@ func (c *Machine) canStop(choice Choice) bool {
 		(choice.Kind == Crash || !c.Paused && c.Disk.Syncing > 0)
 }
 
-// addChoices appends the client's enabled choice, which is a timeout or the start of its next
-// operation.
+// addChoices appends to choices what can happen next to the client: its request in flight times out
+// or, if it has none, it starts its next operation.
 func (c *Client) addChoices(choices []Choice) []Choice {
 	switch {
 	case c.Open:
@@ -133,8 +137,9 @@ func (c *Client) addChoices(choices []Choice) []Choice {
 	return choices
 }
 
-// canArrive reports whether Arrive is enabled for a call. It is also enabled if a partition is in
-// the way; the step then loses the request or the reply.
+// canArrive reports whether a client's request, or the reply to it, is in flight and can be
+// delivered now. A request to a paused node cannot. A partition does not prevent the delivery step,
+// but makes it lose the request or the reply.
 func (w *World) canArrive(call *Call) bool {
 	if call.Answered {
 		return true

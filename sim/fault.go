@@ -16,7 +16,7 @@ type Fault struct {
 	Kind FaultKind `json:"kind"`
 	// Node is the affected node.
 	Node protocols.NodeID `json:"node,omitzero"`
-	// Peer is the node with which Node exchanges disks.
+	// Peer is the second node, if the fault swaps the disks of two nodes.
 	Peer protocols.NodeID `json:"peer,omitzero"`
 	// Pairs holds the affected links. For HealLinks and SetLinks, nil means all links.
 	Pairs []network.Pair `json:"pairs,omitempty"`
@@ -125,8 +125,8 @@ const (
 	EditConfig FaultKind = "edit"
 )
 
-// FaultTraits says how code outside the simulator treats a kind of fault, so that such code needs no
-// list of the kinds.
+// FaultTraits holds the properties of a kind of fault, such as whether it affects links or loses
+// data. Code outside the simulator consults them, and so needs no list of the kinds.
 type FaultTraits struct {
 	// Class is the name under which scenarios and reports count the fault, such as "disk".
 	Class string
@@ -142,7 +142,8 @@ type FaultTraits struct {
 	IsManual bool
 }
 
-// faultTraits has an entry for every kind of fault.
+// faultTraits gives the properties of every kind of fault, such as whether it affects links or
+// loses data.
 var faultTraits = map[FaultKind]FaultTraits{
 	CutLinks:        {Class: "partition", IsOnLinks: true, IsManual: true},
 	HealLinks:       {Class: "partition", IsOnLinks: true, IsManual: true},
@@ -168,14 +169,16 @@ var faultTraits = map[FaultKind]FaultTraits{
 	EditConfig:      {Class: "edit"},
 }
 
-// Traits returns the traits of a kind of fault, which are all zero for an unknown kind.
+// Traits returns the properties of a kind of fault, such as whether it affects links or loses data.
+// They are all zero for an unknown kind.
 func (k FaultKind) Traits() FaultTraits { return faultTraits[k] }
 
-// Starts reports whether a fault with the trait IsInterval starts its interval rather than ends it.
+// Starts reports whether f begins a lasting condition, such as a slow node or a full disk, rather
+// than ends it. It is meaningful only for kinds of fault that are switched on and off.
 func (f *Fault) Starts() bool { return f.On || f.By > 0 }
 
-// injectFault applies the part of a fault that changes the world's state. The Simulator handles the
-// part that affects scheduling.
+// injectFault applies the part of a fault that changes the state of the network, the disks, the
+// clocks or the configurations. The Simulator handles the part that affects the timing of events.
 func (w *World) injectFault(f *Fault, step *Step) {
 	step.reset()
 	step.Choice, step.Fault, step.Done = Choice{}, f, true
@@ -267,7 +270,9 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 	return s.auditor.failure
 }
 
-// injectFault applies a fault that has no corresponding Choice.
+// injectFault applies a fault other than a crash, restart, pause, resume or broken connection,
+// which are handled like scheduled events. It adjusts the timing of future events, changes the
+// simulated state, and shows the fault to the observers as a step.
 func (s *Simulator) injectFault(f Fault) {
 	switch f.Kind {
 	case CrashAtSync:
@@ -294,6 +299,8 @@ func (s *Simulator) injectFault(f Fault) {
 	}
 }
 
+// setLinks gives the listed links, or all links if pairs is nil, new network conditions such as
+// delay and loss.
 func (s *Simulator) setLinks(pairs []network.Pair, c network.Conditions) {
 	for i := range s.links {
 		pair := network.Pair{From: protocols.NodeID(i/len(s.nodes) + 1), To: protocols.NodeID(i%len(s.nodes) + 1)}
@@ -304,14 +311,15 @@ func (s *Simulator) setLinks(pairs []network.Pair, c network.Conditions) {
 	}
 }
 
-// Conditions returns the current conditions of the link from one node to another.
+// Conditions returns the current delay, loss and other properties of the link from one node to
+// another.
 func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node. The first keep unsynced writes reach the disk. If keep is negative or too
-// large, all of them do, and so does a snapshot in progress. If that snapshot is the only write and
-// keep is 0, it is lost.
+// crash stops a node. The argument keep is the number of unsynced writes that still reach the disk.
+// If it is negative or too large, all of them do, and so does a snapshot that is being written in
+// the background. If that snapshot is the only write and keep is 0, it is lost.
 func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	disk := &s.World.machine(node).Disk
 	unsynced := disk.Unsynced()
@@ -330,8 +338,8 @@ func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	s.choose(c)
 }
 
-// drawSnapshotLoss decides at random whether a crash loses the snapshot in progress, if there is
-// one, and returns the choice with that flag.
+// drawSnapshotLoss decides at random whether the crash c loses a snapshot that is being written in
+// the background, if there is one. It returns c with the decision recorded in it.
 func (s *Simulator) drawSnapshotLoss(c Choice) Choice {
 	if s.World.machine(c.Node).Disk.SavesSnapshot(int(c.Keep)) {
 		c.ID += SnapshotLost * network.Below(&s.nodes[c.Node-1].disk, 2)
@@ -349,9 +357,9 @@ func (s *Simulator) requeueDeferred(node protocols.NodeID) {
 	host.deferred = nil
 }
 
-// triggerCrashAtSync crashes a node if a CrashAtSync fault is waiting for the fsync that c
-// completes, and reports whether it did. The crash comes just before the fsync completes, or just
-// after and before the node is told.
+// triggerCrashAtSync is called when the fsync c is about to complete. If a crash was scheduled for
+// that fsync, it crashes the node and returns true. The crash comes just before the fsync
+// completes, or just after and before the node is told.
 func (s *Simulator) triggerCrashAtSync(c Choice) bool {
 	machine, host := s.World.machine(c.Node), &s.nodes[c.Node-1]
 	if len(host.pendingCrashes) == 0 || !machine.Up || machine.Disk.Syncing == 0 {
@@ -377,8 +385,9 @@ func (s *Simulator) triggerCrashAtSync(c Choice) bool {
 	return true
 }
 
-// syncOutcome turns the completion of an fsync into a FailSync if the disk is full or failing. A
-// random prefix of the writes then reaches the disk.
+// syncOutcome returns c, the completion of an fsync, unchanged if the disk is healthy. If the disk
+// is full or failing, it returns a failed fsync instead, in which a random prefix of the writes
+// reaches the disk.
 func (s *Simulator) syncOutcome(c Choice) Choice {
 	machine := s.World.machine(c.Node)
 	if !machine.Up || machine.Disk.Syncing == 0 || !(machine.Disk.Full || machine.Disk.Failing) {

@@ -29,8 +29,9 @@ func (s *Simulator) cutPower(node protocols.NodeID) {
 	s.cuttingPower = false
 }
 
-// detectHalfOpen schedules the discovery of the half-open connections on which the last step sent a
-// message.
+// detectHalfOpen checks whether the last step sent a message on a connection that a power loss has
+// left half open. If so, it schedules the moment at which the surviving node learns that the
+// connection is broken.
 func (s *Simulator) detectHalfOpen() {
 	for _, effect := range s.step.Effects {
 		if send, is := effect.(protocols.Send); is {
@@ -49,8 +50,9 @@ const (
 	probedAlive            // It sent to a machine that has restarted, which replies with a reset.
 )
 
-// revealPowerLoss schedules the marker on the link from a node that lost power to its peer, after
-// one of the two has sent a message to the other.
+// revealPowerLoss schedules the moment at which a peer learns that a node lost power and their
+// connection is broken. It is called when one of the two sends a message to the other. The first
+// argument is the node that lost power, and the second its peer.
 func (s *Simulator) revealPowerLoss(from, to protocols.NodeID) {
 	l, back := s.link(from, to), s.link(to, from)
 	if l.powerLossMarker == 0 {
@@ -77,9 +79,9 @@ func (s *Simulator) revealPowerLoss(from, to protocols.NodeID) {
 	}
 }
 
-// delayCrashNotice keeps the marker that reports a node's crash from crossing a partition, and
-// reports whether it delayed the marker. The peer then learns of the crash when the link heals or
-// its own timeout expires.
+// delayCrashNotice keeps the notification of a node's crash from reaching a peer across a
+// partition. It reports whether next is such a notification and has been delayed. The peer then
+// learns of the crash when the link heals or its own timeout expires.
 func (s *Simulator) delayCrashNotice(next *scheduledChoice) bool {
 	c := next.choice
 	l := s.link(c.Node, c.Peer)

@@ -8,9 +8,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choose makes a choice at once, ahead of its scheduled time, and reports whether it was enabled.
-// The scheduled occurrence of the same event then has no effect. If a node panics or is not
-// deterministic, the error is a *Failure.
+// Choose makes the event c happen at once, ahead of its scheduled time, and reports whether that
+// was possible. The scheduled occurrence of the same event then has no effect. If a node panics or
+// is not deterministic, the error is a *Failure.
 func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	defer s.recoverPanic(&err)
 	if !s.World.Valid(c) {
@@ -24,8 +24,8 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	return s.step.Done, s.auditor.failure
 }
 
-// Submit gives an idle client an operation that is not in its script, to be started now. It panics
-// if the client is busy.
+// Submit makes an idle client start an extra operation now, besides those planned for it. The
+// client tries the nodes in contacts in order. Submit panics if the client is busy.
 func (s *Simulator) Submit(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	client := s.World.client(id)
 	if client.Open || client.Next < len(client.Script) {
@@ -45,7 +45,8 @@ func (s *Simulator) Hold(pairs []network.Pair) {
 	}
 }
 
-// Release ends a Hold on the given links. Packets that became due in the meantime arrive now.
+// Release lets packets flow again on links on which Hold has been delaying them. Packets that
+// became due in the meantime arrive now.
 func (s *Simulator) Release(pairs []network.Pair) {
 	for _, pair := range pairs {
 		l := s.link(pair.From, pair.To)
@@ -57,10 +58,12 @@ func (s *Simulator) Release(pairs []network.Pair) {
 	}
 }
 
-// Held reports whether a link is under a Hold.
+// Held reports whether all packets on the link between two nodes are being held back, because Hold
+// was called and Release was not.
 func (s *Simulator) Held(from, to protocols.NodeID) bool { return s.link(from, to).held }
 
-// withhold sets a due delivery aside if its link is under a Hold, and reports whether it did.
+// withhold sets aside the delivery of a packet that has become due, if the packets of its link are
+// being held back. It reports whether it did.
 func (s *Simulator) withhold(next *scheduledChoice) bool {
 	if next.choice.Kind != Deliver {
 		return false
@@ -72,8 +75,8 @@ func (s *Simulator) withhold(next *scheduledChoice) bool {
 	return l.held
 }
 
-// Postpone delays a scheduled choice, such as a delivery, a timer or the end of an fsync, by a
-// positive duration. It reports whether the choice was scheduled. On a stream, the later packets
+// Postpone delays a scheduled event, such as a delivery, a timer or the end of an fsync, by a
+// positive duration. It reports whether the event was scheduled. On a TCP-like link, later packets
 // wait for a postponed one.
 func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
 	if c.Kind == Sync && s.World.Valid(c) {

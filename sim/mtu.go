@@ -16,7 +16,9 @@ func (s *Simulator) oversized(from, to protocols.NodeID, packet *network.Packet)
 	return mtu > 0 && !packet.Break && s.size(PacketRef{From: from, To: to, ID: packet.ID}) > mtu
 }
 
-// applyMTU reports whether a delivery that is due is prevented by the link's MTU.
+// applyMTU reports whether the delivery c must not happen because a message exceeds the link's MTU.
+// It drops such a datagram. On a TCP-like link the message blocks the connection, which is
+// scheduled to break after a timeout.
 func (s *Simulator) applyMTU(c Choice) bool {
 	l := s.link(c.Node, c.Peer)
 	if l.conditions.MTU == 0 {
@@ -51,8 +53,8 @@ func (s *Simulator) applyMTU(c Choice) bool {
 	return at == 0
 }
 
-// blockedTooLong reports whether a due Break is the timeout of an oversized message that still
-// blocks its connection.
+// blockedTooLong reports whether next, the scheduled breaking of a connection, is the timeout for a
+// message that exceeds the MTU and still blocks that connection.
 func (s *Simulator) blockedTooLong(next *scheduledChoice) bool {
 	c := next.choice
 	l, inFlight := s.link(c.Node, c.Peer), s.World.Network.Link(c.Node, c.Peer)
@@ -60,8 +62,8 @@ func (s *Simulator) blockedTooLong(next *scheduledChoice) bool {
 	return l.blockedBreak == next.number && waits && inFlight.Breaks == 0 && s.oversized(c.Node, c.Peer, &inFlight.Queue[0])
 }
 
-// retransmit schedules another delivery of the oversized message that blocks a stream, after the
-// link's conditions have changed.
+// retransmit schedules another attempt to deliver a message that has blocked a connection by
+// exceeding the MTU. It is called after the link's conditions have changed.
 func (s *Simulator) retransmit(from, to protocols.NodeID) {
 	l := s.link(from, to)
 	if _, waits := s.World.Network.Link(from, to).Index(l.blocked); waits {

@@ -2,7 +2,8 @@ package sim
 
 import "time"
 
-// scheduledChoice is an entry of the event queue: a choice and the time at which it is due.
+// scheduledChoice is an entry of the simulator's event queue: an event, such as a packet's
+// delivery, and the time at which it is due.
 type scheduledChoice struct {
 	at     time.Duration
 	number uint64 // number breaks ties in the order of scheduling.
@@ -13,10 +14,13 @@ type scheduledChoice struct {
 // because it is the simulator's hottest data structure, and container/heap allocates on every push.
 type queue []scheduledChoice
 
+// before reports whether d is due before other. Of two entries with the same time, the one
+// scheduled first comes first.
 func (d *scheduledChoice) before(other *scheduledChoice) bool {
 	return d.at < other.at || (d.at == other.at && d.number < other.number)
 }
 
+// push adds an entry to the event queue.
 func (q *queue) push(d scheduledChoice) {
 	*q = append(*q, d)
 	items := *q

@@ -19,7 +19,7 @@ func Stream(seed uint64, name string, index uint64) Random {
 	return Random{State: mix(seed+golden) ^ mix(hash+golden*(index+1))}
 }
 
-// golden is 2^64 divided by the golden ratio, made odd.
+// golden is the increment of the SplitMix64 generator: 2^64 divided by the golden ratio, made odd.
 const golden = 0x9e3779b97f4a7c15
 
 // Uint64 returns the next number, uniform over all 64 bits.
@@ -28,6 +28,7 @@ func (r *Random) Uint64() uint64 {
 	return mix(r.State)
 }
 
+// mix scrambles the bits of z. It is the output function of SplitMix64.
 func mix(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

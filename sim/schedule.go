@@ -8,13 +8,15 @@ import (
 	"quorumlab/protocols"
 )
 
+// schedule puts the event c into the event queue, due at the given simulated time.
 func (s *Simulator) schedule(at time.Duration, c Choice) {
 	s.scheduled++
 	s.queue.push(scheduledChoice{at: at, number: s.scheduled, choice: c})
 }
 
-// scheduleConsequences draws a time for each packet, timer, fsync and call that the last step
-// started.
+// scheduleConsequences schedules, at random times, the events that follow from the last step: the
+// arrival of its packets and of client requests and replies, the firing of its timers, and the end
+// of its fsync.
 func (s *Simulator) scheduleConsequences() {
 	step := &s.step
 	if s.halfOpen > 0 {
@@ -97,8 +99,8 @@ func (s *Simulator) scheduleFlight(f PacketRef) {
 	s.schedule(at, choice)
 }
 
-// scheduleDuplicate schedules the delivery of the copy of packet of. A copy is never lost or
-// duplicated again.
+// scheduleDuplicate schedules the delivery of f, a duplicate of the packet whose ID is the second
+// argument. A duplicate is never lost or duplicated again.
 func (s *Simulator) scheduleDuplicate(f PacketRef, of uint64) {
 	l := s.link(f.From, f.To)
 	at := slices.IndexFunc(l.duplicates, func(d duplicate) bool { return d.of == of })
@@ -137,6 +139,8 @@ func (s *Simulator) scheduleTimer(t *PendingTimer) {
 	s.schedule(s.World.Now+clock.TimeToAdvance(wait), Choice{Kind: Fire, Node: t.Node, ID: t.ID})
 }
 
+// scheduleSync schedules the completion of the fsync that a node has just begun, after a random
+// disk latency.
 func (s *Simulator) scheduleSync(node protocols.NodeID) {
 	host := &s.nodes[node-1]
 	at := s.World.Now + host.latency.Draw(&host.disk) + host.diskSlow
@@ -155,6 +159,8 @@ func (s *Simulator) scheduleClient(c ClientStep) {
 	s.scheduleInvoke(client)
 }
 
+// scheduleInvoke schedules the start of a client's next operation, if it has one, for its planned
+// time or for now if that has passed.
 func (s *Simulator) scheduleInvoke(client *Client) {
 	if client.Next < len(client.Script) {
 		at := max(s.World.Now, client.Script[client.Next].At)
@@ -162,9 +168,9 @@ func (s *Simulator) scheduleInvoke(client *Client) {
 	}
 }
 
-// advanceStream does the bookkeeping after the delivery c on a stream was attempted. A packet that
-// was held behind an earlier one is delivered as soon as it is first in the queue. If a partition
-// held the packet, the stream is scheduled to break after Config.StreamTimeout.
+// advanceStream keeps the packets of a TCP-like link in order after the delivery c was attempted. A
+// packet that had to wait for an earlier one is delivered as soon as it is first in the queue. If a
+// partition prevented the delivery, the connection is scheduled to break after a timeout.
 func (s *Simulator) advanceStream(c Choice) {
 	l := s.link(c.Node, c.Peer)
 	queue := s.World.Network.Link(c.Node, c.Peer).Queue

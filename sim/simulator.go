@@ -9,10 +9,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// Observer is called after every step of a run. It must not change the world, and must not keep the
-// step or its slices, which are reused.
+// Observer is called after every step of a simulation. It must not change the simulated state, and
+// must not keep the step or its slices, which are reused.
 type Observer interface {
-	// Observe receives the world after the step.
+	// Observe receives a step that has just happened, and the state of the simulated system after
+	// it.
 	Observe(w *World, step *Step)
 }
 
@@ -37,8 +38,8 @@ type Config struct {
 	AuditEvery uint64
 }
 
-// Simulator runs a World in simulated time. It gives each enabled choice a random time, and always
-// makes the earliest.
+// Simulator runs a cluster in simulated time. It gives each event that can happen, such as a
+// packet's delivery, a random time, and always executes the earliest.
 type Simulator struct {
 	// World is the current state of the run.
 	World *World
@@ -177,6 +178,8 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 	return false, nil
 }
 
+// callStop calls the function that says whether the run should stop, and returns its result. A
+// panic during the call is not blamed on a node.
 func (s *Simulator) callStop(stop func() bool) bool {
 	s.inCallback = true
 	stopped := stop()
@@ -222,10 +225,10 @@ func (s *Simulator) recoverPanic(err *error) {
 	}
 }
 
-// deferOrDiscard reports whether a due choice must not be made now. It defers the events of a
-// paused or slow node. It discards choices that have become obsolete: the break of a stream that
-// has healed, the timeout of a finished call, and the start of an operation that Choose has already
-// begun.
+// deferOrDiscard reports whether an event that has become due must not happen now. It defers the
+// events of a paused or slow node. It discards events that have become obsolete: the breaking of a
+// connection whose partition has healed, the timeout of a finished request, and the start of an
+// operation that was already begun by hand.
 func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
@@ -256,7 +259,8 @@ func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	return next.choice.Kind == Deliver && s.delayCrashNotice(next)
 }
 
-// handler returns the node that would handle the event of a choice, or 0 if no node would.
+// handler returns the node whose Step method would be called for the event c, or 0 if no node's
+// would.
 func (s *Simulator) handler(c Choice) protocols.NodeID {
 	switch c.Kind {
 	case Deliver:
@@ -269,7 +273,7 @@ func (s *Simulator) handler(c Choice) protocols.NodeID {
 	return 0
 }
 
-// choose applies a choice now, and schedules its consequences.
+// choose makes the event c happen now, and schedules the events that follow from it.
 func (s *Simulator) choose(c Choice) {
 	if c.Kind == Sync {
 		if c.ID != s.nodes[c.Node-1].fsyncs || s.World.machine(c.Node).Disk.Hung || s.triggerCrashAtSync(c) {

@@ -12,14 +12,14 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// Setup is the part of a world that never changes: the nodes and clients, and how nodes are
-// created. Clones of a world share it.
+// Setup is the part of a simulated system that never changes: its nodes and clients, and how nodes
+// are created. All copies of the system's state share it.
 type Setup struct {
 	// Protocol is the protocol that the nodes run.
 	Protocol protocols.Protocol
-	// Tick is every node's Config.Tick.
+	// Tick is the unit in which the protocol's timeouts are given.
 	Tick time.Duration
-	// Parameters is every node's Config.Parameters.
+	// Parameters holds the values of the protocol's parameters, which all nodes share.
 	Parameters map[string]string
 	// Names holds the names of the nodes. Node i is at index i-1.
 	Names []string
@@ -27,7 +27,8 @@ type Setup struct {
 	Members []protocols.NodeID
 	// NewStateMachine creates a node's state machine. It is nil if the protocol replicates nothing.
 	NewStateMachine func() protocols.StateMachine
-	// Wrap, if not nil, is applied to every new node, for example to plant a mutant.
+	// Wrap, if not nil, is applied to every new node, for example to plant a bug for mutation
+	// testing.
 	Wrap func(protocols.Node) protocols.Node
 	// SkipConfigCheck makes nodes accept any edited configuration. See
 	// protocols.Mutant.SkipConfigCheck.
@@ -54,7 +55,8 @@ type State struct {
 	Network network.Network
 	// Clients holds the clients. Client i is at index i-1.
 	Clients []Client
-	// Calls holds the calls that are in flight or waiting at a node.
+	// Calls holds the clients' requests that are in flight or waiting at a node, or whose reply is
+	// in flight.
 	Calls []Call
 	// Timers is the ID of the last timer that was set.
 	Timers uint64
@@ -70,7 +72,8 @@ type Machine struct {
 	Up bool
 	// Paused is true while the node handles no events.
 	Paused bool
-	// Newer is true if the node was started with Edit.Newer.
+	// Newer is true if the node behaves like a newer version of the program, as in a rolling
+	// upgrade.
 	Newer bool
 	// Node is the protocol's state, or nil while the node is down.
 	Node protocols.Node
@@ -84,8 +87,9 @@ type Machine struct {
 	Clock Clock
 }
 
-// World is a State together with the Setup that is needed to step it. The same state and choice
-// always give the same step.
+// World is a whole simulated system of nodes, disks, network and clients: its current State
+// together with its fixed Setup. It is deterministic: the same event in the same state always has
+// the same result.
 type World struct {
 	State
 	setup *Setup
@@ -93,8 +97,8 @@ type World struct {
 	edits map[protocols.NodeID]Edit
 }
 
-// NewWorld returns a world in which every node is down and nothing is in flight. It returns an
-// error if the protocol rejects its parameters.
+// NewWorld returns a simulated system in which every node is down and nothing is in flight. It
+// returns an error if the protocol rejects its parameters.
 func NewWorld(setup *Setup) (*World, error) {
 	kind := setup.Links
 	if kind == "" {
@@ -113,10 +117,12 @@ func NewWorld(setup *Setup) (*World, error) {
 	return w, nil
 }
 
-// Setup returns the world's Setup, which the caller must not change.
+// Setup returns the fixed part of the simulated system, such as its protocol and the names of its
+// nodes. The caller must not change it.
 func (w *World) Setup() *Setup { return w.setup }
 
-// Clone returns a deep copy of the world, which shares only its Setup.
+// Clone returns a deep copy of the simulated system, which shares only the fixed Setup with the
+// original.
 func (w *World) Clone() *World {
 	return &World{State: w.setup.Codec.Clone(w.State).(State), setup: w.setup, edits: w.edits}
 }
@@ -129,12 +135,15 @@ func (s *Setup) Name(id protocols.NodeID) string {
 	return s.Names[id-1]
 }
 
+// machine returns the simulated machine on which the node with the given ID runs.
 func (w *World) machine(id protocols.NodeID) *Machine { return &w.Nodes[id-1] }
 
+// client returns the simulated client with the given ID.
 func (w *World) client(id protocols.ClientID) *Client { return &w.Clients[id-1] }
 
-// NewNode creates a node as at every start, with the given edit to its configuration. It returns an
-// error if a parameter is invalid or the edit changes a fixed setting.
+// NewNode creates a node in its initial state, as happens at every start, with the given changes to
+// its configuration. It returns an error if a parameter is invalid, or if the changes affect a
+// setting on which all nodes must agree.
 func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) {
 	config := protocols.Config{
 		Self: id, Members: slices.Clone(s.Members), Tick: cmp.Or(edit.Tick, s.Tick), Parameters: s.Parameters,
@@ -167,8 +176,8 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 	return node, nil
 }
 
-// Valid reports whether a choice refers only to nodes and clients that exist. A valid choice need
-// not be enabled.
+// Valid reports whether the event c refers only to nodes and clients that exist. A valid event may
+// still be impossible in the current state.
 func (w *World) Valid(c Choice) bool {
 	nodes, clients := protocols.NodeID(len(w.Nodes)), protocols.ClientID(len(w.Clients))
 	switch c.Kind {
@@ -184,8 +193,8 @@ func (w *World) Valid(c Choice) bool {
 	return false
 }
 
-// Apply makes one choice and records the result in step. If the choice is not enabled, nothing
-// changes and step.Done is false.
+// Apply makes the event c happen, such as a packet's delivery or a crash, and records the result in
+// step. If the event is impossible in the current state, nothing changes and step.Done is false.
 func (w *World) Apply(c Choice, step *Step) {
 	step.reset()
 	step.Choice = c

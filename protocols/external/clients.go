@@ -21,7 +21,8 @@ type Request string
 // Describe returns the JSON text of the request.
 func (r Request) Describe() string { return string(r) }
 
-// Answer is the protocols.Result of a Request.
+// Answer is an external program's reply to a client's request, together with that request. Both are
+// bodies of Maelstrom messages.
 type Answer struct {
 	// Request is the body of the request as the program received it, without msg_id.
 	Request string
@@ -66,8 +67,9 @@ func (n *programNode) onRequest(e protocols.Requested, out *protocols.Effects) {
 	n.deliver(m, out)
 }
 
-// fillInOffsets replaces "keys" in a poll or commit_offsets by the client's current offsets. It
-// returns other requests unchanged.
+// fillInOffsets completes a request of Maelstrom's Kafka workload: in a poll or commit_offsets, it
+// replaces the field "keys" by the client's current offsets for those keys. It returns other
+// requests unchanged.
 func (n *programNode) fillInOffsets(client protocols.ClientID, body string) string {
 	request := maelstrom.ParseHeader(body)
 	if request.Keys == nil || request.Type != "poll" && request.Type != "commit_offsets" {
@@ -110,8 +112,8 @@ func (n *programNode) onClientMessage(client protocols.ClientID, body string, ou
 	out.Reply(client, open.Number, Answer{Request: open.Body, Body: body})
 }
 
-// onHandshakeReply advances the phase when the program replies to init or topology, and halts the
-// program if the reply is malformed.
+// onHandshakeReply handles the program's reply to Maelstrom's startup message init or topology. It
+// moves on to the next stage of the startup, or halts the program if the reply is malformed.
 func (n *programNode) onHandshakeReply(reply maelstrom.Header, body string, out *protocols.Effects) {
 	requestType, next := "init", ready
 	switch {
@@ -129,8 +131,8 @@ func (n *programNode) onHandshakeReply(reply maelstrom.Header, body string, out 
 	n.Phase = next
 }
 
-// advanceOffsets moves a client's offsets past the messages in the reply to a poll. It skips
-// malformed entries, which the workload's checker reports.
+// advanceOffsets moves a client's consumer offsets past the messages in the reply to a poll, in
+// Maelstrom's Kafka workload. It skips malformed entries, which the workload's checker reports.
 func (n *programNode) advanceOffsets(client protocols.ClientID, body string) {
 	var reply struct {
 		Msgs map[string][][2]json.RawMessage

@@ -7,8 +7,10 @@ import (
 	"quorumlab/protocols/external/maelstrom"
 )
 
-// inputTree records every sequence of inputs that a node and its clones have given to their
-// program, with the outputs. At most one process per tree is running.
+// inputTree makes it possible to copy a node that runs an external program, although a process
+// cannot be copied. It records, as a tree, every sequence of inputs that the node and its copies
+// have given to the program, with the outputs. A new process can reach any recorded state by
+// replaying the inputs. At most one process per tree is running.
 type inputTree struct {
 	program Program
 	seed    uint64
@@ -17,8 +19,9 @@ type inputTree struct {
 	at      *recordedStep // the last step that process executed
 }
 
-// recordedStep is one step of a process in an inputTree. The inputs on its path from the root
-// determine the state of the process.
+// recordedStep is one input to an external program, with the program's output, in the tree of all
+// recorded input sequences. The inputs on its path from the root determine the state of the
+// process.
 type recordedStep struct {
 	parent   *recordedStep
 	children []*recordedStep
@@ -27,15 +30,15 @@ type recordedStep struct {
 	log      []string
 }
 
-// treePosition identifies the state of a node's process as a step in one of the cluster's input
-// trees.
+// treePosition identifies the state of an external program's process by the inputs that it has
+// received: it points to the last of them in the tree of recorded input sequences.
 type treePosition struct {
 	cluster *Cluster
 	at      *recordedStep
 }
 
-// step returns the child of from for the given input. It runs the program only if that child is not
-// recorded yet.
+// step returns the result of giving input to the program in the state after the recorded step named
+// by the first argument. It runs the program only if that result is not recorded yet.
 func (h *inputTree) step(from *recordedStep, input Input) *recordedStep {
 	for _, known := range from.children {
 		if known.input == input {
@@ -54,8 +57,9 @@ func (h *inputTree) step(from *recordedStep, input Input) *recordedStep {
 	return next
 }
 
-// replay starts a new process and repeats the inputs on the path to the step to. nextInput is the
-// input that will follow; its clock seeds the process if the path is empty.
+// replay starts a new process, and brings it into the state after the given recorded step by
+// repeating all inputs that led there. nextInput is the input that will follow; its clock seeds the
+// process if there are no earlier inputs.
 func (h *inputTree) replay(to *recordedStep, nextInput Input) {
 	h.stop()
 	first := nextInput
@@ -85,8 +89,11 @@ func (h *inputTree) stop() {
 // failedProcess is a Process whose every step returns this string as its Failure.
 type failedProcess string
 
+// Step returns the stored failure, whatever the input.
 func (f failedProcess) Step(Input) Output { return Output{Failure: string(f)} }
-func (failedProcess) Stop()               {}
+
+// Stop does nothing, because no process is running.
+func (failedProcess) Stop() {}
 
 // These constants limit the log that is kept for one step, in lines and in bytes per line.
 const (

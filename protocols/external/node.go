@@ -18,13 +18,15 @@ import (
 type programNode struct {
 	// Self is the node's own ID.
 	Self protocols.NodeID
-	// Phase is the stage of the startup handshake, or halted.
+	// Phase says how far the program's startup handshake has progressed, or that it has been
+	// halted.
 	Phase string
 	// Inputs is the number of inputs that the process has received.
 	Inputs uint64
 	// Digest is a hash of all those inputs. It stands in for the state of the process.
 	Digest protocols.Nonce
-	// Position refers to the node's treePosition.
+	// Position identifies the state of the process by the recorded inputs that led to it. It holds
+	// a treePosition.
 	Position codec.Handle
 	// Clock is the latest reading of the node's clock.
 	Clock time.Duration
@@ -52,14 +54,16 @@ type programNode struct {
 	Usage usageWindow
 }
 
-// usageWindow counts a program's inputs, output lines and work in a window of at most one second.
+// usageWindow counts an external program's inputs, output lines, and executed calls and loop
+// iterations over at most one second, so that a program that floods the network can be stopped.
 type usageWindow struct {
 	// From is the uptime at which the window began.
 	From                time.Duration
 	Inputs, Lines, Work int
 }
 
-// The phases of a node.
+// These are the phases of a node that runs an external program: it starts, goes through Maelstrom's
+// init and topology handshake, and is then ready, unless it has been halted for misbehaving.
 const (
 	starting     = "starting"
 	initializing = "initializing" // waiting for init_ok
@@ -68,7 +72,8 @@ const (
 	halted       = "halted"
 )
 
-// The timers of a node.
+// These are the timers of a node that runs an external program. They start the program, limit its
+// startup handshake, wake it from a sleep, and deliver the messages that it sends to itself.
 var (
 	startTimer    = protocols.Timer{Name: "start"}
 	initTimer     = protocols.Timer{Name: "init timeout"}
@@ -88,7 +93,9 @@ const (
 	maxBytesWritten = 256 << 20
 )
 
-// Step implements protocols.Node.
+// Step handles one event. It passes a client's request, a peer's message or the passing of time to
+// the external program, and turns the program's output into effects. A halted program ignores all
+// events.
 func (n *programNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Phase == halted {
 		return
@@ -110,8 +117,10 @@ func (n *programNode) Step(now time.Duration, event protocols.Event, out *protoc
 	}
 }
 
+// cluster returns the configuration and processes that all nodes running this program share.
 func (n *programNode) cluster() *Cluster { return n.Position.Value().(treePosition).cluster }
 
+// name returns the name by which Maelstrom messages address this node, such as "n1".
 func (n *programNode) name() string { return n.cluster().Names[n.Self-1] }
 
 // onMessage handles a message from another node, which is either a reply for one of this node's
@@ -203,8 +212,9 @@ func (n *programNode) sleep(wake time.Duration, out *protocols.Effects) {
 	n.Wake = wake
 }
 
-// continueStartup acts on a completed handshake step. It sends the topology if that comes next, and
-// otherwise delivers the queued messages.
+// continueStartup is called when the program has answered a message of Maelstrom's startup
+// handshake. It sends the topology if that comes next, and otherwise delivers the messages that
+// were queued during the startup.
 func (n *programNode) continueStartup(out *protocols.Effects) {
 	if c := n.cluster(); n.Phase == configuring {
 		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: `{"type":"topology","topology":` + maelstrom.MustMarshal(maelstrom.Neighbours(c.Topology, c.Names)) + `,"msg_id":2}`}, out)
@@ -219,8 +229,9 @@ func (n *programNode) continueStartup(out *protocols.Effects) {
 	}
 }
 
-// enforceLimits adds a step's output to the counters and halts a program that exceeds a limit.
-// Computation takes no virtual time, so nothing else would stop a message storm.
+// enforceLimits adds the output and the computation of the program's last step to its totals, and
+// halts the program if it exceeds a limit. Computation takes no simulated time, so nothing else
+// would stop a message storm.
 func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
 	s := &n.Usage
 	if n.Uptime-s.From >= time.Second {
@@ -292,8 +303,8 @@ func (n *programNode) route(name string) protocols.NodeID {
 	return protocols.NodeID(slices.Index(c.Names, name) + 1)
 }
 
-// halt stops the program permanently and emits a Halted note. format completes the sentence "the
-// program …".
+// halt stops the external program permanently, and reports that to the checkers. The formatted text
+// gives the reason, and completes the sentence "the program …".
 func (n *programNode) halt(out *protocols.Effects, format string, args ...any) {
 	n.cluster().trees[n.Self-1].stop()
 	n.Phase, n.PartialLine, n.Queued, n.Loopback = halted, "", nil, nil

@@ -62,7 +62,8 @@ const (
 	MaxWork = 100_000_000
 )
 
-// logNote is the kind of note whose Text is a line that a program wrote on standard error.
+// logNote is the kind of event by which a node reports a line that its external program wrote on
+// standard error. The event's Text field holds the line.
 const logNote protocols.NoteKind = "log"
 
 // Cluster configures the nodes that run an external program in one run, and owns their processes.
@@ -85,8 +86,8 @@ type Cluster struct {
 	trees []inputTree // indexed by node ID - 1
 }
 
-// Description returns the name, types and invariants of the protocol. Its field New is nil; use
-// Cluster.Protocol to create nodes.
+// Description returns the name, types and invariants of the protocol under which external Maelstrom
+// programs run. Its constructor New is nil; use Cluster.Protocol to create nodes.
 func Description() protocols.Protocol {
 	return protocols.Protocol{
 		Name:    "maelstrom",
@@ -142,13 +143,16 @@ func (c *Cluster) Stop() {
 	}
 }
 
-// wellBehaved names the invariant that a program violates when its node has to halt it.
+// wellBehaved is the name of the invariant that an external program violates when it must be
+// halted, for example because it crashes, writes malformed output or floods the network.
 const wellBehaved = "well-behaved"
 
-// haltWatcher checks the invariant well-behaved by reporting every Halted note as a violation.
+// haltWatcher checks that no external program has to be halted, for example for crashing or for
+// writing malformed output.
 type haltWatcher struct{}
 
-// Observe implements protocols.Watcher.
+// Observe returns a violation, with the reason, if the reported event says that an external program
+// was halted.
 func (*haltWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == protocols.Halted {
 		return true, i18n.New("external.halted", "Time", note.Time, "Node", note.Name, "Reason", note.Text)

@@ -34,7 +34,8 @@ type servicesNode struct {
 	Clocks [replicas]uint64
 }
 
-// keyVersion is one value of a key in seq-kv or lww-kv.
+// keyVersion is one version of a key's value in Maelstrom's sequentially consistent store (seq-kv)
+// or last-write-wins store (lww-kv).
 type keyVersion struct {
 	// Since is the state number (seq-kv) or Lamport timestamp (lww-kv) of the write.
 	Since uint64
@@ -43,12 +44,15 @@ type keyVersion struct {
 }
 
 const (
-	// pastStates is how many states of seq-kv a client may use, the latest included.
+	// pastStates is how many recent states of the sequentially consistent store seq-kv a client may
+	// read from, the latest included.
 	pastStates = 32
-	// replicas is the number of replicas of lww-kv.
+	// replicas is the number of replicas of the last-write-wins store lww-kv.
 	replicas = 5
 )
 
+// newServices returns the node that hosts Maelstrom's built-in key-value stores and timestamp
+// oracle. The seed determines which stale values the weakly consistent stores return.
 func newServices(seed uint64) *servicesNode {
 	return &servicesNode{
 		Random: protocols.Nonce(seed), Linearizable: map[string]string{},
@@ -56,7 +60,8 @@ func newServices(seed uint64) *servicesNode {
 	}
 }
 
-// serviceRequest is the decoded body of a request to a service.
+// serviceRequest is the decoded body of a request to one of Maelstrom's built-in services, such as
+// the key-value store lin-kv.
 type serviceRequest struct {
 	Type                 string
 	ID                   json.RawMessage `json:"msg_id"`
@@ -64,7 +69,8 @@ type serviceRequest struct {
 	Create               bool `json:"create_if_not_exists"`
 }
 
-// Step implements protocols.Node.
+// Step answers a program's request to one of Maelstrom's built-in services: the timestamp oracle
+// lin-tso, or the key-value stores lin-kv, seq-kv and lww-kv. It ignores other events.
 func (s *servicesNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, is := event.(protocols.Received)
 	if !is {
@@ -111,9 +117,10 @@ func (a *serviceRequest) apply(value string) (after, reply string) {
 	return maelstrom.CanonicalJSON(a.To), `{"type":"cas_ok"}`
 }
 
-// serveSequential executes a request to seq-kv in a random state between the client's previous
-// state and the latest. A request that would change that state is executed in the latest state
-// instead, which preserves a single total order.
+// serveSequential executes a request to Maelstrom's sequentially consistent store, seq-kv. It uses
+// a random state of the store between the one that the client saw last and the latest. A request
+// that would change that state is executed in the latest state instead, which preserves a single
+// total order.
 func (s *servicesNode) serveSequential(client, key string, a *serviceRequest) string {
 	oldest := s.Latest - min(s.Latest, pastStates-1)
 	from := max(s.LastUsed[client], oldest)
@@ -137,8 +144,9 @@ func (s *servicesNode) serveSequential(client, key string, a *serviceRequest) st
 	return reply
 }
 
-// serveEventual executes a request to lww-kv at a random replica, after merging one random replica
-// into another. The higher timestamp wins a merge, so an earlier write can overwrite a later one.
+// serveEventual executes a request to Maelstrom's last-write-wins store, lww-kv, at a random
+// replica, after merging one random replica into another. The higher timestamp wins a merge, so an
+// earlier write can overwrite a later one.
 func (s *servicesNode) serveEventual(key string, a *serviceRequest) string {
 	from, to, at := s.randomBelow(replicas), s.randomBelow(replicas), s.randomBelow(replicas)
 	s.Clocks[to] = max(s.Clocks[to], s.Clocks[from])

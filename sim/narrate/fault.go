@@ -51,8 +51,8 @@ func (n *Narrator) Disruption(s *sim.Step) i18n.Message {
 	return i18n.Plain(c.Kind.String())
 }
 
-// Fault describes what a fault does. A kind of fault without a message of its own is described
-// by the node and the name of the kind.
+// Fault describes to the user what an injected fault does. If there is no text for that kind of
+// fault, it gives the node and the name of the kind.
 func (n *Narrator) Fault(f *sim.Fault) i18n.Message {
 	node := n.NodeName(f.Node)
 	switch f.Kind {

@@ -11,7 +11,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Narrator describes steps and values, and refers to nodes and clients by their names.
+// Narrator turns the steps of a simulation, and the values in them, into text for the user. It
+// refers to nodes and clients by their names.
 type Narrator struct {
 	// NodeName returns the name of a node.
 	NodeName func(protocols.NodeID) string
@@ -55,8 +56,8 @@ func (n *Narrator) Step(s *sim.Step) i18n.Message {
 	return i18n.Clauses(clauses...)
 }
 
-// Label returns a short label for a step in a space-time diagram, whose lanes already show
-// which nodes take part.
+// Label returns a short caption for a step in a space-time diagram. It mostly leaves out the nodes'
+// names, because the diagram has one line per node.
 func (n *Narrator) Label(s *sim.Step) i18n.Message {
 	switch e := s.Event.(type) {
 	case protocols.Received:
@@ -124,8 +125,8 @@ func (n *Narrator) describeDisk(d *protocols.Disk) i18n.Message {
 	return i18n.List(parts...)
 }
 
-// timeoutMessageIDs maps the name of a timer to the message that explains why it fires. The ID
-// is empty for a timer that only drives routine work.
+// timeoutMessageIDs maps the name of a timer to the ID of the translatable text that explains why
+// it fires. The ID is empty for a timer that only drives routine work.
 var timeoutMessageIDs = map[string]string{
 	"poll": "", "work": "", "run": "", "due": "", "hold": "",
 	"stale":     "narrate.timeout.stale",
@@ -174,8 +175,8 @@ func (n *Narrator) Outcome(c *sim.ClientStep) i18n.Message {
 	return n.describeResult(c.Command, c.Result)
 }
 
-// Reason returns the message for the reason why a request did not succeed, such as "no-quorum".
-// In English it is the reason as the protocol or the simulator wrote it.
+// Reason returns the translatable text for the reason why a request did not succeed, such as
+// "no-quorum". In English it is the reason as the protocol or the simulator wrote it.
 func Reason(reason string) i18n.Message {
 	if reason == "" {
 		return i18n.Message{}
@@ -183,8 +184,9 @@ func Reason(reason string) i18n.Message {
 	return i18n.Lookup("narrate.reason."+reason, reason)
 }
 
-// Effects returns one clause, without the node as its subject, for each effect except timers.
-// Consecutive sends of the same message to several nodes share a clause.
+// Effects describes what a node did in a step, such as sending messages or writing to disk. It
+// returns one clause per effect, leaving out the node's name and any timers. Consecutive sends of
+// the same message to several nodes share a clause.
 func (n *Narrator) Effects(effects protocols.Effects) []i18n.Message {
 	var clauses []i18n.Message
 	for i := 0; i < len(effects); i++ {

@@ -12,8 +12,9 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// noteMessageIDs maps the kinds of note that several protocols share to the messages that
-// describe them. Each of the messages takes the note's text as its argument "Text".
+// noteMessageIDs maps each kind of protocol event that several protocols report, such as becoming
+// leader, to the ID of the translatable text that describes it. Each text takes the event's Text
+// field as its argument "Text".
 var noteMessageIDs = map[protocols.NoteKind]string{
 	protocols.Role:              "narrate.note.role",
 	protocols.Leading:           "narrate.note.leading",
@@ -49,17 +50,19 @@ var noteMessageIDs = map[protocols.NoteKind]string{
 	grayfailure.GivingWay:       "narrate.note.giving-way",
 }
 
-// actionDescriber is implemented by a note's value that can describe the node's action better
-// than the note's kind does, such as a bank posting that was booked.
+// actionDescriber is implemented by a value, attached to a reported protocol event, that can say
+// what the node did better than the event's kind can. An example is a bank's debit or credit.
 type actionDescriber interface{ DescribeAction() i18n.Message }
 
-// NodeNote describes a note as a sentence whose subject is the node: "n1 leads, term 3".
+// NodeNote describes a protocol event that a node has reported, as a sentence whose subject is the
+// node: "n1 leads, term 3".
 func (n *Narrator) NodeNote(node protocols.NodeID, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-subject", "Node", n.NodeName(node), "Action", n.Note(note))
 }
 
-// Note describes a note without the node that made it: "leads, term 3". A kind that belongs to
-// a single protocol reads "notes KIND", where KIND is looked up as "note.kind.KIND".
+// Note describes a protocol event without naming the node that reported it: "leads, term 3". A kind
+// of event that belongs to a single protocol reads "notes KIND", where KIND is translated under the
+// ID "note.kind.KIND".
 func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	var action i18n.Message
 	if id, shared := noteMessageIDs[note.Kind]; !shared {
@@ -86,8 +89,8 @@ func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-value", "Action", action, "Value", n.Value(note.Value))
 }
 
-// withTerm adds the note's term, if it has one, to the description of a note. For locks, the
-// term is the fencing token.
+// withTerm adds the term, epoch or ballot of a protocol event, if it has one, to the event's
+// description. For the events of locks, that field holds the fencing token.
 func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch {
 	case note.Term == 0:
@@ -98,8 +101,8 @@ func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-term", "Action", action, "Term", display.Term(note.Term))
 }
 
-// withSlot adds the note's slot, if it has one, to the description of a note. In the commit
-// protocols, the slot is the transaction.
+// withSlot adds the log position of a protocol event, if it has one, to the event's description. In
+// the commit protocols, that field holds the transaction's number.
 func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch note.Kind {
 	case notes.TxnStarted, notes.Voted, notes.Decided, notes.Heuristic, notes.HeuristicDamage:
@@ -111,10 +114,9 @@ func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-slot", "Action", action, "Slot", display.Slot(note.Slot))
 }
 
-// Phrase returns the message for a short English phrase that a protocol defines, such as the text
-// of a note. Its ID is "note.text." followed by the phrase in lower case, with a hyphen for each
-// run of characters other than a-z and 0-9. A phrase that is not in the catalogues is shown as it
-// is.
+// Phrase makes a short English phrase that a protocol defines translatable. The translation's ID is
+// "note.text." followed by the phrase in lower case, with a hyphen for each run of characters other
+// than a-z and 0-9. A phrase without a translation is shown as it is.
 func Phrase(english string) i18n.Message {
 	if english == "" {
 		return i18n.Message{}
@@ -122,4 +124,6 @@ func Phrase(english string) i18n.Message {
 	return i18n.Lookup("note.text."+nonAlphanumeric.ReplaceAllString(strings.ToLower(english), "-"), english)
 }
 
+// nonAlphanumeric matches the runs of characters that become a hyphen when a phrase is turned into
+// the ID of its translation.
 var nonAlphanumeric = regexp.MustCompile(`[^a-z0-9]+`)

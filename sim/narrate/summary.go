@@ -39,10 +39,10 @@ func FieldByPath(root any, path string) (reflect.Value, error) {
 	return v, nil
 }
 
-// SummarizeField returns a short text for one of a node's summary fields (see
-// protocols.Lab.SummaryFields), or "" if the node has no such field. A map is shown as its keys,
-// with their values if those are integers. A slice is shown as the IDs of its elements, as the
-// State of its only element, or else as its length.
+// SummarizeField returns a short text for the field of a node's state that path names, such as
+// "Meta.Epoch", or "" if the node has no such field. A map is shown as its keys, with their values
+// if those are integers. A slice is shown as the IDs of its elements, as the State field of its
+// only element, or else as its length.
 func (n *Narrator) SummarizeField(node protocols.Node, path string) string {
 	for wrapper, wraps := node.(interface{ Unwrap() protocols.Node }); wraps; wrapper, wraps = node.(interface{ Unwrap() protocols.Node }) {
 		if node = wrapper.Unwrap(); node == nil { // The wrapped node has not started yet.

@@ -59,7 +59,8 @@ func (n *Narrator) formatValue(v reflect.Value, withType bool) string {
 	return n.formatByKind(v, withType)
 }
 
-// formatByKind formats a value that has no text of its own, according to its reflect.Kind.
+// formatByKind formats a value that has no String or Describe method, according to its
+// reflect.Kind.
 func (n *Narrator) formatByKind(v reflect.Value, withType bool) string {
 	switch v.Kind() {
 	case reflect.Interface, reflect.Pointer:
@@ -169,8 +170,9 @@ func formatCommand(c *kv.Command) string {
 	return fmt.Sprintf("%s %s to %s", c.Op, formatString(c.Value), c.Key)
 }
 
-// describeResult describes the result of a command. The command is nil if the caller does not
-// know it; a result that only acknowledges the command is then the zero Message.
+// describeResult describes the result of a client's command to the user. The command is nil if the
+// caller does not know it; the description of a result that is a mere acknowledgement is then
+// empty.
 func (n *Narrator) describeResult(command protocols.Command, result protocols.Result) i18n.Message {
 	switch result := result.(type) {
 	case nil:

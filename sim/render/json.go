@@ -8,9 +8,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// WriteJSON writes a result as indented JSON. Every message in the result is written with its
-// English text beside its ID and arguments, so that readers need no catalogue. The result itself is
-// not changed.
+// WriteJSON writes a result as indented JSON. Every translatable i18n.Message in the result is
+// written with its English text beside its ID and arguments, so that readers need no translation
+// files. The result itself is not changed.
 func WriteJSON(w io.Writer, result any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
@@ -19,8 +19,9 @@ func WriteJSON(w io.Writer, result any) error {
 	return encoder.Encode(result)
 }
 
-// addEnglish sets the Text of every message that encoding/json can reach from the addressable value
-// v. It replaces each pointer, slice and map on the way by a copy, so that shared data stays unchanged.
+// addEnglish fills in the English text of every translatable i18n.Message that encoding/json can
+// reach from the addressable value v. It replaces each pointer, slice and map on the way by a copy,
+// so that shared data stays unchanged.
 func addEnglish(v reflect.Value) {
 	switch kind := v.Kind(); {
 	case kind == reflect.Struct:
@@ -54,7 +55,8 @@ func addEnglish(v reflect.Value) {
 	}
 }
 
-// copyWithEnglish returns an addressable copy of v in which every message has its English text.
+// copyWithEnglish returns an addressable copy of v in which every translatable i18n.Message has its
+// English text filled in.
 func copyWithEnglish(v reflect.Value) reflect.Value {
 	copied := reflect.New(v.Type()).Elem()
 	copied.Set(v)

@@ -32,11 +32,13 @@ import (
 //go:embed en/*.yaml zh/*.yaml
 var files embed.FS
 
-// Languages returns the codes of the languages that have catalogues. The first is the default.
+// Languages returns the codes of the languages in which output is available. The first is the
+// default.
 func Languages() []string { return []string{"en", "zh"} }
 
-// localizers has an entry for each catalogue file, by path. A file is parsed at its first use,
-// because most commands need only a few of them.
+// localizers maps the path of each embedded translation file to a function that returns the file's
+// go-i18n localizer. A file is parsed at its first use, because most commands need only a few of
+// them.
 var localizers = sync.OnceValue(func() map[string]func() *goi18n.Localizer {
 	byPath := map[string]func() *goi18n.Localizer{}
 	for _, lang := range Languages() {
@@ -48,7 +50,7 @@ var localizers = sync.OnceValue(func() map[string]func() *goi18n.Localizer {
 	return byPath
 })
 
-// load parses one catalogue file. It panics on an error, because the files are embedded and a
+// load parses one translation file. It panics on an error, because the files are embedded and a
 // test parses all of them.
 func load(lang, path string) *goi18n.Localizer {
 	data, err := files.ReadFile(path)
@@ -92,8 +94,8 @@ func In(lang string, m i18n.Message) string {
 	return m.String()
 }
 
-// fill puts values into the placeholders of a catalogue entry. It reports false if neither the
-// given language nor English has the entry.
+// fill returns the translated text with the given ID, with values put into its placeholders. It
+// reports false if neither the given language nor English has such a text.
 func fill(lang, id string, values map[string]any) (string, bool) {
 	config := &goi18n.LocalizeConfig{MessageID: id, TemplateData: values}
 	if count, ok := values["Count"].(int64); ok {
@@ -113,7 +115,8 @@ func fill(lang, id string, values map[string]any) (string, bool) {
 	return "", false
 }
 
-// list joins the items of a list. In "a, b and c" only the last two are joined by the conjunction.
+// list renders m, a message whose arguments are the items of a list, in the given language. In "a,
+// b and c" only the last two items are joined by the conjunction.
 func list(lang string, m i18n.Message) string {
 	text := In(lang, m.Args[0].Message)
 	for i := 1; i < len(m.Args); i++ {

@@ -17,8 +17,9 @@ func (p *player) clientNamed(name string) protocols.ClientID {
 	return protocols.ClientID(1 + slices.IndexFunc(p.setup.Clients, func(c sim.Client) bool { return c.Name == name }))
 }
 
-// clientCommand executes the rest of a line that begins with a client's name: "asks NODE [then
-// NODE]…: COMMAND" or "gives up".
+// clientCommand executes the rest of a test script's line that begins with a client's name. With
+// "asks NODE [then NODE]…: COMMAND" the client sends a request, and with "gives up" its request
+// times out.
 func (p *player) clientCommand(id protocols.ClientID, words []string) {
 	client := &p.sim.World.Clients[id-1]
 	if strings.Join(words, " ") == "gives up" {
@@ -45,8 +46,9 @@ func (p *player) clientCommand(id protocols.ClientID, words []string) {
 	p.choose(sim.Choice{Kind: sim.Invoke, Client: id})
 }
 
-// each executes "each CLIENT to CLIENT asks …". The clients send the request in setup order, the
-// cluster settles after each one, and the output counts the distinct replies.
+// each executes the script command "each CLIENT to CLIENT asks …", in which a range of clients
+// sends the same request, one after the other. All messages are delivered after each request, and
+// the output counts how many clients got each reply.
 func (p *player) each(words []string) {
 	if len(words) < 4 || words[1] != "to" {
 		fail(`write "each CLIENT to CLIENT asks NODE: COMMAND"`)
@@ -68,8 +70,8 @@ func (p *player) each(words []string) {
 	}
 }
 
-// parseRequest parses the words after a client's colon: a reconfiguration, a transfer, or key-value
-// commands separated by semicolons.
+// parseRequest parses the command in a script line "CLIENT asks NODE: COMMAND". It is a membership
+// change, a transfer between accounts, or key-value commands separated by semicolons.
 func (p *player) parseRequest(words []string) protocols.Command {
 	if words[0] == "reconfigure" {
 		return protocols.Reconfigure{Members: slices.Sorted(slices.Values(p.nodes(words[1:])))}

@@ -16,7 +16,9 @@ import (
 	"quorumlab/sim/render"
 )
 
-// expect executes "expect …" by dispatching on the form of the expectation.
+// expect executes a script line that begins with "expect", an assertion about the run. It passes
+// the line on according to what is asserted: reported events, timers, messages, a client's reply or
+// the nodes' state.
 func (p *player) expect(words []string) {
 	no := len(words) > 0 && words[0] == "no"
 	rest := words
@@ -45,7 +47,8 @@ func (p *player) expect(words []string) {
 	}
 }
 
-// expectNote executes "expect [no] note PHRASE [at NODE] [once | N times]".
+// expectNote executes the script assertion "expect [no] note PHRASE [at NODE] [once | N times]",
+// which checks how often nodes have reported a protocol event, such as becoming leader.
 func (p *player) expectNote(no bool, words []string) {
 	want := -1
 	if last := len(words) - 1; words[last] == "once" {
@@ -68,7 +71,8 @@ func (p *player) expectNote(no bool, words []string) {
 	failExpectation("noted %d times; the last notes are: %s", n, strings.Join(made, ", "))
 }
 
-// expectMessages executes "expect N|no TYPE sent|in flight [LINKS]".
+// expectMessages executes the script assertion "expect N|no TYPE sent|in flight [LINKS]", which
+// checks how many messages of a type were sent or are in flight.
 func (p *player) expectMessages(words []string) {
 	want := 0
 	if words[0] != "no" {
@@ -119,7 +123,8 @@ func (p *player) requireMessageType(kind string) {
 	}
 }
 
-// expectClient executes "expect CLIENT got TEXT" or "expect CLIENT waits".
+// expectClient executes the script assertion "expect CLIENT got TEXT" or "expect CLIENT waits",
+// which checks a client's last reply, or that it has none yet.
 func (p *player) expectClient(id protocols.ClientID, words []string) {
 	answer, answered := p.answers[id]
 	state := "was told: " + answer
@@ -140,8 +145,8 @@ func (p *player) expectClient(id protocols.ClientID, words []string) {
 	}
 }
 
-// expectNodes executes "expect NODES hold KEY = VALUE", "expect NODES hold no KEY" or "expect NODES
-// agree".
+// expectNodes executes the script assertion "expect NODES hold KEY = VALUE", "expect NODES hold no
+// KEY" or "expect NODES agree", which checks the contents of the nodes' state machines.
 func (p *player) expectNodes(words []string) {
 	at := slices.IndexFunc(words, func(w string) bool { return w == "hold" || w == "holds" || w == "agree" })
 	if at < 1 {
@@ -164,8 +169,8 @@ func (p *player) expectNodes(words []string) {
 	}
 }
 
-// stateMachine returns a node's state machine. The current line fails if the node is down or is not
-// a protocols.Replica.
+// stateMachine returns a node's copy of the replicated state machine. The script's current line
+// fails if the node is down or has no such copy.
 func (p *player) stateMachine(id protocols.NodeID) protocols.StateMachine {
 	if !p.machine(id).Up {
 		failExpectation("%s is down", p.name(id))
@@ -201,7 +206,8 @@ func (p *player) expectAgree(ids []protocols.NodeID) {
 	}
 }
 
-// expectField executes "expect NODE.PATH is [not] VALUE" or "expect NODE.PATH has N".
+// expectField executes the script assertion "expect NODE.PATH is [not] VALUE" or "expect NODE.PATH
+// has N", which checks the value or the length of a field in a node's state.
 func (p *player) expectField(words []string) {
 	if len(words) < 3 {
 		fail(`write "NODE.PATH is [not] VALUE" or "NODE.PATH has N"`)

@@ -12,8 +12,9 @@ import (
 	"quorumlab/sim"
 )
 
-// faultCommand returns a command that injects a fault of the given kind into the nodes it names.
-// Each node must be in the state from: "up", "down" or "paused".
+// faultCommand returns a script command that injects a fault of the given kind into the nodes that
+// it names. The last argument is the state that each node must be in beforehand: "up", "down" or
+// "paused".
 func (p *player) faultCommand(kind sim.FaultKind, from string) func([]string) {
 	return func(words []string) {
 		for _, id := range p.nodes(words) {
@@ -23,7 +24,8 @@ func (p *player) faultCommand(kind sim.FaultKind, from string) func([]string) {
 	}
 }
 
-// crash executes "crash NODES [keeping all|none|N]".
+// crash executes the script command "crash NODES [keeping all|none|N]". The option says how many of
+// a node's unsynced writes survive; by default none does.
 func (p *player) crash(words []string) {
 	f := sim.Fault{Kind: sim.CrashNode}
 	if last := len(words) - 1; last > 1 && words[last-1] == "keeping" {
@@ -49,7 +51,7 @@ func (p *player) crash(words []string) {
 	}
 }
 
-// requireState aborts the script unless the node is in the state want: "up", "down" or "paused".
+// requireState aborts the script unless the node is in the wanted state: "up", "down" or "paused".
 func (p *player) requireState(id protocols.NodeID, want string) {
 	is := "up"
 	if !p.machine(id).Up {
@@ -80,7 +82,8 @@ func (p *player) sync(words []string) {
 	}
 }
 
-// fire executes "fire TIMER [KEY] at NODE".
+// fire executes the script command "fire TIMER [KEY] at NODE", which makes a node's pending timer
+// fire now.
 func (p *player) fire(words []string) {
 	what, id := p.cutAtNode(words)
 	armed, err := p.findTimer(what, id)
@@ -89,7 +92,8 @@ func (p *player) fire(words []string) {
 	p.choose(sim.Choice{Kind: sim.Fire, Node: id, ID: armed.ID})
 }
 
-// cutAtNode removes the final "at NODE" from words, and returns the other words and the node's ID.
+// cutAtNode removes the final "at NODE" from the words of a script line, and returns the other
+// words and the node's ID.
 func (p *player) cutAtNode(words []string) (what []string, id protocols.NodeID) {
 	last := len(words) - 1
 	if last < 2 || words[last-1] != "at" {
@@ -98,8 +102,8 @@ func (p *player) cutAtNode(words []string) (what []string, id protocols.NodeID) 
 	return words[:last-1], p.node(words[last])
 }
 
-// findTimer returns the node's pending timer that the words identify by name, or by name and key.
-// It returns an error unless exactly one timer matches.
+// findTimer returns the node's pending timer that the words of a script line identify by name, or
+// by name and key. It returns an error unless exactly one timer matches.
 func (p *player) findTimer(what []string, id protocols.NodeID) (sim.PendingTimer, error) {
 	var found, set []string
 	var armed sim.PendingTimer
@@ -119,7 +123,9 @@ func (p *player) findTimer(what []string, id protocols.NodeID) (sim.PendingTimer
 	return armed, nil
 }
 
-// rot executes "rot record N of NODE", "rot meta of NODE" or "rot snapshot of NODE".
+// rot executes the script command "rot record N of NODE", "rot meta of NODE" or "rot snapshot of
+// NODE". It simulates bit rot by making a log record, the metadata or the snapshot on a node's disk
+// unreadable.
 func (p *player) rot(words []string) {
 	last := len(words) - 1
 	if last < 2 || words[last-1] != "of" {
@@ -150,8 +156,8 @@ func (p *player) copyDisk(words []string) {
 	p.copies[id] = p.machine(id).Disk.Copy()
 }
 
-// replaceDisk returns a command that replaces the disk of a stopped node by the node's entry in
-// copies, or by an empty disk if there is no entry.
+// replaceDisk returns a script command that replaces the disk of a stopped node by the node's entry
+// in copies, or by an empty disk if there is no entry.
 func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]string) {
 	return func(words []string) {
 		id := p.parseDiskNode(words)
@@ -160,7 +166,7 @@ func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]
 	}
 }
 
-// hangDisk returns a command that blocks a node's fsyncs if hung is true, and unblocks them
+// hangDisk returns a script command that blocks a node's fsyncs if hung is true, and unblocks them
 // otherwise.
 func (p *player) hangDisk(hung bool) func([]string) {
 	return func(words []string) {
@@ -176,7 +182,8 @@ func (p *player) parseDiskNode(words []string) protocols.NodeID {
 	return p.node(words[1])
 }
 
-// jump executes "jump clock NODE by DURATION".
+// jump executes the script command "jump clock NODE by DURATION", which moves a node's clock
+// forward or backward.
 func (p *player) jump(words []string) {
 	if len(words) != 4 || words[0] != "clock" || words[2] != "by" {
 		fail(`write "jump clock NODE by 5s"`)

@@ -9,7 +9,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Observe implements sim.Observer. It writes a step to the output and records it for expectations.
+// Observe is called by the simulator after each step. It describes the step in the script's output,
+// and records it for later "expect" lines.
 func (p *player) Observe(_ *sim.World, step *sim.Step) {
 	p.recordStep(step)
 	if step.Node != 0 {
@@ -32,7 +33,8 @@ func (p *player) Observe(_ *sim.World, step *sim.Step) {
 	}
 }
 
-// recordStep updates the counters, notes and sent messages that expectations and summaries use.
+// recordStep counts a step's deliveries, losses and fsyncs, and remembers the events that it
+// reported and the messages that it sent. The script's "expect" lines and summaries use them.
 func (p *player) recordStep(step *sim.Step) {
 	switch step.Event.(type) {
 	case protocols.Received:

@@ -69,7 +69,8 @@ func (p *player) selectPackets(words []string) (picked []packet, all bool) {
 // linkName returns the link of a packet in the form "n1→n2".
 func (p *player) linkName(q packet) string { return p.name(q.from) + "→" + p.name(q.to) }
 
-// isLinks reports whether words begins with a description of links instead of a message type.
+// isLinks reports whether the words of a script line begin with network links, such as "n1→n2" or
+// "from n1", instead of a message type.
 func isLinks(words []string) bool {
 	return strings.ContainsAny(words[0], "→↔") ||
 		len(words) > 1 && slices.Contains([]string{"from", "to", "around"}, words[0])
@@ -119,8 +120,8 @@ func (p *player) applyToPacket(kind sim.Kind, q packet) (done bool) {
 	return p.choose(sim.Choice{Kind: kind, Node: q.from, Peer: q.to, ID: q.id})
 }
 
-// packetCommand returns a command that delivers, drops or duplicates the packets that its words
-// select, depending on kind.
+// packetCommand returns the script command that delivers, drops or duplicates packets, depending on
+// kind. The command's arguments select the packets.
 func (p *player) packetCommand(kind sim.Kind) func([]string) {
 	return func(words []string) {
 		picked, all := p.selectPackets(words)
@@ -155,10 +156,16 @@ func (p *player) whyStuck(kind sim.Kind, q packet) string {
 	return "that is not possible"
 }
 
-func (p *player) hold(words []string)    { p.sim.Hold(p.parseLinks(words)) }
+// hold executes the script command "hold LINKS", which delays all packets on those links until they
+// are released.
+func (p *player) hold(words []string) { p.sim.Hold(p.parseLinks(words)) }
+
+// release executes the script command "release LINKS", which lets the packets flow that "hold" has
+// delayed.
 func (p *player) release(words []string) { p.sim.Release(p.parseLinks(words)) }
 
-// cut executes "cut LINKS".
+// cut executes the script command "cut LINKS", which starts a partition that cuts those network
+// links.
 func (p *player) cut(words []string) {
 	if len(words) == 0 {
 		fail("name the links to cut")
@@ -172,7 +179,8 @@ func (p *player) cutLinks(pairs []network.Pair) {
 	p.injectFault(sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprintf("cut %d", p.cuts), Pairs: pairs})
 }
 
-// split executes a command such as "split n1 n2 | n3 n4 n5".
+// split executes a script command such as "split n1 n2 | n3 n4 n5", which partitions the network
+// into those groups of nodes.
 func (p *player) split(words []string) {
 	var groups [][]protocols.NodeID
 	for names := range strings.SplitSeq(strings.Join(words, " "), "|") {
@@ -193,7 +201,8 @@ func (p *player) heal(words []string) {
 	p.injectFault(f)
 }
 
-// breakStream executes "break n1↔n2".
+// breakStream executes the script command "break n1↔n2", which breaks the TCP-like connection
+// between two nodes and loses the messages in flight on it.
 func (p *player) breakStream(words []string) {
 	if len(words) != 1 {
 		fail(`write "break n1↔n2"`)

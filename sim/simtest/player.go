@@ -41,7 +41,7 @@ type player struct {
 	count struct{ delivered, lost, fsyncs int }
 }
 
-// nodeNote is a note together with the node that emitted it.
+// nodeNote is a protocol event, such as an election won, together with the node that reported it.
 type nodeNote struct {
 	node protocols.NodeID
 	note protocols.Note
@@ -123,13 +123,14 @@ func (p *player) executeLine(text string) {
 	}
 }
 
-// printLine appends a formatted line to the output, unless the player is muted.
+// printLine appends a formatted line to the script's output, unless output is currently suppressed.
 func (p *player) printLine(format string, args ...any) {
 	if !p.muted {
 		fmt.Fprintf(&p.text, format+"\n", args...)
 	}
 }
 
+// name returns the name by which the script refers to a node, such as "n1".
 func (p *player) name(id protocols.NodeID) string { return p.narrator.NodeName(id) }
 
 // machine returns the simulated machine of a node.
@@ -159,8 +160,8 @@ func (p *player) nodes(names []string) (ids []protocols.NodeID) {
 	return ids
 }
 
-// choose applies a scheduling choice and reports whether it was possible. It then delivers pending
-// client requests and replies.
+// choose makes the event c happen at once, such as a packet's delivery, and reports whether that
+// was possible. It then delivers pending client requests and replies.
 func (p *player) choose(c sim.Choice) (done bool) {
 	done, err := p.sim.Choose(c)
 	must(err)

@@ -45,8 +45,8 @@ func Run(t *testing.T, protocol protocols.Protocol, folder string) {
 	}
 }
 
-// Output executes the content of one script file and returns its output, without comparing it with
-// the file's part "output". The error lists the commands and expectations that failed.
+// Output executes the content of one test script and returns its output, without comparing it with
+// the expected output in the script. The error lists the commands and expectations that failed.
 func Output(protocol protocols.Protocol, content string) (string, error) {
 	text, _, problems := executeScript(protocol, "script", []byte(content))
 	return text, errors.Join(problems...)
@@ -70,7 +70,8 @@ func checkScript(protocol protocols.Protocol, file string, content []byte, renew
 	return updated, nil
 }
 
-// These lines begin the parts of a script file.
+// These lines separate the three parts of a test script: the cluster's setup, the commands, and the
+// expected output.
 const setupMarker, scriptMarker, outputMarker = "-- setup --", "-- script --", "-- output --"
 
 // executeScript executes a script file once. It returns the output, the canonical encoding of the

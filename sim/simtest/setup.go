@@ -17,7 +17,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// newPlayer returns a player with the default setup.
+// newPlayer returns an interpreter for one test script, with the default setup: three nodes, three
+// clients and the protocol's default parameters.
 func newPlayer(protocol protocols.Protocol) *player {
 	p := &player{seed: 1, answers: map[protocols.ClientID]string{}, copies: map[protocols.NodeID]protocols.Disk{}}
 	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{}, NewStateMachine: kv.Factory(protocol, nil)}
@@ -30,7 +31,8 @@ func newPlayer(protocol protocols.Protocol) *player {
 	return p
 }
 
-// applySetting applies one "key: value" line of the part setup.
+// applySetting applies one "key: value" line of a test script's setup section. It sets the nodes,
+// the members, the clients, the seed or a parameter of the protocol.
 func (p *player) applySetting(line string) {
 	key, value, found := strings.Cut(line, ":")
 	_, parameter := p.setup.Parameters[key]
@@ -73,7 +75,8 @@ func parseNames(words []string, prefix string) []string {
 	return words
 }
 
-// startSimulator creates the simulator from the setup. All nodes are still down.
+// startSimulator creates the simulator with the settings from the script's setup section. All nodes
+// are still down.
 func (p *player) startSimulator() {
 	var err error
 	p.setup.Codec, err = codec.NewCodec(p.setup.Protocol.Types, kv.Types(), sim.Types())

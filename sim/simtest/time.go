@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim"
 )
 
-// maxSettleSteps is the number of steps after which settle gives up on a cluster that does not
-// quiesce.
+// maxSettleSteps is the number of steps after which the script command "settle" gives up, because
+// messages keep causing more messages.
 const maxSettleSteps = 10_000
 
 // settle executes "settle". It delivers packets and completes fsyncs until none is pending, without
@@ -45,10 +45,12 @@ func (p *player) settleOne() (moved bool) {
 	return false
 }
 
-// defaultRunLimit is the time limit of "run until" without "within".
+// defaultRunLimit is the simulated time after which the script command "run until CONDITION" fails,
+// unless it sets another limit with "within".
 const defaultRunLimit = time.Minute
 
-// run executes "run DURATION" or "run until CONDITION [within DURATION]".
+// run executes the script command "run DURATION" or "run until CONDITION [within DURATION]", which
+// lets simulated time pass, with random message delays and timers firing.
 func (p *player) run(words []string) {
 	if len(words) == 0 {
 		fail(`write "run DURATION" or "run until CONDITION"`)
@@ -89,13 +91,15 @@ func parseDuration(words []string) time.Duration {
 	return d
 }
 
-// summarize prints the numbers of packets and fsyncs during a "run" command, after the prefix when.
+// summarize prints how many packets arrived or were lost, and how many fsyncs completed, during a
+// "run" command. The argument is a prefix for that line, such as "after 2s: ".
 func (p *player) summarize(when string) {
 	p.printLine("  (%sarrived %d, lost %d, forced %d)", when, p.count.delivered, p.count.lost, p.count.fsyncs)
 }
 
-// parseCondition parses the condition of "run until" and returns a function that evaluates it. A
-// condition on notes counts only notes emitted after this call.
+// parseCondition parses the condition of the script command "run until", and returns a function
+// that evaluates it. A condition that waits for a node to report an event counts only events
+// reported after this call.
 func (p *player) parseCondition(words []string) func() bool {
 	switch {
 	case len(words) == 0:
@@ -120,8 +124,8 @@ func (p *player) parseCondition(words []string) func() bool {
 	return func() bool { return p.countNotes(from, phrase, at) > 0 }
 }
 
-// isQuiet reports whether no packet, fsync or client call is pending. Timers and held links do not
-// count.
+// isQuiet reports whether no packet, fsync, or client request or reply is in flight. Timers do not
+// count, nor do packets that the script is holding back.
 func (p *player) isQuiet() bool {
 	w := p.sim.World
 	return !slices.ContainsFunc(p.packetsInFlight(p.parseLinks(nil)), func(q packet) bool { return !p.sim.Held(q.from, q.to) }) &&
@@ -129,8 +133,9 @@ func (p *player) isQuiet() bool {
 		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
-// countNotes counts the notes in p.notes[from:] that match phrase, which is a kind, a quoted text,
-// or a kind and an unquoted text. If at is not 0, only notes of that node count.
+// countNotes counts the reported protocol events that match phrase, starting at the given index in
+// p.notes. The phrase is an event's kind, its quoted text, or its kind and unquoted text. If the
+// last argument is not 0, only that node's events count.
 func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int) {
 	for _, noted := range p.notes[from:] {
 		kind, text := string(noted.note.Kind), noted.note.Text
@@ -141,7 +146,8 @@ func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int
 	return n
 }
 
-// fromHere executes "from here on", which forgets the notes and messages recorded so far.
+// fromHere executes the script command "from here on", which makes later "expect" lines ignore the
+// events reported and the messages sent so far.
 func (p *player) fromHere(words []string) {
 	if strings.Join(words, " ") != "here on" {
 		fail(`write "from here on"`)

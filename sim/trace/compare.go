@@ -41,7 +41,8 @@ func (p *Problem) Error() string {
 // steps in which a node recovers with its whole log.
 const MaxLineBytes = 64 << 20
 
-// Reader reads a trace section by section.
+// Reader reads a trace file section by section. A section records one run: a header line, one line
+// per step, and an end line.
 type Reader struct {
 	lines  *bufio.Reader
 	number int    // number is the number of the last line read.
@@ -55,8 +56,8 @@ type Reader struct {
 // NewReader returns a reader of a trace.
 func NewReader(r io.Reader) *Reader { return &Reader{lines: bufio.NewReaderSize(r, 1<<16)} }
 
-// Next reads the header of the next section. It returns io.EOF after the last section, and a
-// *Problem if the input is empty or not a trace.
+// Next reads the header of the next run recorded in the trace. It returns io.EOF after the last
+// run, and a *Problem if the input is empty or not a trace.
 func (r *Reader) Next() (Header, error) {
 	line, err := r.line()
 	if errors.Is(err, io.EOF) {
@@ -89,8 +90,8 @@ func (r *Reader) Next() (Header, error) {
 	return header, err
 }
 
-// Sections calls read with the header of each section, and stops at the first error. The function
-// must read to the end of the section.
+// Sections calls the given function with the header of each run recorded in the trace, and stops at
+// the first error. The function must consume all lines of that run.
 func (r *Reader) Sections(read func(Header) error) error {
 	for {
 		header, err := r.Next()
@@ -106,8 +107,8 @@ func (r *Reader) Sections(read func(Header) error) error {
 	}
 }
 
-// Skip reads to the end of the current section. It does not interpret the steps, but returns a
-// *Problem if one does not match its hash.
+// Skip reads to the end of the current run in the trace. It does not interpret the steps, but
+// returns a *Problem if one does not match its hash.
 func (r *Reader) Skip() error {
 	for {
 		line, err := r.line()
@@ -160,20 +161,25 @@ func (r *Reader) line() ([]byte, error) {
 	}
 }
 
+// problem returns an error located at the given column of the line that was read last.
 func (r *Reader) problem(column int, what, hint string) *Problem {
 	return &Problem{Line: r.number, Column: column, What: what, Hint: hint}
 }
 
-// Comparer returns a writer for the Recorder of a replay, which compares each line with the current
-// section. Its Write returns a *Problem at the first line that differs.
+// Comparer returns a writer that verifies a replay. Each line of the replay's trace that is written
+// to it is compared with the next line of the recorded trace, and Write returns a *Problem at the
+// first difference.
 func (r *Reader) Comparer() io.Writer { return &comparer{reader: r} }
 
+// comparer is an io.Writer that compares the lines of a replay's trace with those of the recorded
+// trace, instead of storing them.
 type comparer struct {
 	reader  *Reader
 	started bool
 }
 
-// Write compares one line. A Recorder writes each line with a single call.
+// Write compares one line of the replay's trace with the next recorded line, and returns a *Problem
+// if they differ. Each call must pass exactly one line.
 func (c *comparer) Write(line []byte) (int, error) {
 	if !c.started { // The reader has already consumed the header.
 		c.started = true
@@ -204,6 +210,8 @@ func (r *Reader) compare(found, want []byte) error {
 	return nil
 }
 
+// These are the JSON keys by which the reader finds a line's hash, and recognizes the lines that
+// are not steps.
 var (
 	hashKey = []byte(`,"hash":"`)
 	// verdictKey and endKey begin the lines that are not steps.
@@ -211,15 +219,17 @@ var (
 	endKey     = []byte(`{"end":`)
 )
 
-// hintAltered is the hint for a line that does not match its hash.
+// hintAltered is the explanation that the user gets for a trace line that does not match its hash.
 const hintAltered = "the file was changed after it was written"
 
+// sum returns the next value of the trace's rolling hash, given its previous value and a step's
+// record.
 func sum(before uint64, record []byte) uint64 {
 	return xxhash.Sum64(append(binary.LittleEndian.AppendUint64(nil, before), record...))
 }
 
-// difference returns the *Problem for two lines that differ. It tells an altered file from a replay
-// that diverges.
+// difference returns the error for a recorded line that differs from the replay's. It uses the
+// line's hash to tell whether the file was altered or the replay has diverged.
 func (r *Reader) difference(found, want []byte) error {
 	column := 0
 	for column < min(len(found), len(want)) && found[column] == want[column] {

@@ -8,9 +8,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Intervention is an action that a user took in the stepper. After it, the run continues with the
-// same seed and the rest of the scenario's timeline. Exactly one of Choose, InjectFault, Delay and
-// Cancel is set.
+// Intervention is an action that a user took while stepping through a run in the interactive
+// debugger. After it, the run continues with the same seed and the scenario's remaining scheduled
+// faults. Exactly one of Choose, InjectFault, Delay and Cancel is set.
 type Intervention struct {
 	// After is the number of steps that precede the intervention. If the timeline is in the middle
 	// of an action at that step, the action completes first.
@@ -25,7 +25,8 @@ type Intervention struct {
 	Cancel int `json:"cancel,omitempty"`
 }
 
-// Delay postpones a scheduled choice.
+// Delay is a user's action in the interactive debugger that postpones a scheduled event, such as
+// the delivery of a message.
 type Delay struct {
 	// Choice is the scheduled choice, such as the delivery of a message.
 	Choice sim.Choice `json:"choice"`
@@ -33,8 +34,9 @@ type Delay struct {
 	By time.Duration `json:"by"`
 }
 
-// Check returns an error if the intervention is impossible in a run with the given numbers of
-// nodes, clients and timeline entries.
+// Check returns an error if a user's action in the debugger is malformed, or refers to something
+// that the run lacks. The arguments are the run's numbers of nodes, clients, and scheduled actions
+// in the scenario's timeline.
 func (d *Intervention) Check(nodes, clients, entries int) error {
 	set := 0
 	for _, is := range []bool{d.Choose != nil, d.InjectFault != nil, d.Delay != nil, d.Cancel != 0} {
@@ -57,7 +59,8 @@ func (d *Intervention) Check(nodes, clients, entries int) error {
 	return nil
 }
 
-// inRange reports whether a choice refers only to nodes and clients that exist.
+// inRange reports whether the event c refers only to nodes and clients that exist, given how many
+// there are.
 func inRange(c sim.Choice, nodes, clients int) bool {
 	return c.Kind != 0 && int(c.Node) <= nodes && int(c.Peer) <= nodes && int(c.Client) <= clients
 }

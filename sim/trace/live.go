@@ -13,8 +13,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Live is the configuration of one incarnation of a real node. It is the Document of that
-// incarnation's section, and holds what is needed to create the node again.
+// Live is the configuration with which a real server's node ran from one start until it stopped. It
+// is stored in the header of the node's trace, and holds what is needed to create the node again
+// for a replay.
 type Live struct {
 	// Cluster is the name of the cluster.
 	Cluster string `json:"cluster"`
@@ -39,13 +40,14 @@ type Live struct {
 	Host string `json:"host,omitempty"`
 }
 
-// liveDocument wraps a Live in the key "live", which tells it from a scenario.
+// liveDocument is the JSON form of a real node's configuration in a trace header. Its key "live"
+// distinguishes it from the scenario of a simulated run.
 type liveDocument struct {
 	Live *Live `json:"live"`
 }
 
-// Header returns the header for the incarnation's section, with the given values of Header.Mutant
-// and Header.Code.
+// Header returns the trace header for a real node that starts with this configuration. The
+// arguments are the name of the planted bug, if any, and the version of the program.
 func (l *Live) Header(mutant, code string) (Header, error) {
 	document, err := json.Marshal(liveDocument{l})
 	if err != nil {
@@ -61,8 +63,8 @@ func (l *Live) Header(mutant, code string) (Header, error) {
 	return h, nil
 }
 
-// Live returns the configuration of the real node that wrote this section, or nil if the section is
-// from a simulation.
+// Live returns the configuration of the real node whose trace begins with this header, or nil if
+// the trace is from a simulation.
 func (h *Header) Live() *Live {
 	var document liveDocument
 	if h.Scenario != "live" || json.Unmarshal(h.Document, &document) != nil {
@@ -71,8 +73,8 @@ func (h *Header) Live() *Live {
 	return document.Live
 }
 
-// Record writes a step of a real node together with the canonical bytes of its event, from which a
-// Player can repeat the step. It sets the step's Number and Choice.
+// Record writes a step of a real node to the trace, together with the binary encoding of its event,
+// from which a replay can repeat the step. It sets the step's Number and Choice.
 func (r *Recorder) Record(step *sim.Step) error {
 	event, err := r.codec.AppendCanonical(r.raw[:0], step.Event)
 	if err != nil {
@@ -84,8 +86,9 @@ func (r *Recorder) Record(step *sim.Step) error {
 	return r.err
 }
 
-// LiveChoice returns the choice with which a simulator's scheduler would have caused the event of a
-// real node's step.
+// LiveChoice returns the simulator's equivalent of the event that a real node handled in a step,
+// such as a packet's delivery for a received message. Real and simulated steps can thus be recorded
+// in the same format.
 func LiveChoice(step *sim.Step) sim.Choice {
 	switch e := step.Event.(type) {
 	case protocols.Recovered:
@@ -104,8 +107,8 @@ func LiveChoice(step *sim.Step) sim.Choice {
 	return sim.Choice{}
 }
 
-// Player replays one incarnation of a real node step by step, and checks that the node produces the
-// recorded effects.
+// Player replays the trace of a real node from one start until it stopped, step by step, and checks
+// that the node produces the recorded effects.
 type Player struct {
 	// Live is the recorded configuration of the node.
 	Live *Live
@@ -127,8 +130,9 @@ type Player struct {
 	over bool // over is true after the end line has been read.
 }
 
-// NewPlayer returns a Player for the reader's current section. The node must have been created from
-// the header's Live, and must not yet have received Recovered.
+// NewPlayer returns a Player that replays the real node's run whose header the reader has just
+// read. The node must have been created with the configuration in that header, and must not have
+// handled any event yet.
 func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols.Node) (*Player, error) {
 	p := &Player{Live: header.Live(), Node: node, reader: reader, codec: codec}
 	var err error
@@ -136,7 +140,7 @@ func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols
 	return p, err
 }
 
-// liveLine holds the keys of a record that are needed to repeat the step.
+// liveLine holds the fields of one line of a real node's trace that are needed to repeat the step.
 type liveLine struct {
 	Time  time.Duration    `json:"t"`
 	Node  protocols.NodeID `json:"node"`
@@ -145,8 +149,8 @@ type liveLine struct {
 	End   json.RawMessage  `json:"end"`
 }
 
-// Peek returns the next step with its event but without effects, and does not execute it. Its
-// errors are those of Next.
+// Peek returns the next recorded step with its event but without effects, and does not execute it.
+// It returns io.EOF after the last step, and a *Problem if the line is damaged.
 func (p *Player) Peek() (*sim.Step, error) {
 	switch {
 	case p.over:
@@ -186,7 +190,8 @@ func (p *Player) Peek() (*sim.Step, error) {
 	return &p.next, nil
 }
 
-// end checks the end line of a section, and returns io.EOF if it is correct.
+// end checks the last line of a recorded run against the replay's number of steps and hash, and
+// returns io.EOF if they match.
 func (p *Player) end(line []byte) error {
 	p.want.Reset()
 	if err := p.recorder.Close(); err != nil {
@@ -199,8 +204,8 @@ func (p *Player) end(line []byte) error {
 	return io.EOF
 }
 
-// Next executes the next step. It returns io.EOF when the section is over, and a *Problem
-// if a line is damaged or the node behaves differently than before.
+// Next replays the next recorded step. It returns io.EOF when the recorded run is over, and a
+// *Problem if a line is damaged or the node behaves differently than recorded.
 func (p *Player) Next() error {
 	if _, err := p.Peek(); err != nil {
 		return err

@@ -47,6 +47,7 @@ func appendStep(b []byte, codec *codec.Codec, step *sim.Step) []byte {
 	return b
 }
 
+// appendChoice appends the JSON member "do", which says which event the scheduler chose for a step.
 func appendChoice(b []byte, c sim.Choice) []byte {
 	b = append(b, `,"do":{"`...)
 	b = append(b, c.Kind.String()...)
@@ -59,6 +60,7 @@ func appendChoice(b []byte, c sim.Choice) []byte {
 	return append(b, '}')
 }
 
+// appendEvent appends the JSON members that describe the event that a node handled, without braces.
 func appendEvent(b []byte, codec *codec.Codec, event protocols.Event) []byte {
 	switch e := event.(type) {
 	case protocols.Received:
@@ -81,6 +83,7 @@ func appendEvent(b []byte, codec *codec.Codec, event protocols.Event) []byte {
 	return b
 }
 
+// appendEffect appends the JSON members that describe one effect of a node's step, without braces.
 func appendEffect(b []byte, codec *codec.Codec, effect protocols.Effect) []byte {
 	switch e := effect.(type) {
 	case protocols.Send:
@@ -119,6 +122,7 @@ func appendEffect(b []byte, codec *codec.Codec, effect protocols.Effect) []byte 
 	return b
 }
 
+// appendWrite appends the JSON members that describe one disk write, without braces.
 func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 	switch w := write.(type) {
 	case protocols.Append:
@@ -143,6 +147,8 @@ func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 	return b
 }
 
+// appendClient appends the JSON member "client", which says whether a client began, retried or
+// ended an operation in a step.
 func appendClient(b []byte, codec *codec.Codec, c *sim.ClientStep) []byte {
 	b = appendUint(b, `,"client":{"id":`, uint64(c.Client))
 	b = appendUint(b, `,"operation":`, uint64(c.Operation))
@@ -162,11 +168,15 @@ func appendClient(b []byte, codec *codec.Codec, c *sim.ClientStep) []byte {
 	return append(b, '}')
 }
 
+// appendTimer appends a timer's name, and its key unless that is 0. The argument name is the JSON
+// text that precedes them, such as `"timer":`.
 func appendTimer(b []byte, name string, codec *codec.Codec, t protocols.Timer) []byte {
 	b = appendQuoted(append(b, name...), codec, t.Name)
 	return appendNonzero(b, `,"key":`, t.Key)
 }
 
+// appendValue appends name, a JSON key with its punctuation, and the value as JSON. It appends
+// nothing if the value is nil.
 func appendValue(b []byte, name string, codec *codec.Codec, value any) []byte {
 	if value == nil {
 		return b
@@ -174,6 +184,8 @@ func appendValue(b []byte, name string, codec *codec.Codec, value any) []byte {
 	return codec.AppendJSON(append(b, name...), value)
 }
 
+// appendText appends name, a JSON key with its punctuation, and text as a JSON string. It appends
+// nothing if the text is empty.
 func appendText(b []byte, name string, codec *codec.Codec, text string) []byte {
 	if text == "" {
 		return b
@@ -194,10 +206,13 @@ func appendQuoted(b []byte, codec *codec.Codec, text string) []byte {
 	return append(b, '"')
 }
 
+// appendUint appends name, a JSON key with its punctuation, and n in decimal.
 func appendUint(b []byte, name string, n uint64) []byte {
 	return strconv.AppendUint(append(b, name...), n, 10)
 }
 
+// appendNonzero appends name, a JSON key with its punctuation, and n in decimal. It appends nothing
+// if n is 0.
 func appendNonzero(b []byte, name string, n uint64) []byte {
 	if n == 0 {
 		return b
@@ -205,6 +220,7 @@ func appendNonzero(b []byte, name string, n uint64) []byte {
 	return appendUint(b, name, n)
 }
 
+// appendInt appends name, a JSON key with its punctuation, and n in decimal.
 func appendInt(b []byte, name string, n int64) []byte {
 	return strconv.AppendInt(append(b, name...), n, 10)
 }

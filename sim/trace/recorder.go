@@ -18,7 +18,8 @@ import (
 // Version is the version of the trace format.
 const Version = 2
 
-// Header is the first line of a section. It holds everything that is needed to repeat the run.
+// Header is the first line of a run's record in a trace file. It holds everything that is needed to
+// repeat the run.
 type Header struct {
 	// Trace is the Version of the format.
 	Trace int `json:"trace"`
@@ -39,8 +40,8 @@ type Header struct {
 	Nodes []string `json:"nodes"`
 	// Clients holds the names of the clients. Client i is at index i-1.
 	Clients []string `json:"clients"`
-	// Document is the scenario, or a Live for a real node. This package does not interpret a
-	// scenario.
+	// Document is the scenario of a simulated run, or the configuration of a real node, as JSON.
+	// This package does not interpret a scenario.
 	Document json.RawMessage `json:"document"`
 	// Code is the version of the program. It is not part of the hash.
 	Code string `json:"code,omitempty"`
@@ -56,7 +57,8 @@ func (h Header) initialHash() (uint64, error) {
 	return xxhash.Sum64(line), nil
 }
 
-// End is the last line of a section.
+// End is the last line of a run's record in a trace file. It holds the number of steps and the
+// final hash.
 type End struct {
 	// Steps is the number of steps in the section.
 	Steps uint64 `json:"steps"`
@@ -66,8 +68,8 @@ type End struct {
 	Hash string `json:"hash"`
 }
 
-// Recorder is an observer of a simulation that writes one section of a trace. After an error of the
-// writer it writes nothing more, and Close returns the error.
+// Recorder observes a simulation and writes its steps to a trace file, one JSON line each. After an
+// error of the writer it writes nothing more, and Close returns the error.
 type Recorder struct {
 	codec *codec.Codec
 	w     io.Writer
@@ -95,9 +97,11 @@ func NewRecorder(w io.Writer, codec *codec.Codec, header Header) (*Recorder, err
 	return r, r.err
 }
 
-// Observe writes a step.
+// Observe writes a step of the simulation to the trace, and updates the rolling hash.
 func (r *Recorder) Observe(_ *sim.World, step *sim.Step) { r.observe(step, nil) }
 
+// observe adds a step to the rolling hash and writes its line. For a real node, event is the binary
+// encoding of the step's event; otherwise it is nil.
 func (r *Recorder) observe(step *sim.Step, event []byte) {
 	r.buf = binary.LittleEndian.AppendUint64(r.buf[:0], r.hash)
 	r.buf = appendStep(r.buf, r.codec, step)
@@ -117,16 +121,19 @@ func (r *Recorder) observe(step *sim.Step, event []byte) {
 	r.write(r.buf[hashBytes:])
 }
 
-// Verdict writes a verdict after the steps. The value must be encodable as JSON; this package does
-// not interpret it.
+// Verdict writes a checker's verdict on the run to the trace, after the steps. The value must be
+// encodable as JSON; this package does not interpret it.
 func (r *Recorder) Verdict(v any) { r.writeJSON(map[string]any{"verdict": v}) }
 
-// Close writes the end line of the section, and returns the first error of the writer.
+// Close writes the last line of the run's trace, with the number of steps and the final hash. It
+// returns the first error of the underlying writer.
 func (r *Recorder) Close() error {
 	r.writeJSON(map[string]any{"end": End{Steps: r.steps, Time: r.time, Hash: r.Hash()}})
 	return r.err
 }
 
+// writeJSON writes content to the trace as one line of JSON. It panics if content cannot be
+// encoded.
 func (r *Recorder) writeJSON(content any) {
 	line, err := json.Marshal(content)
 	if err != nil {
@@ -138,6 +145,8 @@ func (r *Recorder) writeJSON(content any) {
 // Hash returns the rolling hash so far, as it appears in the trace.
 func (r *Recorder) Hash() string { return string(appendHash(nil, r.hash)) }
 
+// write writes one line to the trace and records any error. It does nothing if there is no writer
+// or an earlier write has failed.
 func (r *Recorder) write(line []byte) {
 	if r.w == nil || r.err != nil {
 		return

@@ -12,7 +12,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Message is one line of a program's input or output.
+// Message is one message of Maelstrom's protocol: a line of JSON on an external program's standard
+// input or output.
 type Message struct {
 	// Src names the sender. It need not be the node that wrote the message, because a node may
 	// forward a client's request unchanged.
@@ -37,13 +38,13 @@ func (m Message) Describe() string {
 // ServicesName is the name of the node that hosts Maelstrom's services.
 const ServicesName = "services"
 
-// isService reports whether name is one of Maelstrom's services.
+// IsService reports whether name is one of Maelstrom's built-in services, such as lin-kv.
 func IsService(name string) bool {
 	return name == "lin-kv" || name == "seq-kv" || name == "lww-kv" || name == "lin-tso"
 }
 
-// Abridge truncates a program's text to maxBytes and an ellipsis, for use in a message. The
-// result is valid UTF-8 without control characters.
+// Abridge truncates text that an external program wrote to maxBytes and an ellipsis, so that it can
+// be quoted to the user. The result is valid UTF-8 without control characters.
 func Abridge(text string, maxBytes int) string {
 	if len(text) > maxBytes {
 		text = text[:maxBytes] + "…"
@@ -56,7 +57,8 @@ func Abridge(text string, maxBytes int) string {
 	}, text)
 }
 
-// parse decodes a line that a program wrote. ok is false if the line is not a message.
+// Parse decodes a line that an external program wrote. ok is false if the line is not a Maelstrom
+// message.
 func Parse(line string) (m Message, ok bool) {
 	var read struct {
 		Src, Dest string
@@ -68,18 +70,19 @@ func Parse(line string) (m Message, ok bool) {
 	return Message{Src: read.Src, Dest: read.Dest, Body: string(read.Body)}, true
 }
 
-// line returns the message as a line of input with the given ID. Src and Dest must not need JSON
-// escapes.
+// Line returns the message as a line of JSON for a program's standard input, with the given ID. Src
+// and Dest must not need JSON escapes.
 func (m Message) Line(id uint64) string {
 	return `{"id":` + strconv.FormatUint(id, 10) + `,"src":"` + m.Src + `","dest":"` + m.Dest + `","body":` + m.Body + "}\n"
 }
 
-// withField appends a field to a non-empty JSON object. value is JSON text.
+// WithField appends a field to a non-empty JSON object. The argument value is JSON text.
 func WithField(object, name, value string) string {
 	return object[:len(object)-1] + `,"` + name + `":` + value + "}"
 }
 
-// clientNumber returns 7 for c7, and -1 for a name that is not a client's.
+// ClientNumber returns the number in a Maelstrom client's name, such as 7 for "c7". It returns -1
+// for a name that is not a client's.
 func ClientNumber(name string) int {
 	digits, is := strings.CutPrefix(name, "c")
 	if number, err := strconv.ParseUint(digits, 10, 16); is && err == nil {
@@ -109,7 +112,7 @@ func CanonicalJSON(value json.RawMessage) string {
 	return MustMarshal(decoded)
 }
 
-// mustMarshal returns the JSON text of a value, and panics if the value cannot be encoded.
+// MustMarshal returns the JSON text of a value, and panics if the value cannot be encoded.
 func MustMarshal(value any) string {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -132,7 +135,8 @@ var definiteErrors = map[int]string{
 	KeyDoesNotExist: "key-does-not-exist", 21: "key-already-exists", PreconditionFailed: "precondition-failed", 30: "txn-conflict",
 }
 
-// header holds the fields of a message body that are needed to match replies with requests.
+// Header holds the fields of a Maelstrom message's body that are needed to match replies with
+// requests.
 type Header struct {
 	// Type is the message type, such as "read" or "read_ok".
 	Type string
@@ -148,15 +152,16 @@ type Header struct {
 	Keys []string
 }
 
-// parseHeader decodes a message body. A field of the wrong type counts as missing.
+// ParseHeader decodes the type and the other common fields of a Maelstrom message's body. A field
+// of the wrong type counts as missing.
 func ParseHeader(body string) (h Header) {
 	_ = json.Unmarshal([]byte(body), &h)
 	return h
 }
 
-// refusal converts an error reply to the text of a protocols.Reply's Refusal. It returns "" for
-// errors that are regular results: a missing key in a read or cas, and a failed comparison in a
-// cas.
+// Refusal converts a Maelstrom error reply to the reason for which the client's request counts as
+// refused. It returns "" for errors that are regular results: a missing key in a read or cas, and a
+// failed comparison in a cas.
 func Refusal(request, reply Header) string {
 	compares := request.Key != nil && request.Type == "cas"
 	reads := compares || request.Key != nil && request.Type == "read"
@@ -173,10 +178,11 @@ func Refusal(request, reply Header) string {
 	return name + " (" + Abridge(reply.Text, 120) + ")"
 }
 
-// topologies returns the supported values of a topology, with Maelstrom's default first.
+// topologies returns the names of the network topologies that nodes can be told to use, with
+// Maelstrom's default first.
 func topologies() []string { return []string{"grid", "line", "total", "tree"} }
 
-// neighbours returns the neighbours of each node in a topology, which is "grid", "line", "total" or
+// Neighbours returns the neighbours of each node in a topology, which is "grid", "line", "total" or
 // "tree".
 func Neighbours(topology string, names []string) map[string][]string {
 	side := 1
