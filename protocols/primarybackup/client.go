@@ -56,8 +56,8 @@ func (n *Node) submitAll(out *protocols.Effects) {
 	n.serveReads(out)
 }
 
-// submit passes a client's pending request to the primary, which may be this node. If there is no
-// primary, submitAll passes it on later.
+// submit passes a client's pending request to the primary, which may be this node. If no primary is
+// reachable, the request stays pending and is passed on later.
 func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	primary := n.Settings.primaryOf(n.Term)
 	if write, open := n.Writes[client]; open {
@@ -81,8 +81,9 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	}
 }
 
-// serveOrDefer reports whether this node is the primary and can process a backup's request now. A
-// recovering primary defers the message until it has applied its inherited entries.
+// serveOrDefer reports whether this node is the primary and can process a backup's request m now. A
+// new primary that has not yet applied the entries of earlier terms keeps the message for later,
+// and returns false.
 func (n *Node) serveOrDefer(from protocols.NodeID, m message) bool {
 	if n.Role == RoleRecovering {
 		n.Deferred = append(n.Deferred, protocols.Received{From: from, Message: m})
@@ -183,8 +184,9 @@ func (n *Node) serveReads(out *protocols.Effects) {
 	}
 }
 
-// forgetReadIndices makes the pending reads request a new read index. An index from an earlier term
-// may lie beyond the end of the new primary's log, where the read would wait for it indefinitely.
+// forgetReadIndices makes the pending reads ask the primary again how far the log must be applied
+// before they are answered. An index from an earlier term may lie beyond the end of the new
+// primary's log, where the read would wait for it indefinitely.
 func (n *Node) forgetReadIndices() {
 	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
 		n.Reads[client] = PendingRead{Request: n.Reads[client].Request, Command: n.Reads[client].Command}

@@ -32,7 +32,7 @@ func (n *Node) entryIDAt(index uint64) EntryID {
 // offsetOf returns the position in n.Log of the entry with the given index.
 func (n *Node) offsetOf(index uint64) int { return int(index - n.Snapshot.Last.Index - 1) }
 
-// entriesBetween returns the entries with indexes in (after, to]. The slice may go into a message,
+// entriesBetween returns the log entries with after < index <= to. The slice may go into a message,
 // because those elements are never overwritten.
 func (n *Node) entriesBetween(after, to uint64) []Entry {
 	from, end := n.offsetOf(after+1), n.offsetOf(to+1)
@@ -53,7 +53,8 @@ func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	out.Persist(n.Mark, writes...)
 }
 
-// markDurable advances Durable and DurableTerm for all writes up to mark, which have completed.
+// markDurable updates the log index and the term that are known to be on disk. It is called when
+// all disk writes up to the sequence number mark have completed.
 func (n *Node) markDurable(mark uint64) {
 	done := 0
 	for done < len(n.DiskWrites) && n.DiskWrites[done].Mark <= mark {
@@ -79,8 +80,8 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 	n.persist(out, writes...)
 }
 
-// truncate discards all entries with an index above after, and rolls the state machine back if it
-// has applied any of them.
+// truncate discards all log entries whose index is greater than the argument after, and rolls the
+// state machine back if it has applied any of them.
 func (n *Node) truncate(after uint64, out *protocols.Effects) {
 	if after == n.lastEntry().Index {
 		return
@@ -104,11 +105,12 @@ func (n *Node) truncate(after uint64, out *protocols.Effects) {
 	}
 }
 
-// Discarded is the kind of note that a node emits for each entry that it removes because the
-// primary of a later term does not have it.
+// Discarded is the kind of trace note that a node emits for each log entry that it removes because
+// the primary of a later term does not have it.
 const Discarded protocols.NoteKind = "discarded"
 
-// lowerDurable lowers the durable index, and that of each write in flight, to at most after.
+// lowerDurable is called when the log is cut back to the index given by after. It caps at that
+// index the last entry counted as on disk, both now and for each disk write in flight.
 func (n *Node) lowerDurable(after uint64) {
 	n.Durable = min(n.Durable, after)
 	for i := range n.DiskWrites {
@@ -126,8 +128,8 @@ func (n *Node) rollBack(index uint64, out *protocols.Effects) {
 	n.noteRestored("rolled back", out)
 }
 
-// noteRestored emits a Restored note for the last applied entry. The argument how becomes the
-// note's text.
+// noteRestored reports in the trace that the state machine was rebuilt as of the last applied
+// entry. The argument how says in what way, for example "rolled back".
 func (n *Node) noteRestored(how string, out *protocols.Effects) {
 	end := n.entryIDAt(n.Applied)
 	out.Note(protocols.Note{Kind: protocols.Restored, Term: end.Term, Slot: end.Index, Text: how})
@@ -144,7 +146,7 @@ func (n *Node) installSnapshot(snapshot Snapshot, out *protocols.Effects) {
 }
 
 // compact replaces the applied entries with a snapshot once there are SnapshotEvery of them. It
-// runs last in a step, after the entries that backups need have been shipped.
+// runs last when an event is handled, after the entries that backups need have been shipped.
 func (n *Node) compact(out *protocols.Effects) {
 	every := n.Settings.SnapshotEvery
 	if every == 0 || n.Applied-n.Snapshot.Last.Index < every {
@@ -172,9 +174,10 @@ func (n *Node) termEnds() []EntryID {
 	return ends
 }
 
-// lastCommonEntry returns the last entry that this log shares with the log described by follow. It
-// returns false if either node has compacted that entry, or there is none. In their highest common
-// term, both logs hold the entries up to the lower of the two last indexes.
+// lastCommonEntry returns the last entry that this node's log shares with a backup's log, which the
+// backup's request follow describes. It returns false if either node has compacted that entry, or
+// there is none. In their highest common term, both logs hold the entries up to the lower of the
+// two last indexes.
 func (n *Node) lastCommonEntry(follow Follow) (EntryID, bool) {
 	own := n.termEnds()
 	for i := len(own) - 1; i >= 0; i-- {

@@ -6,10 +6,11 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// message is implemented by every message between a primary and its backups. Its term method
-// returns the sender's term, and its handle method processes the message at the receiver n.
+// message is implemented by every message between a primary and its backups.
 type message interface {
+	// term returns the sender's term.
 	term() uint64
+	// handle processes the message at the receiver n.
 	handle(n *Node, from protocols.NodeID, out *protocols.Effects)
 }
 
@@ -41,9 +42,10 @@ type Sync struct {
 	Commit uint64
 }
 
-// SnapshotPart carries one piece of a Sync that replaces a backup's log with a snapshot.
+// SnapshotPart carries one piece of the snapshot with which a primary replaces a backup's log.
 type SnapshotPart struct {
-	// Sync is the complete message, except for the state machine of its snapshot.
+	// Sync is the primary's reply to the backup's request to follow. It is complete except for the
+	// snapshot's state, which travels in the chunks.
 	Sync Sync
 	// Chunk is a piece of the encoded state machine.
 	Chunk kv.Chunk
@@ -65,7 +67,8 @@ type Heartbeat struct {
 	Term uint64
 	// Commit is the primary's commit index.
 	Commit uint64
-	// Shipping is true if the primary ships its log to the receiver. If not, the backup sends Follow.
+	// Shipping is true if the primary is sending its log entries to the receiver. If it is false,
+	// the backup asks the primary to start doing so.
 	Shipping bool
 }
 
@@ -83,7 +86,8 @@ type NewerTerm struct {
 	Term uint64
 }
 
-// handle does nothing, because onReceived has already adopted the message's term.
+// handle does nothing. The message only announces a higher term, which the receiver adopts before
+// it dispatches any message.
 func (NewerTerm) handle(*Node, protocols.NodeID, *protocols.Effects) {}
 
 // Forward carries a client's write from a backup to the primary.
@@ -112,9 +116,9 @@ type ReadIndexRequest struct {
 type ReadIndexReply struct {
 	// Term is the primary's term.
 	Term uint64
-	// Client is copied from the request.
+	// Client is the client that sent the read. It is copied from the request.
 	Client protocols.ClientID
-	// Request is copied from the request.
+	// Request is the client's number for the read. It is copied from the request.
 	Request uint64
 	// Index is the commit index, which the backup must apply before it answers the read.
 	Index uint64
@@ -126,12 +130,13 @@ type IncompleteLog struct {
 	Term uint64
 	// Last is the last entry that the sender still has.
 	Last EntryID
-	// WantsReply is true if the receiver should reply in kind if its own log is incomplete too.
+	// WantsReply is true if the receiver, should its own log be incomplete too, is asked to say so
+	// and to report its last entry.
 	WantsReply bool
 }
 
-// CheckDurable implements protocols.DurableClaim. The term and the acknowledged entry must be on
-// the backup's disk.
+// CheckDurable verifies that the backup had the term and the acknowledged entry on disk before it
+// sent this message. It describes what is missing, or returns the zero message.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	if missing := checkTermDurable(durable, m.Term); !missing.IsZero() || diskHasEntry(durable, m.Last) {
 		return missing
@@ -139,30 +144,32 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.New("primarybackup.not-durable.entry", "Index", m.Last.Index, "Term", m.Last.Term)
 }
 
-// CheckDurable implements protocols.DurableClaim. The term must be on the primary's disk.
+// CheckDurable verifies that the primary had its term on disk before it sent this message. It
+// describes what is missing, or returns the zero message.
 func (m Sync) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkTermDurable(durable, m.Term)
 }
 
-// CheckDurable implements protocols.DurableClaim. The term must be on the primary's disk.
+// CheckDurable verifies that the primary had its term on disk before it sent this message. It
+// describes what is missing, or returns the zero message.
 func (m SnapshotPart) CheckDurable(durable protocols.Disk) i18n.Message {
 	return m.Sync.CheckDurable(durable)
 }
 
-// CheckDurable implements protocols.DurableClaim. The term and the committed entries must be on
-// the primary's disk.
+// CheckDurable verifies that the primary had its term and the committed entries on disk before it
+// sent this message. It describes what is missing, or returns the zero message.
 func (m Append) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
-// CheckDurable implements protocols.DurableClaim. The term and the committed entries must be on
-// the primary's disk.
+// CheckDurable verifies that the primary had its term and the committed entries on disk before it
+// sent this message. It describes what is missing, or returns the zero message.
 func (m Heartbeat) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
-// CheckDurable implements protocols.DurableClaim. The term and the entries up to the read index
-// must be on the primary's disk.
+// CheckDurable verifies that the primary had its term and the entries up to the read index on disk
+// before it sent this message. It describes what is missing, or returns the zero message.
 func (m ReadIndexReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Index)
 }

@@ -8,7 +8,8 @@ import (
 // mutantList lists the deliberately buggy variants of primary-backup (see package mutant).
 type mutantList struct{}
 
-// Mutants returns the mutants of primary-backup.
+// Mutants returns the known bugs that can be planted in primary-backup to test that the checkers
+// find them.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
 // mutants are the known primary-backup bugs that the checkers must detect.
@@ -41,7 +42,7 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// commitWholeLog is a mutation in which a restarted node treats its whole log as committed,
+// commitWholeLog is a planted bug in which a restarted node treats its whole log as committed,
 // although the backups may lack the last entries.
 func commitWholeLog(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if _, recovered := event.(protocols.Recovered); recovered && len(n.Log) > 0 {

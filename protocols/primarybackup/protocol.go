@@ -9,23 +9,24 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// The values of the parameters.
+// These are the allowed values of the parameters replication, wait, reads, takeover and empty_disk,
+// in that order.
 const (
-	replicationAsync = "async"
-	replicationSync  = "sync"
-	replicationNone  = "none"
+	replicationAsync = "async" // Acknowledge a write before the backups have it.
+	replicationSync  = "sync"  // Acknowledge a write once the backups have it on disk.
+	replicationNone  = "none"  // Never send writes to the backups.
 
-	waitAll   = "all"
-	waitAlive = "alive"
+	waitAll   = "all"   // Synchronous replication waits for every backup.
+	waitAlive = "alive" // Synchronous replication skips backups that have timed out.
 
-	readsLocal     = "local"
-	readsConfirmed = "confirmed"
+	readsLocal     = "local"     // Every node answers reads from its own state at once.
+	readsConfirmed = "confirmed" // A backup first catches up with the primary's commit index.
 
-	takeoverOff     = "off"
-	takeoverTimeout = "timeout"
+	takeoverOff     = "off"     // The primary never changes.
+	takeoverTimeout = "timeout" // A backup takes over when the primary has been silent.
 
-	emptyAsk = "ask"
-	emptyNew = "new"
+	emptyAsk = "ask" // A node that lost its disk first recovers its log from a primary.
+	emptyNew = "new" // A node that lost its disk acts as if the cluster were new.
 )
 
 // Protocol returns the description of primary-backup replication that the simulator, the model
@@ -82,8 +83,9 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones returns the notes that a sweep of seeds should reach: every role, every way to
-// synchronize a backup, and the effects of takeovers and disk damage on a log.
+// milestones returns the events that a batch of simulations with random faults should reach at
+// least once, as a measure of coverage: every role, every way to synchronize a backup, and the
+// effects of takeovers and disk damage on a log.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Halted, protocols.VotesLost, Discarded),
@@ -93,8 +95,10 @@ func milestones() []protocols.Milestone {
 	)
 }
 
-// latencies implements protocols.Timeouts.Latencies. A term is written to the primary's disk before
-// the backups hear of it. Without replication the backups follow nobody.
+// latencies returns how many commit latencies (a round trip plus two fsyncs) the takeover timeout
+// must exceed for a healthy cluster to keep its primary. A term is written to the primary's disk
+// before the backups hear of it. The result is nil without replication, because the backups then
+// follow nobody.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["replication"] == replicationNone {
 		return nil
@@ -136,8 +140,9 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// canProgress implements protocols.Lab.CanProgress. With replication=sync and wait=all every node
-// must be healthy. Otherwise a primary is enough, which without takeover is always the first node.
+// canProgress reports whether a cluster with these parameters is expected to keep completing
+// writes, given which members are healthy. With replication=sync and wait=all every node must be
+// healthy. Otherwise a primary is enough, which without takeover is always the first node.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	if parameters["replication"] == replicationSync && parameters["wait"] == waitAll {
 		return len(healthy) == len(members)
@@ -145,8 +150,9 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 	return parameters["takeover"] == takeoverTimeout || slices.Contains(healthy, members[0])
 }
 
-// canRepair implements protocols.Lab.CanRepair. It reports whether some node can be the primary,
-// and so can give its log to the nodes that have lost theirs.
+// canRepair reports whether nodes that have lost their logs are expected to get them back, given
+// which members are up and which are healthy. That is so if some node can be the primary and send
+// them its log.
 func canRepair(parameters map[string]string, members, up, healthy []protocols.NodeID) bool {
 	switch {
 	case parameters["replication"] == replicationNone:

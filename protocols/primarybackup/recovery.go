@@ -81,8 +81,9 @@ func (n *Node) recoveredCommit() uint64 {
 	return max(n.Snapshot.Last.Index, n.Log[len(n.Log)-1].Commit)
 }
 
-// resumeRole gives a restarted node its role. The owner of the term on disk claims a new term if
-// its log is complete. Any other node becomes a backup, or halts if no other node could ever lead.
+// resumeRole gives a restarted node its role. The node that was the primary of the term on its disk
+// starts a new term, if its log is complete. Any other node becomes a backup, or halts if no other
+// node could ever lead.
 func (n *Node) resumeRole(out *protocols.Effects) {
 	own := n.Settings.primaryOf(n.Term) == n.Settings.Self
 	switch {
@@ -98,8 +99,8 @@ func (n *Node) resumeRole(out *protocols.Effects) {
 	}
 }
 
-// finishRepair clears LostUpTo, in memory and on disk, once the lost entries have been recovered
-// from a primary.
+// finishRepair stops treating the log as incomplete, and records that on disk, once the entries
+// lost to disk damage have been recovered from a primary.
 func (n *Node) finishRepair(out *protocols.Effects) {
 	if n.LostUpTo > 0 && n.Synced && n.Durable >= n.LostUpTo {
 		n.LostUpTo = 0
@@ -117,7 +118,6 @@ func (n *Node) finishRepair(out *protocols.Effects) {
 //
 // If all logs are incomplete, no node can repair the others. The node with the most recent
 // remaining log then becomes the primary, and reports the loss.
-// log is used, and its node reports this.
 
 // unknownIndex is the value of Node.LostUpTo when the node does not know how long its lost log was.
 const unknownIndex = math.MaxUint64
@@ -126,7 +126,8 @@ const unknownIndex = math.MaxUint64
 // lead a term twice.
 const skippedTerms = 10_000
 
-// nextUnusedTerm returns a term after the given one that this node owns and has never led.
+// nextUnusedTerm returns a term after the given one that is assigned to this node and that it has
+// never led. Terms are assigned to the nodes in rotation.
 func (n *Node) nextUnusedTerm(term uint64) uint64 {
 	if n.TermsLost {
 		term += skippedTerms
@@ -141,9 +142,9 @@ func (n *Node) pollIncompleteLogs(out *protocols.Effects) {
 	out.SendOthers(n.Settings.Self, n.Settings.Nodes, IncompleteLog{Term: n.Term, Last: n.lastEntry(), WantsReply: true})
 }
 
-// handle reacts to a node whose log is incomplete. If that node is the primary, an intact backup
-// takes over sooner. If all logs are incomplete, the node with the most recent log leads, and the
-// lowest ID wins a tie.
+// handle reacts to a node that has lost log entries with its disk. If that node is the primary, an
+// intact backup takes over sooner. If all logs are incomplete, the node with the most recent log
+// leads, and the lowest ID wins a tie.
 func (m IncompleteLog) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != RoleBackup:
@@ -175,7 +176,8 @@ func (m IncompleteLog) handle(n *Node, from protocols.NodeID, out *protocols.Eff
 	n.claimTerm(n.nextUnusedTerm(n.Term), out)
 }
 
-// Repaired implements protocols.Repairable.
+// Repaired reports whether the node has recovered all log entries that it lost to disk damage or
+// replacement.
 func (n *Node) Repaired() bool { return n.LostUpTo == 0 }
 
 // meta returns the metadata record for the node's current state.

@@ -40,8 +40,9 @@ func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out
 	m.handle(n, from, out)
 }
 
-// onOutdated answers a message from an earlier term with NewerTerm. A primary accepts an outdated
-// Follow, because its Sync tells the sender the current term.
+// onOutdated answers a message from an earlier term by telling its sender the current term. A
+// primary still accepts an outdated request to follow it, because its normal reply carries the
+// current term too.
 func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effects) {
 	switch _, following := m.(Follow); {
 	case following && n.leads():
@@ -56,8 +57,8 @@ func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effec
 
 // The backup's side.
 
-// follow sends Follow to the primary of the current term. A reply is certain unless the link breaks
-// or a higher term begins.
+// follow asks the primary of the current term to ship its log to this backup. A reply is certain
+// unless the link breaks or a higher term begins.
 func (n *Node) follow(out *protocols.Effects) {
 	n.AwaitingSync, n.Following, n.Incoming = false, false, kv.Assembly{}
 	primary := n.Settings.primaryOf(n.Term)
@@ -68,8 +69,9 @@ func (n *Node) follow(out *protocols.Effects) {
 	n.AwaitingSync = true
 }
 
-// handle adds a part to the backup's incoming snapshot, and processes the Sync once the snapshot is
-// complete. The stream keeps the parts in order; if it breaks, the backup sends Follow again.
+// handle adds a part to the backup's incoming snapshot. Once the snapshot is complete, it replaces
+// the backup's log. The stream keeps the parts in order; if it breaks, the backup asks the primary
+// to start again.
 func (part SnapshotPart) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
@@ -122,8 +124,9 @@ func (sync Sync) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	n.submitAll(out)
 }
 
-// handle appends the shipped entries to a synchronized backup's log. If earlier entries are
-// missing, the backup sends Follow again.
+// handle appends the primary's entries to the backup's log, if that log is known to be a prefix of
+// the primary's. If earlier entries are missing, the backup asks the primary to synchronize it
+// again.
 func (message Append) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if !n.Synced || n.Role != RoleBackup {
 		return
@@ -152,8 +155,8 @@ func (n *Node) learnCommit(commit uint64, out *protocols.Effects) {
 	n.applyCommitted(out)
 }
 
-// handle advances the backup's commit index, and sends Follow if the primary is not shipping its
-// log to this backup.
+// handle advances the backup's commit index. If the primary is not shipping its log to this backup,
+// the backup asks it to.
 func (message Heartbeat) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
@@ -284,8 +287,8 @@ func (n *Node) backup(node protocols.NodeID) *Backup {
 
 // Both sides.
 
-// onPersisted handles a completed disk write, which may let the node start its term, commit entries
-// or acknowledge them.
+// onPersisted handles the completion of the disk writes up to the sequence number mark, which may
+// let the node start its term, commit entries or acknowledge them.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	n.markDurable(mark)
 	switch {
@@ -331,8 +334,8 @@ func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// scheduleRetry sets the timer for retrying the broken link to peer. Both ends retry until the log
-// is shipped again: the backup sends Follow, and the primary sends a Heartbeat.
+// scheduleRetry sets the timer for retrying the broken link to peer. Both the primary and the
+// backup retry until the log is being shipped again.
 func (n *Node) scheduleRetry(peer protocols.NodeID, out *protocols.Effects) {
 	out.SetTimer(retryTimer(peer), n.Settings.Tick, 2*n.Settings.Tick)
 }
@@ -342,8 +345,8 @@ func retryTimer(peer protocols.NodeID) protocols.Timer {
 	return protocols.Timer{Name: timerRetry, Key: uint64(peer)}
 }
 
-// onRetryTimer tries to resume log shipping with peer: a primary sends a Heartbeat, and a backup
-// sends Follow.
+// onRetryTimer tries to resume log shipping over a link to peer that broke. A primary sends a
+// heartbeat, and a backup asks the primary for its log.
 func (n *Node) onRetryTimer(peer protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.leads():

@@ -19,15 +19,15 @@ type Node struct {
 	// no damage, and unknownIndex if the extent is unknown. The node must not lead until it has
 	// recovered the log up to this index.
 	LostUpTo uint64
-	// TermsLost is true if the node has lost the record of which terms it has led.
+	// TermsLost is true if the node has lost, with its disk, the record of which terms it has led.
 	TermsLost bool
 	// Disk is the serial number of the disk (protocols.Disk.Serial).
 	Disk uint64
-	// IncompletePeers holds the last entry of each node that has answered the latest poll with
-	// IncompleteLog.
+	// IncompletePeers is used while this node's log is incomplete after a disk loss. It holds the
+	// last entry of each peer that has replied that its own log is incomplete too.
 	IncompletePeers map[protocols.NodeID]EntryID
 
-	// Snapshot replaces the entries before Log.
+	// Snapshot holds the state after the entries that were compacted out of Log.
 	Snapshot Snapshot
 	// Log holds the entries after the snapshot.
 	Log []Entry
@@ -41,7 +41,7 @@ type Node struct {
 	// DiskNext is the index that the next record will have on disk. It differs from the next entry's
 	// index once the node has installed a snapshot.
 	DiskNext uint64
-	// Mark identifies the latest disk write.
+	// Mark is the sequence number of the latest disk write.
 	Mark uint64
 	// DiskWrites are the disk writes in flight, oldest first.
 	DiskWrites []DiskWrite
@@ -52,21 +52,24 @@ type Node struct {
 
 	// Synced is true if this backup's log is known to be a prefix of the log of Term's primary.
 	Synced bool
-	// AwaitingSync is true if this backup has sent Follow and has no reply yet.
+	// AwaitingSync is true if this backup has asked the primary to ship its log, and has no reply
+	// yet.
 	AwaitingSync bool
 	// Following is true while the primary ships its log to this backup.
 	Following bool
 	// Incoming collects the parts of the snapshot that is to replace the log.
 	Incoming kv.Assembly
 
-	// ClaimMark is the mark of the disk write with which this node claimed its term.
+	// ClaimMark is the sequence number of the disk write that records this node's new term as the
+	// primary. The node starts to lead when that write completes.
 	ClaimMark uint64
 	// LastInherited is the last index that this primary inherited from earlier terms.
 	LastInherited uint64
 	// Backups is the primary's record of each backup, in increasing order of node ID.
 	Backups []Backup
-	// Deferred holds messages from backups that arrived too early: Follow before the term was on
-	// disk, and Forward and ReadIndexRequest before the inherited entries were applied.
+	// Deferred holds messages from backups that reached a new primary too early: requests to follow
+	// before its term was on disk, and writes and reads before it had applied the entries of
+	// earlier terms.
 	Deferred []protocols.Received
 
 	// Writes holds the unanswered write of each client of this node.
@@ -79,17 +82,21 @@ type Node struct {
 type Settings struct {
 	// Self is the ID of this node.
 	Self protocols.NodeID
-	// Nodes lists all nodes, in the order in which they own terms.
+	// Nodes lists all nodes. Terms are assigned to them in this order, in rotation, starting with
+	// term 1.
 	Nodes []protocols.NodeID
 	// Tick is the interval between heartbeats.
 	Tick time.Duration
-	// Replication is "async", "sync" or "none".
+	// Replication says when a write is acknowledged: before the backups have it ("async"), once
+	// they have it on disk ("sync"), or without ever shipping it ("none").
 	Replication string
 	// Wait is "all" or "alive", and selects the backups that synchronous replication waits for.
 	Wait string
-	// Reads is "local" or "confirmed".
+	// Reads says how a backup answers reads: at once from its own state ("local"), or after
+	// catching up with the primary's commit index ("confirmed").
 	Reads string
-	// Takeover is "off" or "timeout".
+	// Takeover says whether a backup becomes the primary when the primary falls silent ("timeout"),
+	// or never ("off").
 	Takeover string
 	// TakeoverAfter is the length of silence after which a node is presumed dead.
 	TakeoverAfter time.Duration
@@ -102,19 +109,20 @@ type Settings struct {
 // Role is a node's function in its current term.
 type Role string
 
-// The roles.
+// These are the roles that a node can have in its term.
 const (
 	// RoleBackup follows the primary of its term.
 	RoleBackup Role = "backup"
-	// RoleClaiming waits until its new term is on disk, before it announces the term.
+	// RoleClaiming is the role of a node that is about to become the primary. It waits until its
+	// new term is on disk before it announces the term.
 	RoleClaiming Role = "claiming"
-	// RoleRecovering leads its term but has not yet applied all entries of earlier terms. It ships
-	// its log to backups, and makes clients wait.
+	// RoleRecovering is the role of a new primary that has not yet applied all entries of earlier
+	// terms. It ships its log to backups, and makes clients wait.
 	RoleRecovering Role = "recovering"
 	// RolePrimary leads its term.
 	RolePrimary Role = "primary"
-	// RoleHalted has stopped, because its log is incomplete and, with takeover=off, no other node
-	// can lead.
+	// RoleHalted is the role of a former primary that has stopped, because it lost part of its log
+	// and, with takeover=off, no other node can lead.
 	RoleHalted Role = "halted"
 )
 
@@ -146,10 +154,11 @@ type Entry struct {
 	Command protocols.Command
 }
 
-// Origin implements protocols.ClientRequest.
+// Origin returns the client that sent the entry's command, and the client's sequence number for
+// that request.
 func (e Entry) Origin() (protocols.ClientID, uint64) { return e.Client, e.Request }
 
-// ClientCommand implements protocols.CommandCarrier.
+// ClientCommand returns the command that the entry applies to the state machine.
 func (e Entry) ClientCommand() protocols.Command { return e.Command }
 
 // Snapshot is the replicated state after a prefix of the log.
@@ -166,7 +175,8 @@ type Meta struct {
 	Term uint64
 	// LostUpTo is the highest index that disk damage may have removed from the log, or 0.
 	LostUpTo uint64
-	// TermsLost is true if the node has lost the record of which terms it has led.
+	// TermsLost is true if the node has lost, with an earlier disk, the record of which terms it
+	// has led.
 	TermsLost bool
 	// Disk is the serial number of the disk when the record was written. If it differs from the
 	// current serial number, the disk is an older copy.
@@ -175,7 +185,7 @@ type Meta struct {
 
 // DiskWrite describes a disk write in flight.
 type DiskWrite struct {
-	// Mark identifies the write in its Persisted event.
+	// Mark is the sequence number of the write, by which its completion is reported.
 	Mark uint64
 	// Last is the highest log index that is durable once the write completes.
 	Last uint64
@@ -193,7 +203,8 @@ type Backup struct {
 	Sent uint64
 	// Acked is the highest index on the backup's disk, or 0 if it is unknown.
 	Acked uint64
-	// Silent is true if, with wait=alive, the backup has not been heard for takeover_after.
+	// Silent is true if the backup has timed out, so that a semi-synchronous primary (wait=alive)
+	// commits without its acknowledgements.
 	Silent bool
 }
 
@@ -217,7 +228,8 @@ type PendingRead struct {
 	Index uint64
 }
 
-// The names of the timers. The key of timerRetry and timerSilence is the ID of the peer.
+// These are the names of the timers. There is one timerRetry and one timerSilence for each peer,
+// keyed by its ID.
 const (
 	timerHeartbeat = "heartbeat" // The primary sends heartbeats.
 	timerRetry     = "retry"     // The node retries a broken link.
@@ -225,7 +237,8 @@ const (
 	timerTakeover  = "takeover"  // A backup takes over from a silent primary.
 )
 
-// Step implements protocols.Node.
+// Step handles one event, such as a message, a timer or a completed disk write, and appends the
+// node's reactions to out. It then takes a snapshot if one is due. The node never reads the clock.
 func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Role == RoleHalted {
 		return
@@ -279,18 +292,20 @@ func (s Settings) nextOwnTerm(term uint64) uint64 {
 	return term
 }
 
-// note emits a note that carries the node's current term.
+// note reports an event of the given kind in the trace, with the node's current term. The argument
+// slot is the log index that the event concerns, or 0.
 func (n *Node) note(out *protocols.Effects, kind protocols.NoteKind, slot uint64, text string) {
 	out.Note(protocols.Note{Kind: kind, Term: n.Term, Slot: slot, Text: text})
 }
 
-// setRole changes the node's role and emits a Role note.
+// setRole changes the node's role and reports the change in the trace.
 func (n *Node) setRole(role Role, out *protocols.Effects) {
 	n.Role = role
 	n.note(out, protocols.Role, 0, string(role))
 }
 
-// CurrentLeader implements protocols.Replicator.
+// CurrentLeader returns the primary if this node is the serving primary or is receiving its log. It
+// returns 0 otherwise.
 func (n *Node) CurrentLeader() protocols.NodeID {
 	if n.Role == RolePrimary || n.Following {
 		return n.Settings.primaryOf(n.Term)

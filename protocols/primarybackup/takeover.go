@@ -12,15 +12,16 @@ import (
 // hears of the new one. Sync replication with wait=all pays for this by waiting; every
 // other mode takes the risk.
 
-// watchPrimary restarts the timeout for the primary. Backups wait one more takeover_after
-// for each node between the primary and them in the ring, so that normally the next in line
-// takes over and the others follow it.
+// watchPrimary restarts the timeout after which this backup takes over from a silent primary. Terms
+// rotate through the nodes, and the further a backup is from its turn, the longer it waits. So
+// normally the next in line takes over and the others follow it.
 func (n *Node) watchPrimary(out *protocols.Effects) {
 	n.scheduleTakeover(n.Settings.nextOwnTerm(n.Term)-n.Term, out)
 }
 
-// scheduleTakeover sets the takeover timer to the given multiple of takeover_after, plus a random
-// delay. It does nothing if takeover is off.
+// scheduleTakeover sets the timer after which this backup takes over as the primary. The delay is
+// the failure timeout (takeover_after) multiplied by the argument times, plus a random part. It
+// does nothing if takeover is off.
 func (n *Node) scheduleTakeover(times uint64, out *protocols.Effects) {
 	if s := n.Settings; s.Takeover == takeoverTimeout {
 		delay := time.Duration(times) * s.TakeoverAfter
@@ -28,8 +29,9 @@ func (n *Node) scheduleTakeover(times uint64, out *protocols.Effects) {
 	}
 }
 
-// onPrimarySilent claims a new term, because the primary has timed out. A backup with an incomplete
-// log polls the other nodes instead.
+// onPrimarySilent makes a backup start a new term as the primary, because the old primary has timed
+// out. A backup that has lost part of its log instead asks the other nodes whether their logs are
+// incomplete too.
 func (n *Node) onPrimarySilent(out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
@@ -55,7 +57,7 @@ func (n *Node) claimTerm(term uint64, out *protocols.Effects) {
 	n.ClaimMark = n.Mark
 }
 
-// startTerm begins to lead the claimed term, which is now on disk. The node inherits its whole log
+// startTerm makes the node begin to lead its new term, which is now on disk. It keeps its whole log
 // and sends heartbeats to the backups.
 func (n *Node) startTerm(out *protocols.Effects) {
 	n.setRole(RoleRecovering, out)
@@ -72,7 +74,7 @@ func (n *Node) startTerm(out *protocols.Effects) {
 	n.advanceCommit(out)
 }
 
-// establish lets a recovering primary serve clients once it has applied all inherited entries. Only
+// establish lets a new primary serve clients once it has applied all entries of earlier terms. Only
 // then does its state include every acknowledged write in its log.
 func (n *Node) establish(out *protocols.Effects) {
 	if n.Role != RoleRecovering || n.Applied < n.LastInherited {

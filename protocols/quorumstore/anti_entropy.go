@@ -13,19 +13,20 @@ import (
 // level, the hashes of the ranges that differ. Only the contents of differing leaves are
 // shipped. Every message is self-contained, so any may be lost, duplicated or delayed.
 
-// The texts of a Synchronized note, which say how a node obtained missing versions.
+// These texts say in the trace how a node obtained missing versions: by a routine comparison with a
+// peer, or by completing the repair of a damaged disk.
 const (
 	textAntiEntropy  = "anti-entropy"
 	textDataRestored = "lost data is restored"
 )
 
-// The tree has treeFan^treeDepth leaves; the upper treeBits bits of a key's position on the
-// ring select its leaf.
+// These constants give the shape of the Merkle tree that replicas compare. It has treeFan^treeDepth
+// leaves. The upper treeBits bits of a key's hash select the key's leaf.
 const (
-	treeFan    = 8
-	treeDepth  = 3
-	treeBits   = 9
-	treeLeaves = 1 << treeBits
+	treeFan    = 8             // Children of each inner node.
+	treeDepth  = 3             // Levels below the root.
+	treeBits   = 9             // Bits in the index of a leaf.
+	treeLeaves = 1 << treeBits // Number of leaves.
 )
 
 // merkleTree holds the hashes of the leaves of a Merkle tree. Inner nodes are computed on demand.
@@ -34,7 +35,7 @@ type merkleTree [treeLeaves]uint64
 // leafOf returns the index of the Merkle tree leaf that covers a key.
 func leafOf(key string) int { return int(ringPosition(key) >> (64 - treeBits)) }
 
-// buildTree returns the Merkle tree over the keys that this node and peer both own. Expired
+// buildTree returns the Merkle tree over the keys that this node and peer both replicate. Expired
 // tombstones are left out, so it does not matter when each node removes them.
 func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
 	var t merkleTree
@@ -47,13 +48,13 @@ func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
 	return &t
 }
 
-// isSharedWith reports whether anti-entropy compares a key with peer. That is so if peer owns the
-// key too, and the key is not an expired tombstone.
+// isSharedWith reports whether anti-entropy compares a key with peer. That is so if peer is also a
+// replica of the key, and the key's stored state, cell, is not an expired tombstone.
 func (n *Node) isSharedWith(now time.Duration, peer protocols.NodeID, key string, cell Cell) bool {
 	return n.Settings.owns(peer, key) && !isExpired(cell.Versions, now, n.Settings.TombstoneAge)
 }
 
-// hashVersions extends hash with the stamps and version vectors of a key's versions.
+// hashVersions extends hash with the write IDs and version vectors of a key's versions.
 func hashVersions(hash uint64, versions []Version) uint64 {
 	for i := range versions {
 		s := versions[i].Stamp
@@ -91,8 +92,9 @@ func (n *Node) scheduleAntiEntropy(out *protocols.Effects) {
 	}
 }
 
-// onAntiEntropyTimer starts a comparison with the next peer in rotation. A node with a damaged disk
-// compares with every peer that has not yet confirmed an intact, equal tree.
+// onAntiEntropyTimer starts a comparison of Merkle trees with the next peer in rotation. A node
+// that is repairing a damaged disk compares with every peer that has not yet confirmed an intact,
+// equal tree.
 func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 	n.scheduleAntiEntropy(out)
 	var peers []protocols.NodeID
@@ -121,8 +123,8 @@ func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// sharesKeysWith reports whether this node and the given node are both owners of some range of the
-// ring.
+// sharesKeysWith reports whether this node and the given node both replicate some range of the
+// consistent hashing ring.
 func (s *Settings) sharesKeysWith(node protocols.NodeID) bool {
 	for start := range s.Ring {
 		if owners := s.walkRing(start)[:s.N]; slices.Contains(owners, s.Self) && slices.Contains(owners, node) {
@@ -171,12 +173,13 @@ func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, o
 	}
 }
 
-// maxShippedEntries is the maximum number of keys in a LeafContents, unless a single leaf has more.
-// The remaining leaves are shipped in later rounds.
+// maxShippedEntries is the maximum number of keys in one anti-entropy message, unless a single leaf
+// of the Merkle tree has more. The remaining leaves are shipped in later rounds.
 const maxShippedEntries = 128
 
-// newLeafContents returns a message with the keys in the given leaves that peer also owns, up to
-// maxShippedEntries.
+// newLeafContents returns an anti-entropy message with the keys and versions in the given leaves of
+// the Merkle tree. It includes only keys that peer also replicates, and up to maxShippedEntries of
+// them.
 func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves []int) LeafContents {
 	found := make([][]Entry, treeLeaves)
 	for _, key := range sortedKeys(n.Cells) {
@@ -247,8 +250,10 @@ func (agreed TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeI
 	n.advanceRepair(out)
 }
 
-// advanceRepair moves a node with a damaged disk from the first comparison with its peers to the
-// second. After the second it lets the node answer reads again.
+// advanceRepair moves the repair of a lost or damaged disk forward when enough peers have confirmed
+// that they hold the same data. The repair takes two passes of comparisons: the first tells all
+// peers about the loss, and the second picks up the writes that completed meanwhile. After the
+// second pass the node answers reads again.
 func (n *Node) advanceRepair(out *protocols.Effects) {
 	if !n.DamageAnnounced {
 		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {

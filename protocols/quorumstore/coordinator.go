@@ -15,13 +15,14 @@ import (
 // Phase is the current step of an operation at its coordinator.
 type Phase string
 
-// The phases of an operation. A read goes through PhaseFetch, PhaseStore if it needs a write-back,
-// and PhaseRepair. A write goes through PhaseFetch, except with conflicts=lww, and PhaseStore.
-// After the reply an operation continues until all owners have responded or it times out.
+// These are the phases of an operation at its coordinator. A read goes through PhaseFetch,
+// PhaseStore if it needs a write-back, and PhaseRepair. A write goes through PhaseFetch, except
+// under last-writer-wins, and PhaseStore. After the reply an operation continues until all of the
+// key's replicas have responded or it times out.
 const (
 	PhaseFetch  Phase = "fetch"  // reads the versions of R replicas
 	PhaseStore  Phase = "store"  // writes Operation.Versions to W replicas
-	PhaseRepair Phase = "repair" // sends the result of a read to outdated owners
+	PhaseRepair Phase = "repair" // sends the result of a read to outdated replicas
 )
 
 // Operation is the coordinator's state for one client request in flight.
@@ -38,21 +39,24 @@ type Operation struct {
 	Phase Phase
 	// Replied is true once the client has been sent its reply.
 	Replied bool
-	// Found is true if a delete found a value. It is always false with conflicts=lww.
+	// Found is true if the operation is a delete and the key had a value. It is always false under
+	// last-writer-wins, where writes do not read first.
 	Found bool
-	// PreferenceList holds the N owners of the key, followed by the fallback nodes.
+	// PreferenceList holds the N replicas of the key, followed by the fallback nodes that stand in
+	// for unreachable replicas.
 	PreferenceList []protocols.NodeID
-	// Ticks counts how often the resend timer has fired.
+	// Ticks is the age of the operation in ticks, counted by the timer that resends its messages.
 	Ticks uint64
 	// Responses are the replies to Fetch, one per node.
 	Responses []Response
 	// Versions are the versions to store, or the result of a read.
 	Versions []Version
-	// Sent is true once Versions were sent to all owners that may lack them.
+	// Sent is true once Versions were sent to all of the key's replicas that may lack them.
 	Sent bool
-	// Stored lists the owners that are known to have Versions on disk.
+	// Stored lists the key's replicas that are known to have Versions on disk.
 	Stored []protocols.NodeID
-	// Hinted lists the fallback nodes that have Versions on disk.
+	// Hinted lists the fallback nodes that have Versions on disk in place of an unreachable replica
+	// (hinted handoff).
 	Hinted []HintLocation
 	// DamagedNodes lists the nodes that reported disk loss during the operation. Their
 	// acknowledgements do not count towards W.
@@ -67,11 +71,13 @@ type Response struct {
 	Versions []Version
 }
 
-// HintLocation records that a fallback node stores a hint for an owner.
+// HintLocation records that a fallback node stores a write on behalf of one of the key's replicas
+// (hinted handoff).
 type HintLocation struct {
 	// Node is the fallback node.
 	Node protocols.NodeID
-	// Owner is the owner for which the hint is meant, or 0 if a read found the hint.
+	// Owner is the replica to which the fallback node will deliver the write. It is 0 if a read
+	// found the hint, and so does not know that replica.
 	Owner protocols.NodeID
 }
 
@@ -202,8 +208,8 @@ func (n *Node) replyRead(o *Operation, out *protocols.Effects) {
 	n.readRepair(o, out)
 }
 
-// startWrite creates a new version that supersedes the fetched versions in merged, and sends it to
-// the owners.
+// startWrite creates the new version for a put or delete, and sends it to the key's replicas. The
+// version supersedes those in merged, which were read from R replicas.
 func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out *protocols.Effects) {
 	o.Phase = PhaseStore
 	version := Version{
@@ -233,7 +239,8 @@ func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out
 }
 
 // hasWriteQuorum reports whether W nodes have stored the operation's versions. A strict quorum
-// counts only owners. A sloppy quorum counts fallback nodes too, so two quorums need not intersect.
+// counts only the key's N replicas. A sloppy quorum counts fallback nodes too, so two quorums need
+// not intersect.
 func (n *Node) hasWriteQuorum(o *Operation) bool {
 	replicas := slices.Clone(o.Stored)
 	for _, h := range o.Hinted {
@@ -245,12 +252,13 @@ func (n *Node) hasWriteQuorum(o *Operation) bool {
 	return len(replicas) >= n.Settings.W
 }
 
-// isOwner reports whether node is one of the N owners of the operation's key.
+// isOwner reports whether node is one of the N replicas of the operation's key.
 func (n *Node) isOwner(o *Operation, node protocols.NodeID) bool {
 	return slices.Contains(o.PreferenceList[:n.Settings.N], node)
 }
 
-// storeAll sends the versions to all owners not known to store them.
+// storeAll sends the operation's versions to each replica of its key that is not known to store
+// them.
 func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 	operation.Sent = true
 	o := *operation // A copy, because this node's own acknowledgement may end the operation.
@@ -261,8 +269,9 @@ func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 	}
 }
 
-// sendStore asks a node, which may be this one, to store versions of a key. A nonzero owner makes
-// them a hint for that owner.
+// sendStore asks a node, which may be this one, to store versions of a key for the operation with
+// the given number. If owner is not 0, the node stores them as a hint, to be delivered later to the
+// replica owner.
 func (n *Node) sendStore(
 	node protocols.NodeID, number uint64, key string, versions []Version, owner protocols.NodeID, out *protocols.Effects,
 ) {
@@ -275,7 +284,8 @@ func (n *Node) sendStore(
 }
 
 // onStoreReply records that a node has stored an operation's versions, and replies to the client
-// once W nodes have. A nonzero owner means that the node stored a hint for that owner.
+// once W nodes have. If owner is not 0, the sender is a fallback node that stored them as a hint
+// for the replica owner.
 func (n *Node) onStoreReply(from protocols.NodeID, number uint64, owner protocols.NodeID, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil || o.Phase == PhaseFetch {
@@ -298,8 +308,8 @@ func (n *Node) onStoreReply(from protocols.NodeID, number uint64, owner protocol
 	n.endIfComplete(o, out)
 }
 
-// readRepair sends the newest versions to the owners that replied with older ones, and ends the
-// operation when all owners have replied.
+// readRepair sends the newest versions to the key's replicas that replied with older ones, and ends
+// the operation when all replicas have replied.
 func (n *Node) readRepair(o *Operation, out *protocols.Effects) {
 	for i := range o.Responses {
 		if !coversAll(o.Versions, o.Responses[i].Versions) { // A late reply is newer than the client's result.
@@ -328,7 +338,8 @@ func (n *Node) readRepair(o *Operation, out *protocols.Effects) {
 	}
 }
 
-// endIfComplete ends an operation once the client has its reply and all owners have responded.
+// endIfComplete ends an operation once the client has its reply and all of the key's replicas have
+// responded.
 func (n *Node) endIfComplete(o *Operation, out *protocols.Effects) {
 	all := len(o.Stored) >= n.Settings.N
 	if o.Phase == PhaseRepair {
@@ -346,8 +357,8 @@ func (n *Node) endOperation(o *Operation, out *protocols.Effects) {
 	n.Operations = slices.DeleteFunc(n.Operations, func(o Operation) bool { return o.Number == number })
 }
 
-// onResendTimer retransmits an operation's unanswered messages. After handoff_after ticks it also
-// turns to fallback nodes, and after timeout ticks it gives up.
+// onResendTimer retransmits the unanswered messages of the operation with the given number. After
+// HandoffAfter ticks it also turns to fallback nodes, and after Timeout ticks it gives up.
 func (n *Node) onResendTimer(now time.Duration, number uint64, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil {
@@ -371,8 +382,9 @@ func (n *Node) onResendTimer(now time.Duration, number uint64, out *protocols.Ef
 	n.fetchAll(now, o, targets, out)
 }
 
-// timeOut ends an operation that has timed out. A read, or a write that has only fetched, is
-// refused. A write that was sent to any node may still take effect, so it gets no reply.
+// timeOut ends an operation that has timed out. A read, or a write that has only read the old
+// versions so far, is refused. A write that was sent to any node may still take effect, so it gets
+// no reply.
 func (n *Node) timeOut(o *Operation, out *protocols.Effects) {
 	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == kv.Get) {
 		n.reply(o, protocols.Reply{Refusal: protocols.NoQuorum}, out)

@@ -18,7 +18,7 @@ type Fetch struct {
 
 // FetchReply is a replica's reply to Fetch.
 type FetchReply struct {
-	// Number is copied from the request.
+	// Number is copied from the request, and identifies the coordinator's operation.
 	Number uint64
 	// Versions are the versions of the key on the replica's disk.
 	Versions []Version
@@ -29,7 +29,8 @@ func (m FetchReply) handle(n *Node, now time.Duration, from protocols.NodeID, ou
 	n.onFetchReply(now, from, m.Number, m.Versions, out)
 }
 
-// Store asks a node to write versions of a key to its disk, as an owner or as a hint.
+// Store asks a node to write versions of a key to its disk, either as one of the key's replicas or
+// as a hint for an unreachable replica.
 type Store struct {
 	// Number identifies the sender's operation, or the hint that it is delivering.
 	Number uint64
@@ -37,29 +38,30 @@ type Store struct {
 	Key string
 	// Versions are merged into the receiver's versions of the key.
 	Versions []Version
-	// HintFor is the unreachable owner for which the receiver stores a hint, or 0 if the receiver is
-	// an owner itself.
+	// HintFor is the unreachable replica for which the receiver stores the versions as a hint, or 0
+	// if the receiver is itself a replica of the key.
 	HintFor protocols.NodeID
 }
 
 // StoreReply acknowledges a Store. The versions, or versions that supersede them, are on the
 // sender's disk.
 type StoreReply struct {
-	// Number is copied from the request.
+	// Number is copied from the request. It identifies the operation, or the hint being delivered.
 	Number uint64
-	// Key is copied from the request.
+	// Key is the key that was written.
 	Key string
-	// Versions is copied from the request.
+	// Versions are the versions that the request asked to store.
 	Versions []Version
-	// HintFor is copied from the request.
+	// HintFor is the unreachable replica for which the sender stored the versions as a hint, or 0
+	// if the sender is itself a replica of the key.
 	HintFor protocols.NodeID
 	// RecordIndex is the index of the log record that holds the versions, unless a snapshot has
-	// replaced that record. CheckDurable uses it.
+	// replaced that record. It lets the checker verify that they are really on disk.
 	RecordIndex uint64
 }
 
 // Digest carries hashes from one level of the Merkle tree over the keys that sender and receiver
-// both own.
+// both replicate.
 type Digest struct {
 	// Round identifies the comparison. The node that started the comparison chose it.
 	Round uint64
@@ -73,9 +75,9 @@ type Digest struct {
 	Ranges []Range
 }
 
-// Range is one node of a Merkle tree, which covers a range of the ring.
+// Range is one node of a Merkle tree, which covers a range of key hashes.
 type Range struct {
-	// Index is the position of the node within its level.
+	// Index is the position of the tree node within its level of the Merkle tree.
 	Index int
 	// Hash is the hash of all keys and versions in the range.
 	Hash uint64
@@ -83,7 +85,7 @@ type Range struct {
 
 // TreesEqual is the reply to a root Digest that matches the receiver's Merkle tree.
 type TreesEqual struct {
-	// Round is copied from the Digest.
+	// Round identifies the comparison of Merkle trees. It is copied from the request.
 	Round uint64
 	// Hash is the root hash of both trees.
 	Hash uint64
@@ -109,8 +111,8 @@ type Entry struct {
 	Versions []Version
 }
 
-// CheckDurable implements protocols.DurableClaim. The acknowledged versions must be on the
-// sender's disk.
+// CheckDurable verifies that the sender had the acknowledged versions on disk before it sent this
+// message. It describes what is missing, or returns the zero message.
 func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	held := versionsOnDisk(durable, m.RecordIndex, m.Key, m.HintFor)
 	for i := range m.Versions {
@@ -123,7 +125,8 @@ func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // versionsOnDisk returns the versions of key in the log record with the given index, or in the
-// snapshot if that record was compacted. A nonzero owner selects the hint for that owner.
+// snapshot if that record was compacted. If owner is not 0, it returns the versions that are kept
+// as a hint for that replica instead of the node's own.
 func versionsOnDisk(disk protocols.Disk, index uint64, key string, owner protocols.NodeID) []Version {
 	if index >= disk.First && index < disk.NextIndex() {
 		record, is := disk.Log[index-disk.First].(KeyRecord)

@@ -8,7 +8,8 @@ import (
 // mutantList lists the deliberately buggy variants of the quorum store (see package mutant).
 type mutantList struct{}
 
-// Mutants returns the mutants of the quorum store.
+// Mutants returns the known bugs that can be planted in the quorum store to test that the checkers
+// find them.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
 // mutants are the known bugs of Dynamo-style stores that the checkers must detect.
@@ -60,14 +61,14 @@ check: {from: 2s, clients: 2, timers: 1}
 	},
 }
 
-// stampByClock is a mutation that stamps versions with the wall clock, although logical timestamps
-// are configured.
+// stampByClock is a planted bug that stamps versions with the wall clock, although logical
+// timestamps are configured.
 func stampByClock(n *Node) {
 	if n.Settings.Conflicts == "logical" {
 		n.Settings.Conflicts = "lww"
 	}
 }
 
-// reuseNumbers is a mutation that restarts operation numbers from the same value at each boot, so
-// that a reply from before a crash can match a new operation.
+// reuseNumbers is a planted bug that restarts operation numbers from the same value at each boot,
+// so that a reply from before a crash can match a new operation.
 func reuseNumbers(n *Node, _ protocols.Event, _ *protocols.Effects) { n.Incarnation = 1 }

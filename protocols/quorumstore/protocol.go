@@ -11,11 +11,12 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// The values of the parameters.
+// These are the allowed values of the parameter conflicts, which says how concurrent writes are
+// resolved, and of the on/off parameters.
 const (
-	conflictsLogical  = "logical"
-	conflictsLWW      = "lww"
-	conflictsSiblings = "siblings"
+	conflictsLogical  = "logical"  // The higher logical timestamp wins.
+	conflictsLWW      = "lww"      // The later wall-clock time wins (last writer wins).
+	conflictsSiblings = "siblings" // Concurrent versions are all kept.
 
 	on  = "on"
 	off = "off"
@@ -75,7 +76,8 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// latencies implements protocols.Timeouts.Latencies. An operation has two phases, and the
+// latencies returns how many commit latencies (a round trip plus two fsyncs) the operation timeout
+// must exceed for a healthy cluster to complete every request. An operation has two phases, and the
 // coordinator may write to its own disk between them.
 func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 3} }
 
@@ -147,8 +149,9 @@ func readSettings(r *protocols.ParameterReader, members []protocols.NodeID) Sett
 	return s
 }
 
-// canProgress implements protocols.Lab.CanProgress. It reports whether every key has R and W
-// healthy owners or, with sloppy quorums, whether that many nodes are healthy.
+// canProgress reports whether a cluster with these parameters is expected to keep completing
+// requests. That is so if every key has R and W healthy replicas or, with sloppy quorums, if that
+// many nodes are healthy.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	number := func(name string) int {
 		value, _ := strconv.Atoi(parameters[name]) // readSettings has checked it
@@ -161,8 +164,8 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 	return len(healthy) >= len(members)-number("n")+quorum
 }
 
-// canRepair implements protocols.Lab.CanRepair. A replica that has lost data must hear from every
-// member, so all members must be up.
+// canRepair reports whether a replica that has lost data is expected to get it back. It must hear
+// from every member, so all members must be up.
 func canRepair(_ map[string]string, members, up, _ []protocols.NodeID) bool {
 	return len(up) == len(members)
 }

@@ -12,8 +12,8 @@ import (
 // repaired it, but it can store new writes. The metadata holds the disk's serial number, so an
 // older copy of the disk also counts as lost.
 
-// onRecovered restores the node's keys and hints from its disk at startup, and writes its new
-// incarnation number.
+// onRecovered restores the node's keys and undelivered hints from its disk at startup, and writes
+// its new restart count to disk.
 func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.NextIndex(), max(1, disk.First)
 	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]protocols.Reply{}
@@ -69,11 +69,13 @@ func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 	}
 }
 
-// Repaired implements protocols.Repairable.
+// Repaired reports whether the node has recovered, from other replicas, any data that it lost to
+// disk damage or replacement.
 func (n *Node) Repaired() bool { return !n.Damaged }
 
-// startServing starts the background timers and the requests that were waiting for the node's
-// incarnation number to reach the disk.
+// startServing starts the background timers and the client requests that have been waiting since
+// startup. It is called once the node's restart count is on disk, which makes its operation numbers
+// unique.
 func (n *Node) startServing(now time.Duration, out *protocols.Effects) {
 	n.Ready = true
 	n.resumeHandoff(out)

@@ -10,8 +10,8 @@ import (
 
 // A replica must report only versions that are on its disk, and never those of a write in flight.
 
-// localVersions returns the merge of all versions of a key that this node stores, as an owner and
-// in hints.
+// localVersions returns the merge of all versions of a key that this node stores, both as one of
+// the key's replicas and in hints for other replicas.
 func (n *Node) localVersions(key string) []Version {
 	versions := n.Cells[key].Versions
 	for i := range n.Hints {
@@ -60,8 +60,9 @@ func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effect
 	}, out)
 }
 
-// storedVersions returns the durable versions of a key and the index of their log record. A nonzero
-// owner selects the hint for that owner.
+// storedVersions returns the durable versions of a key and the index of their log record. If owner
+// is not 0, it returns the versions that are kept as a hint for that replica instead of the node's
+// own.
 func (n *Node) storedVersions(owner protocols.NodeID, key string) ([]Version, uint64) {
 	if owner == 0 {
 		cell := n.Cells[key]
@@ -75,13 +76,13 @@ func (n *Node) storedVersions(owner protocols.NodeID, key string) ([]Version, ui
 	return nil, 0
 }
 
-// dropHint removes the hint for the given owner and key from memory.
+// dropHint removes from memory the hinted write of key that this node keeps for the replica owner.
 func (n *Node) dropHint(owner protocols.NodeID, key string) {
 	n.Hints = slices.DeleteFunc(n.Hints, func(h Hint) bool { return h.Owner == owner && h.Key == key })
 }
 
-// writeVersions appends a KeyRecord that merges w.Versions with the key's versions on disk and in
-// flight.
+// writeVersions starts to append a record for w.Key to the log on disk. The record merges
+// w.Versions with the key's versions that are on disk or being written.
 func (n *Node) writeVersions(w DiskWrite, out *protocols.Effects) {
 	held, _ := n.storedVersions(w.HintFor, w.Key)
 	for i := range n.DiskWrites {
@@ -93,7 +94,8 @@ func (n *Node) writeVersions(w DiskWrite, out *protocols.Effects) {
 	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.HintFor, Versions: w.Versions}})
 }
 
-// persist starts a disk write, and queues w to be applied once the write is durable.
+// persist starts the given disk writes as one batch. The argument w describes what to apply and
+// acknowledge once the batch is durable; it is zero if there is nothing.
 func (n *Node) persist(w DiskWrite, out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
 	w.Mark = n.Mark
@@ -106,8 +108,8 @@ func (n *Node) persist(w DiskWrite, out *protocols.Effects, writes ...protocols.
 	out.Persist(n.Mark, writes...)
 }
 
-// onPersisted applies and acknowledges the disk writes up to mark. The first completed write also
-// lets the node start serving.
+// onPersisted applies and acknowledges the completed disk writes up to the sequence number mark.
+// The first completed write after a start also lets the node begin to serve clients.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	for len(n.DiskWrites) > 0 && n.DiskWrites[0].Mark <= mark {
 		w := n.DiskWrites[0]
@@ -138,8 +140,8 @@ func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
 	}
 }
 
-// acknowledge tells the node to, which may be this one, that the versions of store are on disk in
-// the record with the given index.
+// acknowledge answers the request store by telling its sender that the versions are on disk, in the
+// log record with the given index. The argument to is that sender, which may be this node.
 func (n *Node) acknowledge(to protocols.NodeID, store Store, index uint64, out *protocols.Effects) {
 	if to == n.Settings.Self {
 		n.onStoreReply(to, store.Number, store.HintFor, out)
@@ -148,7 +150,8 @@ func (n *Node) acknowledge(to protocols.NodeID, store Store, index uint64, out *
 	out.Send(to, StoreReply{Number: store.Number, Key: store.Key, Versions: store.Versions, HintFor: store.HintFor, RecordIndex: index})
 }
 
-// handle passes the acknowledgement to the hint or the operation that it belongs to.
+// handle processes a replica's confirmation that it has stored a write. This completes the delivery
+// of a hint, or counts toward the write quorum of an operation.
 func (message StoreReply) handle(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	n.onHintDelivered(from, message, out)
 	n.onStoreReply(from, message.Number, message.HintFor, out)
@@ -168,8 +171,8 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	n.saveSnapshot(out, nil)
 }
 
-// saveSnapshot writes a snapshot of the node's keys and hints. The writes in before precede it in
-// the same disk operation.
+// saveSnapshot writes a snapshot of the node's keys and hints. The argument before holds any other
+// writes that must precede it in the same disk operation.
 func (n *Node) saveSnapshot(out *protocols.Effects, before []protocols.Write) {
 	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints)}
 	for _, key := range sortedKeys(n.Cells) {
@@ -188,20 +191,26 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 // before that, and a newer one for the same key must not be dropped along with an older
 // one.
 
-// The kinds of note that the quorum store emits.
+// These are the kinds of note (an event that a node reports for traces and checkers) that the
+// quorum store emits.
 const (
-	// HintStored reports that the node has stored a write for an unreachable owner.
+	// HintStored is the kind of trace note that a node emits when it has stored a write on behalf
+	// of an unreachable replica.
 	HintStored protocols.NoteKind = "hint-stored"
-	// HintDelivered reports that an owner has acknowledged a hinted write.
+	// HintDelivered is the kind of trace note that a node emits when a replica has acknowledged a
+	// write that was stored on its behalf.
 	HintDelivered protocols.NoteKind = "hint-delivered"
-	// ReadRepaired reports that the result of a read was sent to an outdated replica.
+	// ReadRepaired is the kind of trace note that a coordinator emits when it sends the result of a
+	// read to an outdated replica.
 	ReadRepaired protocols.NoteKind = "read-repaired"
-	// SiblingsRead reports that a read found concurrent versions and returned all of them.
+	// SiblingsRead is the kind of trace note that a coordinator emits when a read finds concurrent
+	// versions and returns all of them.
 	SiblingsRead protocols.NoteKind = "siblings-read"
 )
 
-// sendHints asks fallback nodes to store a hint for each owner that has not acknowledged an
-// operation. It picks different fallback nodes on each tick, so that an unavailable one is skipped.
+// sendHints asks fallback nodes to store a write on behalf of each replica that has not
+// acknowledged it (hinted handoff). The argument number identifies the operation. Different
+// fallback nodes are picked on each tick, so that an unavailable one is skipped.
 func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.PreferenceList) == n.Settings.N {
@@ -221,7 +230,8 @@ func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	}
 }
 
-// addHint records a hint that has reached the disk, and schedules its delivery.
+// addHint records that a write meant for the unreachable replica owner has reached this node's
+// disk, in the log record with the index record. It also schedules the delivery of that hint.
 func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: HintStored, Slot: uint64(owner), Text: "a write is stored for an unreachable owner"})
 	n.dropHint(owner, key) // An acknowledgement of the older hint no longer counts.
@@ -239,7 +249,8 @@ func (n *Node) scheduleHandoff(out *protocols.Effects) {
 // maxHandoffBatch is the maximum number of hints that one attempt delivers.
 const maxHandoffBatch = 64
 
-// onHandoffTimer sends up to maxHandoffBatch hints to their owners, oldest first.
+// onHandoffTimer sends up to maxHandoffBatch hinted writes to the replicas for which they were
+// kept, oldest first.
 func (n *Node) onHandoffTimer(out *protocols.Effects) {
 	if len(n.Hints) == 0 {
 		return
@@ -254,8 +265,8 @@ func (n *Node) onHandoffTimer(out *protocols.Effects) {
 	n.scheduleHandoff(out)
 }
 
-// onHintDelivered deletes the hint that a StoreReply from its owner acknowledges, if there is such
-// a hint.
+// onHintDelivered deletes a hinted write once the replica for which it was kept has acknowledged
+// it. It does nothing if message acknowledges something else.
 func (n *Node) onHintDelivered(from protocols.NodeID, message StoreReply, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Hints, func(h Hint) bool { return h.Number == message.Number && h.Owner == from })
 	if at < 0 || message.HintFor != 0 {

@@ -38,8 +38,9 @@ func newRing(nodes []protocols.NodeID) []Token {
 	return ring
 }
 
-// preferenceList returns all members in ring order from a key's position. The first N are the key's
-// owners, and the others are its fallback nodes.
+// preferenceList returns all members in the order in which they follow a key on the consistent
+// hashing ring. The first N are the key's replicas (its owners), and the others are fallback nodes
+// that stand in for unreachable replicas.
 func (s *Settings) preferenceList(key string) []protocols.NodeID {
 	start, _ := slices.BinarySearchFunc(s.Ring, ringPosition(key), func(t Token, at uint64) int {
 		return cmp.Compare(t.Position, at)
@@ -47,8 +48,8 @@ func (s *Settings) preferenceList(key string) []protocols.NodeID {
 	return s.walkRing(start)
 }
 
-// walkRing returns all members in the order of their first token at or after the index start of
-// s.Ring.
+// walkRing returns all members in the order in which they first occur on the consistent hashing
+// ring, going clockwise from s.Ring[start].
 func (s *Settings) walkRing(start int) []protocols.NodeID {
 	order := make([]protocols.NodeID, 0, len(s.Members))
 	for i := 0; len(order) < len(s.Members); i++ {
@@ -62,7 +63,7 @@ func (s *Settings) walkRing(start int) []protocols.NodeID {
 // owners returns the N nodes that replicate a key.
 func (s *Settings) owners(key string) []protocols.NodeID { return s.preferenceList(key)[:s.N] }
 
-// owns reports whether node is one of the N owners of key.
+// owns reports whether node is one of the N replicas of key.
 func (s *Settings) owns(node protocols.NodeID, key string) bool {
 	if s.N == len(s.Members) {
 		return slices.Contains(s.Members, node)
@@ -70,7 +71,7 @@ func (s *Settings) owns(node protocols.NodeID, key string) bool {
 	return slices.Contains(s.owners(key), node)
 }
 
-// ringPosition returns a key's position on the ring.
+// ringPosition returns a key's position on the consistent hashing ring.
 func ringPosition(key string) uint64 { return mixBits(hashString(hashStart, key)) }
 
 // The offset basis and the prime of the 64-bit FNV-1a hash (Fowler, Noll, Vo).

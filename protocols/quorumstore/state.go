@@ -16,18 +16,20 @@ type Node struct {
 	// Initial holds the initial values of the keys.
 	Initial map[string]string
 
-	// Cells holds the durable versions of the keys that the node owns.
+	// Cells holds the durable versions of each key for which this node is a replica.
 	Cells map[string]Cell
-	// Hints holds the durable versions that the node stores for other owners.
+	// Hints holds the durable writes that the node keeps on behalf of unreachable replicas, until
+	// it can deliver them (hinted handoff).
 	Hints []Hint
 
 	// DiskFirst is the index of the first record in the log on disk.
 	DiskFirst uint64
 	// DiskNext is the index that the next record will have.
 	DiskNext uint64
-	// DiskApplied is the index of the first record that Cells and Hints do not reflect yet.
+	// DiskApplied is the index of the first log record that the keys and hints in memory do not
+	// reflect yet.
 	DiskApplied uint64
-	// Mark identifies the latest disk write.
+	// Mark is the sequence number of the latest disk write.
 	Mark uint64
 	// DiskWrites are the disk writes in flight, oldest first.
 	DiskWrites []DiskWrite
@@ -36,17 +38,20 @@ type Node struct {
 	Disk uint64
 	// Incarnation is the number of times that the node has started with this disk.
 	Incarnation uint64
-	// Ready is true once Incarnation is on disk, so that the node can issue unique numbers.
+	// Ready is true once the node's restart count is on disk. Only then can it number its
+	// operations uniquely, and so serve clients.
 	Ready bool
-	// NumbersIssued counts the operation, hint and round numbers issued in this incarnation.
+	// NumbersIssued counts the IDs that the node has given to operations, hints and anti-entropy
+	// rounds since it started.
 	NumbersIssued uint64
 	// Damaged is true if the disk was replaced or has lost records. The node answers no Fetch until
 	// anti-entropy has repaired it.
 	Damaged bool
-	// SyncedPeers has an entry for each peer whose Merkle tree has matched during the repair. The
-	// value is true if that peer was intact.
+	// SyncedPeers has an entry for each peer whose Merkle tree has matched this node's during the
+	// repair of this node's damaged disk. The value is true if that peer's own disk was intact.
 	SyncedPeers map[protocols.NodeID]bool
-	// DamageAnnounced is true once all peers have stopped counting the lost disk's acknowledgements.
+	// DamageAnnounced is true once all peers know that this node has lost data, and so no longer
+	// count its earlier acknowledgements in their unfinished writes.
 	DamageAnnounced bool
 	// Round is the number of the current anti-entropy round.
 	Round uint64
@@ -55,7 +60,8 @@ type Node struct {
 
 	// Operations are the requests that the node coordinates, in increasing order of Number.
 	Operations []Operation
-	// EarlyRequests are the requests that arrived before the node was Ready.
+	// EarlyRequests are the client requests that arrived just after a start, before the node could
+	// serve them.
 	EarlyRequests []protocols.Requested
 	// Clients holds the reply to each client's last request; it has neither result nor refusal
 	// until it is sent.
@@ -68,25 +74,28 @@ type Settings struct {
 	Self protocols.NodeID
 	// Members are the nodes that store keys. Other nodes only coordinate.
 	Members []protocols.NodeID
-	// Ring holds the members' tokens, sorted by position.
+	// Ring is the consistent hashing ring: all positions of all members, sorted by position.
 	Ring []Token
 	// Tick is the interval between retransmissions.
 	Tick time.Duration
-	// N is the number of owners of each key.
+	// N is the number of replicas of each key, which are called its owners.
 	N int
 	// R is the number of replies that a read needs.
 	R int
 	// W is the number of acknowledgements that a write needs.
 	W int
-	// Conflicts is "logical", "lww" or "siblings", and selects how concurrent writes are resolved.
+	// Conflicts selects how concurrent writes are resolved: by a logical timestamp ("logical"), by
+	// wall-clock time ("lww", last writer wins), or by keeping all of them ("siblings").
 	Conflicts string
 	// WriteBack is true if a read stores its result on W replicas before it replies.
 	WriteBack bool
-	// ReadRepair is true if a read sends its result to outdated owners after it has replied.
+	// ReadRepair is true if a read sends its result to outdated replicas after it has replied.
 	ReadRepair bool
-	// Sloppy is true if fallback nodes count towards R and W.
+	// Sloppy is true if fallback nodes, which stand in for unreachable replicas, count towards R
+	// and W.
 	Sloppy bool
-	// HandoffAfter is the number of ticks after which a coordinator turns to fallback nodes.
+	// HandoffAfter is the number of ticks after which a coordinator turns to fallback nodes in
+	// place of replicas that have not answered.
 	HandoffAfter uint64
 	// Timeout is the number of ticks after which an operation fails.
 	Timeout uint64
@@ -100,7 +109,7 @@ type Settings struct {
 	TombstoneAge time.Duration
 }
 
-// Cell holds the durable state of one key at one of its owners.
+// Cell holds the durable state of one key at one of its replicas.
 type Cell struct {
 	// Versions are the versions of the key that no other version supersedes.
 	Versions []Version
@@ -108,11 +117,12 @@ type Cell struct {
 	RecordIndex uint64
 }
 
-// Hint holds versions of a key that a fallback node stores until it can deliver them to an owner.
+// Hint holds versions of a key that a fallback node stores until it can deliver them to one of the
+// key's replicas (hinted handoff).
 type Hint struct {
 	// Number identifies the hint in the Store that delivers it.
 	Number uint64
-	// Owner is the node for which the hint is meant.
+	// Owner is the replica to which the hint must be delivered.
 	Owner protocols.NodeID
 	// Key is the key that was written.
 	Key string
@@ -124,37 +134,44 @@ type Hint struct {
 
 // DiskWrite describes a disk write in flight, and the acknowledgement to send when it completes.
 type DiskWrite struct {
-	// Mark identifies the write in its Persisted event.
+	// Mark is the sequence number of the write, by which its completion is reported.
 	Mark uint64
 	// Key is the key that is written.
 	Key string
-	// HintFor is the owner for which the versions are a hint, or 0 if this node owns the key.
+	// HintFor is the unreachable replica for which this node keeps the versions as a hint, or 0 if
+	// this node is itself a replica of the key.
 	HintFor protocols.NodeID
 	// Versions are all versions of the key once the write completes.
 	Versions []Version
-	// Requested are the versions in the requester's Store.
+	// Requested are the versions that the requesting node asked to store. The acknowledgement
+	// echoes them.
 	Requested []Version
-	// RecordIndex is the index of the KeyRecord, or 0 if the write has no KeyRecord.
+	// RecordIndex is the index of the log record that holds the versions, or 0 if the write stores
+	// no versions of a key.
 	RecordIndex uint64
 	// Requester is the node that waits for an acknowledgement, or 0 if there is none.
 	Requester protocols.NodeID
-	// Number is the number of the requester's Store.
+	// Number is the ID of the operation or hint for which the write was requested. The
+	// acknowledgement echoes it.
 	Number uint64
 }
 
-// KeyRecord is a log record with all versions of one key, for an owner or as a hint.
+// KeyRecord is a log record with all versions of one key, which the node stores as one of the key's
+// replicas or as a hint for another node.
 type KeyRecord struct {
 	// Key is the key that was written.
 	Key string
-	// HintFor is the owner for which the versions are a hint, or 0 if this node owns the key.
+	// HintFor is the unreachable replica for which this node keeps the versions as a hint, or 0 if
+	// this node is itself a replica of the key.
 	HintFor protocols.NodeID
 	// Versions are the versions of the key.
 	Versions []Version
 }
 
-// HintDeletion is a log record that deletes a hint which its owner has acknowledged.
+// HintDeletion is a log record that deletes a hinted write, once the replica for which it was kept
+// has acknowledged it.
 type HintDeletion struct {
-	// Owner is the node for which the hint was meant.
+	// Owner is the replica for which the hint was kept.
 	Owner protocols.NodeID
 	// Key is the key of the hint.
 	Key string
@@ -173,20 +190,22 @@ type Meta struct {
 
 // Snapshot is the disk record that replaces a compacted prefix of the log.
 type Snapshot struct {
-	// Cells holds the versions of each key that the node owns.
+	// Cells holds the versions of each key for which the node is a replica.
 	Cells map[string][]Version
 	// Hints holds the undelivered hints.
 	Hints []Hint
 }
 
-// The names of the timers. The key of timerResend is the number of the operation.
+// These are the names of the timers. There is one timerResend for each operation, keyed by the
+// operation's number.
 const (
 	timerResend      = "resend"       // An operation retransmits its unanswered messages.
 	timerHandoff     = "handoff"      // The node tries to deliver its hints.
 	timerAntiEntropy = "anti-entropy" // The node compares Merkle trees with the next peer.
 )
 
-// Step implements protocols.Node.
+// Step handles one event, such as a message, a timer or a completed disk write, and appends the
+// node's reactions to out. It then takes a snapshot if one is due.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch event := event.(type) {
 	case protocols.Recovered:
@@ -205,9 +224,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	n.compact(now, out)
 }
 
-// message is implemented by every message between nodes of the store. Its handle method processes
-// the message at the receiver n.
+// message is implemented by every message between nodes of the store.
 type message interface {
+	// handle processes the message at the receiver n.
 	handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects)
 }
 
@@ -223,13 +242,13 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 	}
 }
 
-// numbersPerIncarnation is the size of the range of operation numbers that each incarnation of a
-// node uses. It lasts eleven days at a million operations per second.
+// numbersPerIncarnation is how many operation numbers a node may use between two restarts. That
+// lasts eleven days at a million operations per second.
 const numbersPerIncarnation = 1_000_000_000_000
 
-// nextNumber returns a number for an operation, hint or anti-entropy round that the node has not
-// used in any incarnation. The disk's serial number selects the range, so a new disk does not
-// repeat old numbers.
+// nextNumber returns an ID for an operation, hint or anti-entropy round that the node has never
+// used, not even before a restart. The disk's serial number selects the range, so a new disk does
+// not repeat old numbers.
 func (n *Node) nextNumber() uint64 {
 	n.NumbersIssued++
 	return mixBits(n.Disk)>>1 + n.Incarnation*numbersPerIncarnation + n.NumbersIssued
@@ -247,12 +266,12 @@ func (n *Node) operation(number uint64) *Operation {
 	return &n.Operations[at]
 }
 
-// OwnsKey implements protocols.ShardReplica.
+// OwnsKey reports whether this node is one of the N replicas of key.
 func (n *Node) OwnsKey(key string) bool { return n.Settings.owns(n.Settings.Self, key) }
 
-// StateMachine implements protocols.Replica. It returns the values on this node alone, with
-// siblings joined into one value. Hints supply the values of keys for which the node has none as an
-// owner.
+// StateMachine returns the keys and values that this node alone holds, with concurrent versions
+// joined into one value. If the node has no value of its own for a key, a hint that it keeps for
+// another replica supplies one.
 func (n *Node) StateMachine() protocols.StateMachine {
 	kv := kv.NewKV()
 	for i := range n.Hints {

@@ -24,17 +24,15 @@ type Version struct {
 	Deleted bool
 	// DeletedAt is the coordinator's clock reading at the delete. It decides when a tombstone expires.
 	DeletedAt time.Duration
-	// Context is, with conflicts=siblings, the version vector of the writes that this version
-	// supersedes, sorted by client.
+	// Context is the version vector of the writes that this version supersedes, sorted by client.
+	// It is used only if concurrent versions are kept (conflicts=siblings).
 	Context []VectorEntry
 }
 
-// Stamp identifies a version by the write that created it. Two different writes never have the same
-// stamp.
-//
-// With conflicts=logical and lww, versions of one key are ordered by Stamp, field by field,
-// and only the highest is kept. With conflicts=siblings Time and Node are 0. A key's
-// initial version has the zero Stamp.
+// Stamp identifies a version by the write that created it; two different writes never have the same
+// stamp. A key's initial version has the zero Stamp. If conflicts are resolved by timestamps,
+// versions are ordered by Stamp, field by field, and only the highest is kept. If concurrent
+// versions are all kept, Time and Node are 0.
 type Stamp struct {
 	// Time is a counter above all that the coordinator has read for the key (conflicts=logical), or
 	// the coordinator's clock in nanoseconds (conflicts=lww).
@@ -86,8 +84,8 @@ func (v *Version) supersedes(other *Version) bool {
 	return vectorCovers(v.Context, other.Stamp)
 }
 
-// covers reports whether merging version into versions would change nothing. That is so if version
-// is present or superseded, and its version vector is included too.
+// covers reports whether merging version into the versions in held would change nothing. That is so
+// if version is present or superseded there, and its version vector is included too.
 func covers(held []Version, version *Version) bool {
 	covered := false
 	for i := range held {
@@ -107,7 +105,7 @@ func vectorIncludes(a, b []VectorEntry) bool {
 	return !slices.ContainsFunc(b, func(s VectorEntry) bool { return !vectorCovers(a, Stamp{Client: s.Client, Request: s.Request}) })
 }
 
-// coversAll reports whether merging others into versions would change nothing.
+// coversAll reports whether merging the versions in others into those in held would change nothing.
 func coversAll(held, others []Version) bool {
 	return !slices.ContainsFunc(others, func(v Version) bool { return !covers(held, &v) })
 }
@@ -189,9 +187,9 @@ func maxTimestamp(held []Version) int64 {
 	return top
 }
 
-// readResult returns the result of reading a key with these versions, and the number of values in
-// it. Siblings are joined with kv.SiblingSeparator, because picking one would hide that the others
-// were accepted.
+// readResult returns the result of reading a key that has the versions in held, and the number of
+// values in that result. Concurrent values are joined with kv.SiblingSeparator, because picking one
+// would hide that the others were accepted.
 func readResult(held []Version) (kv.Result, int) {
 	var values []string
 	for i := range held {
