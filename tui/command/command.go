@@ -16,8 +16,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// Main runs the command line of the process and exits with the command's exit code. Every command
-// knows the built-in protocols and the given ones.
+// Main runs the quorumlab command line with the arguments of the process, and exits with the
+// command's exit code. The given protocols are offered in addition to the built-in ones.
 func Main(own ...protocols.Protocol) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(gcPercent)
@@ -32,10 +32,10 @@ func Main(own ...protocols.Protocol) {
 	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), own...))
 }
 
-// gcPercent lets the heap grow to 17 times the live data before it is collected, because a run
-// makes
-// much garbage and keeps only a few megabytes. With Go's default, collection took a sixth of a
-// sweep's time and limited its speedup on two cores. This setting uses 120 MB instead of 20 MB.
+// gcPercent is the program's GOGC setting. It lets the heap grow to 17 times the live data, because
+// a simulation makes much garbage and keeps only a few megabytes. With Go's default, collection
+// took a sixth of the time when simulating many seeds, and limited the speedup on two cores. This
+// setting uses 120 MB instead of 20 MB.
 const gcPercent = 1600
 
 // softMemoryLimit is the heap size in bytes near which garbage is collected regardless of
@@ -71,9 +71,9 @@ func execute(ctx context.Context, args []string, s cli.Streams, own ...protocols
 	})
 }
 
-// cancelOnInterrupt returns a context that the first SIGINT or SIGTERM cancels. After
-// duplicateSignalWindow it tells the user so and restores the default handling, so that the next
-// signal kills the process.
+// cancelOnInterrupt returns a context that the first SIGINT or SIGTERM cancels. Half a second later
+// it tells the user so and restores the default signal handling, so that the next signal kills the
+// process.
 func cancelOnInterrupt(ctx context.Context, s cli.Streams) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	signals := make(chan os.Signal, 1)
@@ -97,8 +97,9 @@ func cancelOnInterrupt(ctx context.Context, s cli.Streams) (context.Context, con
 // arrive twice.
 const duplicateSignalWindow = 500 * time.Millisecond
 
-// runRecovering calls work and returns its exit code. If work panics, it prints an explanation and
-// returns ExitUsage for a protocol that broke the contract, or else ExitInternal with the stack.
+// runRecovering calls work and returns its exit code. If work panics because a protocol
+// implementation misused the node API, it explains the misuse and returns ExitUsage. For any other
+// panic it prints the stack and returns ExitInternal.
 func runRecovering(s cli.Streams, args []string, work func() int) (code int) {
 	defer func() {
 		if r := recover(); runner.AsContractError(r) != nil {

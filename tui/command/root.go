@@ -17,8 +17,8 @@ import (
 	"quorumlab/tui/command/internal/labcmd"
 )
 
-// newRoot returns the root command with all its subcommands. It returns a usage error if the
-// description of one of the protocols in own is invalid.
+// newRoot returns the root command with all its subcommands. The user's own protocols are added to
+// the built-in ones; if the definition of one is invalid, it returns a usage error.
 func newRoot(s cli.Streams, own ...protocols.Protocol) (*cobra.Command, error) {
 	lab, err := scenarios.NewLab(own...)
 	if err != nil {

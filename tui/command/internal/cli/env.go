@@ -15,7 +15,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Env is the state that all commands of one command line share.
+// Env holds what every subcommand needs: the standard streams, the known protocols and scenarios,
+// and the values of the common flags.
 type Env struct {
 	Streams
 	// Lab holds the protocols and the built-in scenarios.
@@ -51,13 +52,14 @@ func (e *Env) ChangedFlags(names ...string) (args []string) {
 	return args
 }
 
-// WithJSONFlag adds the flag --json to a command, and returns the command. See PrintResult.
+// WithJSONFlag adds the flag --json, which makes a command print its result as JSON instead of
+// text. It returns the command.
 func (e *Env) WithJSONFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().BoolVar(&e.JSON, "json", false, "print the result as JSON")
 	return cmd
 }
 
-// AddLanguageFlag adds the flag --lang to a command. See Text.
+// AddLanguageFlag adds to a command the flag --lang, which selects the language of its output.
 func (e *Env) AddLanguageFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&e.Lang, "lang", course.English,
 		"the `language` of events and verdicts: "+strings.Join(course.Languages(), " or ")+"; untranslated text appears in English")
@@ -73,8 +75,9 @@ func (e *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
 // Text returns the text of a message in the language of --lang.
 func (e *Env) Text(m i18n.Message) string { return render.In(e.Lang, m) }
 
-// PrintResult writes result as JSON if --json is set, and otherwise calls print. Callers need not
-// check for write errors, because Out is an ErrorTrackingWriter.
+// PrintResult writes a command's result as JSON if --json is set, and otherwise calls print to
+// write it as text. Callers need not check for write errors, because the output stream remembers
+// them and the command then fails.
 func (e *Env) PrintResult(result any, print func()) {
 	if e.Progress.Clear(); e.JSON {
 		_ = render.WriteJSON(e.Out, result)

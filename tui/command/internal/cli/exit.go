@@ -14,13 +14,14 @@ import (
 
 // The exit codes of all commands.
 const (
-	// ExitOK means that every verdict is as expected.
+	// ExitOK means that every check had the expected result.
 	ExitOK = 0
 	// ExitViolated means that a property is violated, or that a verdict is not as expected.
 	ExitViolated = 1
 	// ExitUsage means that the arguments or an input file are invalid.
 	ExitUsage = 2
-	// ExitInconclusive means that a limit was reached or that nothing was exercised.
+	// ExitInconclusive means that a resource limit was reached, or that nothing happened that could
+	// have failed the checks.
 	ExitInconclusive = 3
 	// ExitInternal means that quorumlab has a bug, or that a node or a replay is not deterministic.
 	ExitInternal = 4
@@ -64,7 +65,8 @@ func ExitWith(code int) error {
 	return &ExitError{Code: code}
 }
 
-// ViolatedUnless returns nil if passed is true, and otherwise ExitWith(ExitViolated).
+// ViolatedUnless returns nil if passed is true. Otherwise it returns an error that prints nothing
+// and makes the process exit with the code for a violated property.
 func ViolatedUnless(passed bool) error {
 	if passed {
 		return nil
@@ -91,8 +93,8 @@ func UsageError(hint, format string, args ...any) error {
 	return &ExitError{Code: ExitUsage, Err: err}
 }
 
-// WorstExitCode returns ExitViolated if any status is Violated, else ExitInconclusive if any is
-// Unknown, and else ExitOK.
+// WorstExitCode returns the exit code for the results of several checks: ExitViolated if any is
+// Violated, else ExitInconclusive if any is Unknown, and else ExitOK.
 func WorstExitCode(statuses []verdict.Status) int {
 	switch {
 	case slices.Contains(statuses, verdict.Violated):
@@ -129,7 +131,7 @@ func ExitCode(err error) int {
 }
 
 // PrintError prints a command's error to the standard error, with the stack if a node panicked. It
-// prints nothing for an interrupt or for an error from ExitWith.
+// prints nothing for an interrupt, or for an error that only carries an exit code.
 func PrintError(s Streams, err error) {
 	if e, ok := errors.AsType[*ExitError](err); ok && e.Err == nil || ExitCode(err) == ExitInterrupted {
 		return

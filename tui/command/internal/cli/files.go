@@ -100,8 +100,8 @@ func CheckWritable(name string) error {
 	return errors.Join(file.Close(), os.Remove(file.Name()))
 }
 
-// InsertBeforeExtension inserts word into a file name before the extension. TraceExtension counts
-// as one extension.
+// InsertBeforeExtension inserts word into a file name before the extension. The suffix
+// ".trace.jsonl" counts as one extension.
 func InsertBeforeExtension(name, word string) string {
 	extension := filepath.Ext(name)
 	if strings.HasSuffix(name, TraceExtension) {
@@ -133,7 +133,8 @@ func ReadFile[T any](name string, decode func(io.Reader) (T, error)) (value T, e
 	return value, WithFileName(name, err)
 }
 
-// ReadHistory reads the named history file, in any format that package historyfile knows.
+// ReadHistory reads a history of client operations from the named file, in quorumlab's or one of
+// Jepsen's formats. The report describes the file: its format, recorded faults and irregularities.
 func ReadHistory(name string, options historyfile.DecodeOptions) (ops history.History, report historyfile.Report, err error) {
 	ops, err = ReadFile(name, func(r io.Reader) (ops history.History, err error) {
 		ops, report, err = historyfile.Decode(r, options)

@@ -68,9 +68,9 @@ func FlagError(cmd *cobra.Command, err error) error {
 // it accepts.
 var expectedInput = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
 
-// RejectTogether returns a usage error if flag was given together with any of the others. The error
-// ends with reason. The flag's name may be followed by a space and a value, which only appears in
-// the error.
+// RejectTogether returns a usage error if the named flag was given together with any of the flags
+// in others. The text in reason is appended to the error. The argument flag may include a value, as
+// in "mutant all", which only appears in the error.
 func RejectTogether(cmd *cobra.Command, flag, reason string, others ...string) error {
 	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && cmd.Flags().Changed(strings.Fields(flag)[0]) {
 		return UsageError("", "--%s cannot be combined with --%s%s", flag, others[at], reason)
@@ -78,8 +78,8 @@ func RejectTogether(cmd *cobra.Command, flag, reason string, others ...string) e
 	return nil
 }
 
-// RequireFlag returns a usage error if any of the others was given without flag, on which they
-// depend.
+// RequireFlag returns a usage error if any of the flags named in others was given without the named
+// flag, on which they depend.
 func RequireFlag(cmd *cobra.Command, flag string, others ...string) error {
 	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && !cmd.Flags().Changed(flag) {
 		return UsageError(HelpHint(cmd), "--%s needs --%s", others[at], flag)
@@ -92,8 +92,8 @@ func HelpHint(cmd *cobra.Command) string {
 	return fmt.Sprintf("see `%s --help`", cmd.CommandPath())
 }
 
-// MinArgs returns a validator that requires at least n arguments. Its error says that the command
-// needs what, such as "a scenario".
+// MinArgs returns a validator that requires at least n arguments. The last parameter describes the
+// missing argument for the error message, as in "a scenario".
 func MinArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < n {
@@ -103,8 +103,8 @@ func MinArgs(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// OneArg returns a validator that requires exactly one argument. Its error says that the command
-// needs what, such as "a trace".
+// OneArg returns a validator that requires exactly one argument. The parameter describes that
+// argument for the error message, as in "a trace".
 func OneArg(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
@@ -128,11 +128,13 @@ type checkedValue struct {
 	check func(text string) error
 }
 
-// Set implements pflag.Value.
+// Set stores the flag's value, and returns an error if the text cannot be parsed or fails
+// validation.
 func (v checkedValue) Set(text string) error { return cmp.Or(v.Value.Set(text), v.check(text)) }
 
-// RestrictFlag makes the named flag accept only the values that names returns, and offers them for
-// shell completion. The error for another value calls it a what, such as "language".
+// RestrictFlag makes the named flag accept only the values that the function names returns, and
+// offers them for shell completion. The parameter what is the noun for such a value in the error
+// message, such as "language".
 func RestrictFlag(cmd *cobra.Command, name, what string, names func() []string) {
 	CompleteFlag(cmd, name, names)
 	f := cmd.Flag(name)
@@ -166,15 +168,16 @@ func CountFlag(cmd *cobra.Command, into *int, name string, defaultValue, minValu
 	}}
 }
 
-// CompleteFlag makes the shell complete the value of a flag with the results of names.
+// CompleteFlag makes the shell complete the value of a flag with the strings that the given
+// function returns.
 func CompleteFlag(cmd *cobra.Command, flag string, names func() []string) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, CompleteFrom(names)); err != nil {
 		panic(err) // The caller has not defined the flag.
 	}
 }
 
-// CompleteFrom returns a shell completion that offers file names, and the results of names that
-// begin with the typed text.
+// CompleteFrom returns a shell completion that offers file names, and those strings from the given
+// function that begin with the typed text.
 func CompleteFrom(names func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		matching := slices.DeleteFunc(names(), func(name string) bool { return !strings.HasPrefix(name, prefix) })

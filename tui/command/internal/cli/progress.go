@@ -49,7 +49,8 @@ func (p *ProgressLine) Show(format string, args ...any) {
 	p.shown.Store(true)
 }
 
-// Update is like Show, but does nothing if the previous line was written too recently.
+// Update writes a progress line, formatted as by fmt.Sprintf, unless the previous one was written
+// too recently.
 func (p *ProgressLine) Update(format string, args ...any) {
 	if since := p.now().Sub(p.last); since >= logUpdateInterval || p.isTerminal && since >= terminalUpdateInterval {
 		p.Show(format, args...)

@@ -28,7 +28,8 @@ type Streams struct {
 	Interactive bool
 }
 
-// ProcessStreams returns the standard streams of this process. The caller must set Progress.
+// ProcessStreams returns the standard streams of this process. The caller must still set the field
+// Progress, the line that shows a long command's progress.
 func ProcessStreams() Streams {
 	return Streams{
 		In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
@@ -116,13 +117,14 @@ func (s *ErrorTrackingWriter) Write(b []byte) (int, error) {
 // JSONObject is a JSON object for output that has no struct type of its own.
 type JSONObject = map[string]any
 
-// ForStatus returns the symbol of a status followed by text, in the colour of that status.
+// ForStatus returns text preceded by the symbol for a check's result, such as ✓ or ✗, in the colour
+// of that result.
 func (p Painter) ForStatus(status verdict.Status, text string) string {
 	return p.ForSymbol(status.Symbol(), status.Symbol()+" "+text)
 }
 
-// ForSymbol returns text in the colour that belongs to a verdict's symbol, such as
-// verdict.SymbolHolds.
+// ForSymbol returns text in the colour that belongs to the symbol for a check's result, such as ✓
+// or ✗.
 func (p Painter) ForSymbol(symbol, text string) string {
 	switch symbol {
 	case verdict.SymbolHolds:

@@ -20,8 +20,8 @@ func CommandLine(args ...string) string {
 // ProgramName is the name of the program and of its Go module.
 const ProgramName = "quorumlab"
 
-// CalledAs is the first word of the command lines that CommandLine returns. A program with its own
-// protocols sets it to its own name.
+// CalledAs is the program name in the command lines that are printed for the user to repeat. A
+// program that extends quorumlab with its own protocols sets it to its own name.
 var CalledAs = ProgramName
 
 // plainArgument matches an argument that a shell reads unchanged without quotes.
@@ -65,8 +65,8 @@ func GroupDigits(n uint64) string {
 // textWidth is the number of columns at which paragraphs are wrapped.
 const textWidth = 100
 
-// PrintParagraph prints text wrapped at textWidth. The first line begins with lead, and the others
-// with indent.
+// PrintParagraph prints text wrapped at 100 columns. The string lead is the prefix of the first
+// line, and indent that of the other lines.
 func PrintParagraph(w io.Writer, lead, indent, text string) {
 	margin := utf8.RuneCountInString(indent)
 	for i, line := range tui.Wrap(text, textWidth-margin, tui.Columns(lead)-margin) {

@@ -28,7 +28,8 @@ type benchReport struct {
 	Figures []measurement `json:"figures"`
 }
 
-// measurement holds the values of one quantity over several rounds, with their median and range.
+// measurement holds the values of one benchmarked quantity, such as steps per second, from several
+// repetitions (rounds), with their median and range.
 type measurement struct {
 	Name   string    `json:"name"`
 	Unit   string    `json:"unit"`
@@ -78,8 +79,9 @@ func newBench(l *lab) *cobra.Command {
 	return cli.Group(&cobra.Command{Use: "bench", Short: "Measure the speed of the simulator, the model checker or a real cluster"}, "", sim, explorer, clustercmd.NewBenchKV(l.Env))
 }
 
-// completeCommand gives a subcommand of `bench` its common flags and help, makes it call measure
-// and print the results, and returns it.
+// completeCommand finishes the setup of a subcommand of `bench`, and returns it. It adds the common
+// flags and help, and makes the subcommand call the given function and then print the measured
+// results.
 func (b *bench) completeCommand(measure func(), cmd *cobra.Command) *cobra.Command {
 	cmd.Long += "\n\nEach figure is the median of its rounds, with the smallest and the largest."
 	cmd.Example = "  quorumlab bench " + cmd.Use + " --rounds 11 --json"
@@ -97,8 +99,9 @@ func (b *bench) completeCommand(measure func(), cmd *cobra.Command) *cobra.Comma
 	return b.WithJSONFlag(cmd)
 }
 
-// measure calls values once per round and adds the given measurements to the results. The i-th
-// value of a round belongs to the i-th measurement, and surplus values are ignored.
+// measure runs one benchmark as often as --rounds says, by calling the function values, and adds
+// the figures to the results. The i-th number that the function returns is a sample of the i-th
+// figure; surplus numbers are ignored.
 func (b *bench) measure(values func(round int) ([]float64, error), figures ...measurement) {
 	for round := 0; round < b.rounds && b.err == nil; round++ {
 		b.Progress.Update("measuring %s: round %d of %d", figures[0].Name, round+1, b.rounds)
@@ -114,9 +117,9 @@ func (b *bench) measure(values func(round int) ([]float64, error), figures ...me
 	}
 }
 
-// measureAlternating calls measure for the indices 0 to n-1, where n is at most 3, and returns the
-// values by index. It reverses the order in odd rounds, so that a drift in the machine's speed
-// favours no index.
+// measureAlternating benchmarks n variants, at most 3, by calling measure with each index, and
+// returns the results by index. It reverses the order in odd repetitions (rounds), so that a drift
+// in the machine's speed favours no variant.
 func measureAlternating(round, n int, measure func(i int) (float64, error)) (values [3]float64, err error) {
 	for k := 0; k < n && err == nil; k++ {
 		i := []int{k, n - 1 - k}[round%2]
@@ -125,8 +128,9 @@ func measureAlternating(round, n int, measure func(i int) (float64, error)) (val
 	return values, err
 }
 
-// measureSimulator measures the simulator without checks for every protocol, and then complete runs
-// and sweeps of zab-partition.
+// measureSimulator benchmarks the simulator. It measures the steps per second of every protocol
+// with property checking off, and then the speed of fully checked simulations of the scenario
+// zab-partition.
 func (b *bench) measureSimulator() {
 	speed := func(protocol string, traced io.Writer, figures ...measurement) {
 		b.measure(func(int) ([]float64, error) {
@@ -152,8 +156,8 @@ func (b *bench) measureSimulator() {
 	}
 }
 
-// measureCheckedRun measures how fast one core executes and checks the scenario's run with the most
-// nodes.
+// measureCheckedRun benchmarks a simulation with all property checks on, on one core. Of the
+// scenario's runs, it uses the one with the largest cluster.
 func (b *bench) measureCheckedRun(scenario *spec.Scenario) {
 	run := slices.MaxFunc(scenario.Runs, func(a, b spec.Run) int { return len(a.Cluster.Nodes) - len(b.Cluster.Nodes) })
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -173,12 +177,12 @@ func (b *bench) measureCheckedRun(scenario *spec.Scenario) {
 		measurement{Name: "checked run", Unit: "steps/s", About: "in the same run"})
 }
 
-// scalingSeedFactor multiplies --seeds for measureSweepScaling. With few seeds, the last one would
-// run alone for much of the time.
+// scalingSeedFactor multiplies the value of --seeds in the benchmark that compares one core with
+// two. With few seeds, the last one would run alone for much of the time.
 const scalingSeedFactor = 8
 
-// measureSweepScaling measures a sweep on one core and on two, with one job per core. The garbage
-// collector shares those cores.
+// measureSweepScaling measures how much faster a scenario is simulated with many seeds (a sweep) on
+// two cores than on one. It runs one job per core, and the garbage collector shares those cores.
 func (b *bench) measureSweepScaling(scenario *spec.Scenario) {
 	if runtime.GOMAXPROCS(0) < 2 {
 		b.Hint("only one core: the scaling of a sweep is not measured")
@@ -201,7 +205,8 @@ func (b *bench) measureSweepScaling(scenario *spec.Scenario) {
 		measurement{Name: "sweep", Unit: "seeds/h", About: "the same on two cores"})
 }
 
-// measureModelChecker measures the model checker on several reference models.
+// measureModelChecker benchmarks the model checker's speed and memory use on several built-in
+// models.
 func (b *bench) measureModelChecker() {
 	b.measureModel("twophase rms=8", 1)
 	b.measureModel("paxoscommit-spec", 1)
@@ -210,9 +215,9 @@ func (b *bench) measureModelChecker() {
 	b.measureModel("register-abd network=ordered", 500)
 }
 
-// measureModel measures the search of one model with one worker, with two workers, and as two
-// independent searches. The title is the model's name followed by its settings. Each round repeats
-// the search the given number of times.
+// measureModel benchmarks the model checker on one model: with one worker, with two workers, and as
+// two independent searches. The title is the model's name followed by its parameters, as in
+// "twophase rms=8". Each sample repeats the search the given number of times.
 func (b *bench) measureModel(title string, times int) {
 	name, set, _ := strings.Cut(title, " ")
 	entry, err := b.findModel(name, "")

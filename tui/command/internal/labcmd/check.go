@@ -27,7 +27,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// checkFlags holds the flags of `check`.
+// checkFlags holds the flags of `check`, the command that runs the model checker.
 type checkFlags struct {
 	explore.Options
 	walk      randomwalk.Options
@@ -111,7 +111,8 @@ func newCheck(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// modelCheck is the state of one execution of the command `check`.
+// modelCheck holds the model and the flags for one execution of `check`, the command that runs the
+// model checker.
 type modelCheck struct {
 	lab    *lab
 	name   string    // The name of the model or the scenario.
@@ -121,7 +122,8 @@ type modelCheck struct {
 	flags  checkFlags
 }
 
-// check executes the command `check` for the named model or scenario.
+// check runs the model checker on the named model or scenario and prints the result. It is the body
+// of the command `check`.
 func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	c := &modelCheck{lab: l, flags: flags}
 	if err := c.prepare(name); err != nil {
@@ -194,8 +196,8 @@ func (c *modelCheck) prepare(name string) error {
 	return explainParameterError("--set ", err)
 }
 
-// warnOfUnknownTimers prints a hint for each name in the setting "fires" that matches no timer
-// which a node set during the search.
+// warnOfUnknownTimers warns of misspelled names in the model parameter "fires", which lists the
+// timers that may fire. It prints a hint for each listed timer that no node set during the search.
 func (c *modelCheck) warnOfUnknownTimers() {
 	for only := range strings.SplitSeq(c.values["fires"], ",") {
 		if w, ok := c.model.(*nodes.Model); ok && only != "" && !slices.Contains(w.TimerNames(), only) {
@@ -204,7 +206,8 @@ func (c *modelCheck) warnOfUnknownTimers() {
 	}
 }
 
-// exploreProgress returns the progress line of a search, which fits into 80 columns.
+// exploreProgress formats the progress of a model-checking search as one line of at most 80
+// columns.
 func exploreProgress(p explore.Progress, elapsed time.Duration) string {
 	rate := uint64(float64(p.Generated) / max(elapsed.Seconds(), 1e-3))
 	return fmt.Sprintf("%s states, %s distinct, depth %d, %s to expand, %s/s, %sB, %s",
@@ -255,9 +258,9 @@ func formatSettings(values map[string]string) string {
 	return strings.Join(set, ", ")
 }
 
-// checkpointOptions returns the options that make a search save itself as --checkpoint and --every
-// ask. Their Subject identifies the model, so that --continue can reject the file of another
-// search.
+// checkpointOptions returns the options that make a search save itself to the file of --checkpoint,
+// at the interval of --every. They include a description of the model, so that --continue can
+// reject the file of another search.
 func (c *modelCheck) checkpointOptions() *explore.CheckpointOptions {
 	last := time.Now()
 	subject := c.name + ": " + formatSettings(c.values) + c.values["scenario"]

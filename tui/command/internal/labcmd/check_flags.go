@@ -22,8 +22,9 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// validateArgs returns a usage error if the flags of `check` conflict, or if there is not exactly
-// one argument. With --mutant all, any number of protocols may be named.
+// validateArgs returns a usage error if the flags of the model-checking command conflict, or if
+// there is not exactly one argument. With --mutant all, which looks for every known deliberate bug,
+// any number of protocols may be named.
 func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	switch {
 	case f.por == porBoth && len(args) > 1 && slices.Contains(porMethods(), args[len(args)-1]):
@@ -49,24 +50,25 @@ func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	)
 }
 
-// porMethods returns the values that --por accepts.
+// porMethods returns the methods of partial-order reduction that the flag --por accepts.
 func porMethods() []string { return []string{porBoth, porPersistent, porSleep} }
 
-// allModels returns the models that `check` knows by name: those of the protocols, and the
-// reference models.
+// allModels returns the models that the model checker knows by name: one for each protocol
+// implementation, and the built-in transcriptions of published specifications.
 func (l *lab) allModels() ([]modeldef.Definition, error) {
 	protocolModels, err := l.ProtocolModels("")
 	return append(protocolModels, reference.All()...), err
 }
 
-// modelNames returns the names of allModels.
+// modelNames returns the names of all models that the model checker can be run on.
 func (l *lab) modelNames() []string {
 	all, _ := l.allModels() // findModel reports the error.
 	return cli.Map(all, func(e modeldef.Definition) string { return e.Name })
 }
 
-// findModel returns the model with the given name, with the mutant planted in it unless mutant is
-// "". It returns a usage error if there is no such model or the mutant does not fit it.
+// findModel returns the model checker's model with the given name. Unless mutant is "", the
+// deliberate bug of that name is switched on in it. It returns a usage error if there is no such
+// model, or if the bug does not apply to it.
 func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
 	all, err := l.allModels()
 	if mutant != "" {
@@ -88,7 +90,8 @@ func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
 }
 
 // explainParameterError turns an error about a model's parameter into a usage error that says what
-// is allowed. The message begins with flag. Any other error is returned unchanged.
+// is allowed. The argument flag, such as "--set ", is put before the message. Any other error is
+// returned unchanged.
 func explainParameterError(flag string, err error) error {
 	if wrong, ok := errors.AsType[*modeldef.ParameterError](err); ok {
 		return cli.UsageError(wrong.Hint, "%s%s=%s: found %s, expected %s", flag, wrong.Name, wrong.Value, wrong.Found, wrong.Expected)
@@ -103,9 +106,9 @@ const (
 	porSleep      = "sleep"
 )
 
-// selectModel returns the model with the given name or, if there is none, the model of a scenario's
-// run. For a scenario it applies the entries of set that are paths into the scenario, and deletes
-// them from set.
+// selectModel returns the model with the given name or, if there is none, builds a model from the
+// scenario of that name. The map holds the values of --set. Entries that override fields of the
+// scenario, rather than parameters of the model, are applied and deleted from the map.
 func (c *modelCheck) selectModel(name string, set map[string]string) (*modeldef.Definition, error) {
 	l, f := c.lab, &c.flags
 	if !isPath(name) && (slices.Contains(l.modelNames(), name) || !slices.Contains(l.BuiltinNames(), name)) {
@@ -150,8 +153,8 @@ func (c *modelCheck) selectModel(name string, set map[string]string) (*modeldef.
 	return l.ScenarioModel(scenario, c.run, f.mutant)
 }
 
-// maxScenarioStates is the default of --max-states for a scenario, whose bounds were not chosen to
-// keep the search small.
+// maxScenarioStates is the default limit on the number of states when the model checker is run on a
+// scenario. Unlike a built-in model, a scenario was not designed to keep the search small.
 const maxScenarioStates = 5_000_000
 
 // parseSettings parses the values of --set, each of the form name=value, into a map.

@@ -17,11 +17,12 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// isBrief reports whether the output is limited to what a scenario is about, with counterexamples
-// in outline. That is the case for a scenario unless --verbose is set.
+// isBrief reports whether the model checker's output is shortened: it then shows only violations
+// and the properties that the scenario focuses on, and summarizes counterexamples. That is the case
+// when checking a scenario without --verbose.
 func (c *modelCheck) isBrief() bool { return c.run != nil && !c.lab.Verbose }
 
-// print writes the report of `check` as text.
+// print writes the model checker's report as text.
 func (c *modelCheck) print(report *checkReport) {
 	l := c.lab
 	description := formatSettings(c.values)
@@ -68,10 +69,12 @@ func (c *modelCheck) print(report *checkReport) {
 	}
 }
 
-// describeLimit returns the reason why a search ended early, given the value of an explore.Bound.
+// describeLimit says in words why a model-checking search ended early. The argument names the limit
+// that was reached, such as "states" or "memory".
 func describeLimit(bound string) i18n.Message { return i18n.Lookup("command.limit."+bound, bound) }
 
-// printWalks prints how many random walks were taken, and what they can show.
+// printWalks prints how many random walks the model checker took through the state space, and what
+// assurance they give.
 func (c *modelCheck) printWalks(r *explore.Result) {
 	l, options := c.lab, &c.flags.walk
 	scheduler := i18n.Plain(c.flags.scheduler)
@@ -159,8 +162,8 @@ func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string 
 	return ""
 }
 
-// describeStatus returns the status of the report's finding with the given index, with the length
-// of its path and with what the scenario expected.
+// describeStatus describes the model checker's result for the report's property with the given
+// index. It includes the length of the counterexample or example, and what the scenario expected.
 func describeStatus(report *checkReport, index int) i18n.Message {
 	f, v := &report.Findings[index], &report.Verdicts[index]
 	text := v.Status.Describe()
@@ -188,8 +191,8 @@ func describeStatus(report *checkReport, index int) i18n.Message {
 	return text
 }
 
-// printFinding prints the report's finding with the given index. For a violation it also prints the
-// counterexample, unless an earlier finding has the same one.
+// printFinding prints the model checker's result for the report's property with the given index.
+// For a violation it also prints the counterexample, unless an earlier property has the same one.
 func (c *modelCheck) printFinding(report *checkReport, index int) {
 	l, f, v := c.lab, &report.Findings[index], &report.Verdicts[index]
 	l.printWithSymbol(v.Status.Symbol(), verdict.PropertyName(v.Property),
@@ -218,8 +221,8 @@ func (c *modelCheck) printFinding(report *checkReport, index int) {
 	}
 }
 
-// printSteps prints each step of a path with the changes that it makes to the state. If loop is not
-// 0, the steps from the one with that number repeat forever.
+// printSteps prints each step of a counterexample with the changes that it makes to the state. If
+// loop is not 0, the steps from that step number to the end repeat forever.
 func (l *lab) printSteps(steps []explain.Step, loop int) {
 	for i, step := range steps {
 		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(l.Text(step.Description), maxStepColumns))
@@ -237,10 +240,12 @@ func (l *lab) printSteps(steps []explain.Step, loop int) {
 	}
 }
 
-// maxStepColumns is the width at which printSteps cuts off a line. The JSON output has the full text.
+// maxStepColumns is the width at which the lines of a printed counterexample are cut off. The JSON
+// output has the full text.
 const maxStepColumns = 200
 
-// maxInlineValue is the greatest length in bytes of an old and a new value that changeLines puts on one line.
+// maxInlineValue is the greatest length in bytes that a field's old and new values may each have
+// for a counterexample to show the change on one line.
 const maxInlineValue = 30
 
 // changeLines formats a change of state like a diff: "+" marks a new part, "-" a removed one, and
@@ -259,7 +264,8 @@ func changeLines(before, after string) []string {
 	return []string{"- " + before, "+ " + after}
 }
 
-// printCoverage prints how often the search took each kind of step and each branch of the protocol.
+// printCoverage prints how often the model checker took each kind of step, and how often each case
+// in the protocol occurred, such as the handling of one message type.
 func (l *lab) printCoverage(report *checkReport) {
 	if len(report.Coverage) == 0 {
 		l.printParagraph(i18n.New("command.coverage.no-steps"))
@@ -285,7 +291,9 @@ func (l *lab) printCoverage(report *checkReport) {
 	l.printParagraph(i18n.New("command.coverage.never-taken", "Names", i18n.First(i18n.Clauses(report.NeverTaken...), i18n.New("command.none"))))
 }
 
-// printUnexplored lists what never occurred in a search, each with the setting that would include it.
+// printUnexplored lists the kinds of event, such as a crash, that never occurred in a
+// model-checking search. With each it names the --set argument that would include it, if one is
+// known.
 func (l *lab) printUnexplored(gaps []checkGap) {
 	if len(gaps) == 0 {
 		return

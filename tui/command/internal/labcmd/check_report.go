@@ -13,7 +13,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// checkReport is the output of `check --json`, from which the text output is made too.
+// checkReport is the result of running the model checker. `check --json` prints it as it is, and
+// the text output is made from it.
 type checkReport struct {
 	Schema     int               `json:"schema"`
 	Model      string            `json:"model"`
@@ -50,7 +51,7 @@ type checkReport struct {
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 	// Unexplored lists the kinds of event and the message types that never occurred in the search.
 	Unexplored []checkGap `json:"unexplored,omitempty"`
-	// NeverTaken names the kinds of step and the branches that were never taken.
+	// NeverTaken names the kinds of step, and the cases in the protocol, that never occurred.
 	NeverTaken []string `json:"never_taken"`
 	// scenarioVerdicts compares the findings with the scenario's expectations, in the order of
 	// Verdicts. It is nil if the model is not from a scenario.
@@ -84,7 +85,8 @@ type outlineEntry struct {
 	Text i18n.Message `json:"text"`
 }
 
-// checkGap is a kind of event that never occurred in a search.
+// checkGap describes a kind of event, such as a crash or a message type, that never occurred in a
+// model-checking search, so that the result says nothing about it.
 type checkGap struct {
 	Kind string       `json:"kind"`
 	Text i18n.Message `json:"text"`
@@ -92,7 +94,8 @@ type checkGap struct {
 	Setting string `json:"setting,omitempty"`
 }
 
-// propertyKinds holds the value of checkVerdict.Kind for each kind of property.
+// propertyKinds gives the name that the JSON output uses for each kind of property: invariant,
+// reachability goal and liveness.
 var propertyKinds = [...]string{explore.Always: "always", explore.Sometimes: "sometimes", explore.Eventually: "eventually"}
 
 // newReport returns the report on a finished search.
@@ -142,7 +145,8 @@ func (c *modelCheck) newReport(r *explore.Result) *checkReport {
 	return report
 }
 
-// describeFinding returns a finding of the search together with its counterexample and explanation.
+// describeFinding converts the model checker's result for one property into its form for output,
+// with the steps of the counterexample and an explanation.
 func (c *modelCheck) describeFinding(f explore.Finding) checkVerdict {
 	v := checkVerdict{Property: f.Property.Name, Statement: f.Property.Statement, Kind: propertyKinds[f.Property.Expectation], Status: f.Verdict}
 	cluster, isCluster := c.model.(*nodes.Model)
@@ -169,8 +173,8 @@ func (c *modelCheck) describeFinding(f explore.Finding) checkVerdict {
 	return v
 }
 
-// exitCode returns the exit code for the report. The check of a scenario is inconclusive if it left
-// out one of the scenario's faults.
+// exitCode returns the process exit code for the model checker's report. Checking a scenario is
+// inconclusive if the search could not inject one of the scenario's faults.
 func (r *checkReport) exitCode() int {
 	if r.scenarioVerdicts != nil {
 		code := exitCodeOf(&runner.Report{Verdicts: r.scenarioVerdicts})

@@ -10,8 +10,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// markRequiredExpectations marks the expectations of a scenario that come from --set. A command
-// must check those or refuse to run.
+// markRequiredExpectations marks those of a scenario's expected results that the user gave on the
+// command line with --set. A command must check those or refuse to run, rather than skip them.
 func (l *lab) markRequiredExpectations(scenario *spec.Scenario, p *scenarioFlags) {
 	if !slices.ContainsFunc(p.sets, runner.OverridesExpectation) {
 		return
@@ -21,8 +21,9 @@ func (l *lab) markRequiredExpectations(scenario *spec.Scenario, p *scenarioFlags
 	runner.MarkRequired(scenario, original, p.sets)
 }
 
-// refuseUnplayedExpectations returns a usage error if an expectation from --set applies to some of
-// all runs, but to none of those that will be played.
+// refuseUnplayedExpectations returns a usage error if the user gave an expected result with --set
+// that applies only to runs that will not be executed. The first argument holds all the scenario's
+// runs, and played those that will be executed.
 func refuseUnplayedExpectations(all, played []spec.Run) error {
 	for _, run := range all {
 		for _, expectation := range run.Required {
@@ -34,8 +35,8 @@ func refuseUnplayedExpectations(all, played []spec.Run) error {
 	return nil
 }
 
-// printUnchecked says which expectations were not checked, with one paragraph for each run and reason.
-// The runs are named if withRuns is true.
+// printUnchecked says which of a scenario's expected results were not checked, and why. It prints
+// one paragraph for each run and reason, and names the run if withRuns is true.
 func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 	for len(unchecked) > 0 {
 		first := unchecked[0]
@@ -55,8 +56,8 @@ func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 	}
 }
 
-// uncheckedByReport returns all expectations of the scenario of `report --scenario`, none of which
-// a report checks.
+// uncheckedByReport lists all expected results of the scenario given to `report --scenario`, so
+// that the user can be told that they were not checked. That command only measures.
 func (l *lab) uncheckedByReport(flags reportFlags) (unchecked []spec.Unchecked, err error) {
 	if flags.scenario == "" {
 		return nil, nil

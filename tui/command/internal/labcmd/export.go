@@ -52,7 +52,8 @@ func newExport(l *lab) *cobra.Command {
 	return cmd
 }
 
-// export executes the export command for the trace file with the given name.
+// export converts the named trace file to the format that the flags select, such as an HTML page or
+// an SVG diagram. It is the body of the command `export`.
 func (l *lab) export(ctx context.Context, name string, flags exportFlags) error {
 	file, err := l.openTrace(name)
 	if err != nil {

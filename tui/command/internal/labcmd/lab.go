@@ -8,7 +8,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// lab is the state of the commands that work on simulations, models and traces.
+// lab is the receiver shared by the subcommands that work on simulations, models and traces. It
+// holds the streams, the common flags, and the runtime for nodes that are external programs.
 type lab struct {
 	*cli.Env
 	// programs runs the nodes that are given with --node.

@@ -32,7 +32,8 @@ type linearizeFlags struct {
 	level   string
 }
 
-// The values of --order.
+// These are the values of the flag --order, which says what ordering of a history's operations to
+// trust: real time, or only the order within each client session.
 const (
 	orderRealTime = "real-time"
 	orderSession  = "session"
@@ -45,7 +46,8 @@ type fileSummary struct {
 	Order      string `json:"order"` // Order is the value of --order.
 	Operations int    `json:"operations"`
 	Keys       int    `json:"keys"`
-	// Open, Faults, Shifted and Unused come from historyfile.Report.
+	// Open, Faults and Shifted count the operations that never completed, the recorded faults, and
+	// the events whose time did not increase. Unused lists the fields that were ignored.
 	Open    int                       `json:"open"`
 	Faults  int                       `json:"faults"`
 	Shifted int                       `json:"shifted"`
@@ -64,7 +66,8 @@ type fileSummary struct {
 	Error string `json:"error,omitempty"`
 }
 
-// levelSummary is a history.LevelResult in the JSON output, with transactions given by their IDs.
+// levelSummary is the result of checking a history against one isolation level, in the JSON output.
+// Transactions are given by their IDs.
 type levelSummary struct {
 	Level          string          `json:"level"`
 	Verdict        verdict.Status  `json:"verdict"`
@@ -111,7 +114,8 @@ func newLinearize(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// modelNames returns the values that --model accepts.
+// modelNames returns the names of the data types, such as a key-value store, against which
+// `linearize --model` can check a history.
 func modelNames() []string {
 	return cli.Map(history.Models(), func(m history.Model) string { return m.Name })
 }
@@ -121,7 +125,8 @@ func levelNames() []string {
 	return cli.Map(history.Levels(), func(l history.Level) string { return l.Name })
 }
 
-// modelTable lists the models for the help.
+// modelTable formats, for the help text, the data types against which a history can be checked,
+// each with a summary.
 func modelTable() string {
 	var table strings.Builder
 	for _, m := range history.Models() {
@@ -160,8 +165,9 @@ func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions,
 	return options, nil
 }
 
-// linearize checks the named files and prints each result. A file that cannot be read does not
-// stop the others from being checked, but makes the command exit with the usage code.
+// linearize checks the histories in the named files for linearizability or transaction isolation,
+// and prints each result. A file that cannot be read does not stop the others from being checked,
+// but makes the command exit with the code for invalid input.
 func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlags) error {
 	options, err := flags.checkOptions(names)
 	if err != nil {
@@ -200,7 +206,8 @@ func checkHistoryFile(ctx context.Context, name string, options historyfile.Chec
 	return cli.ReadFile(name, func(r io.Reader) (historyfile.FileResult, error) { return historyfile.Check(ctx, r, options) })
 }
 
-// summarizeFile converts the result for one file to its JSON form, in which lists are never null.
+// summarizeFile converts the result of checking one history file to its JSON form, in which lists
+// are never null.
 func summarizeFile(name, order string, result *historyfile.FileResult, elapsed time.Duration) fileSummary {
 	report := &result.Report
 	return fileSummary{
@@ -216,8 +223,8 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 	}
 }
 
-// reportHistoryResult prints the result for one file, unless --json is set, and writes the page
-// that --html asks for.
+// reportHistoryResult prints the result of checking one history file, unless --json is set. If
+// --html is set and the history has a violation, it also writes a web page that visualizes it.
 func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileResult, flags linearizeFlags) error {
 	if !l.JSON {
 		l.printFileSummary(file, result.Property)
@@ -238,8 +245,8 @@ func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileRes
 	})
 }
 
-// printFileSummary prints the verdict on the named property for one file, its explanation, and
-// hints about irregularities in the file.
+// printFileSummary prints whether one history file has the named property, such as linearizability,
+// with an explanation and with hints about irregularities in the file.
 func (l *lab) printFileSummary(file *fileSummary, property string) {
 	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, string(file.Verdict)), file.File)
 	checked := cli.Plural(file.Operations, "transaction")

@@ -33,7 +33,8 @@ type listEntry struct {
 	json any    // The value that stands for the item in the JSON output.
 }
 
-// invariantSupport says whether one command can check an invariant.
+// invariantSupport says whether one subcommand, such as `run` or `check`, can check a given
+// invariant, and if not, why.
 type invariantSupport struct {
 	Command string `json:"command"`
 	Checked bool   `json:"checked"`
@@ -76,7 +77,8 @@ func newList(l *lab) *cobra.Command {
 	})
 }
 
-// list prints the lists of the given kinds, or all lists if kinds is empty.
+// list prints the built-in items of the given kinds, such as "protocols" or "scenarios", or of all
+// kinds if none is given.
 func (l *lab) list(kinds []string) error {
 	all, sections := cli.JSONObject{"schema": 1}, []string{}
 	for _, kind := range listKinds() {
@@ -98,7 +100,8 @@ func (l *lab) list(kinds []string) error {
 	return nil
 }
 
-// listEntries returns the items of the list of one kind; see listKinds.
+// listEntries returns the items that the command `list` shows for one kind, such as "protocols" or
+// "scenarios".
 func (l *lab) listEntries(kind string) ([]listEntry, error) {
 	switch kind {
 	case "protocols":
@@ -143,7 +146,8 @@ func (l *lab) listEntries(kind string) ([]listEntry, error) {
 	return cli.Map(rows, func(r course.Row) listEntry { return listEntry{r.Topic, l.rowText(r), r} }), err
 }
 
-// modelEntry returns the list item for a model of `check`, with the defaults of its parameters.
+// modelEntry returns the item that the command `list` shows for one of the model checker's models,
+// with the defaults of its parameters.
 func modelEntry(entry modeldef.Definition) listEntry {
 	text, parameters := entry.Summary+" (check", []protocols.Parameter{}
 	for _, p := range entry.Parameters {
@@ -156,7 +160,9 @@ func modelEntry(entry modeldef.Definition) listEntry {
 	return listEntry{entry.Name, text + ")", cli.JSONObject{"name": entry.Name, "summary": entry.Summary, "command": "check", "parameters": parameters}}
 }
 
-// rowText formats one run of a course topic: its command line, its lesson and its expected verdicts.
+// rowText formats, for the command `list`, one scenario run that demonstrates a topic of the
+// built-in course. It gives the command line, what the run teaches, and which properties should
+// hold or be violated.
 func (l *lab) rowText(r course.Row) string {
 	var w strings.Builder
 	fmt.Fprintln(&w, "  "+cli.CommandLine("run", r.Scenario, "--run", r.Run))
@@ -171,8 +177,9 @@ func (l *lab) rowText(r course.Row) string {
 	return w.String()
 }
 
-// formatSections formats the items of one list as sections with a title. Most lists have one section,
-// but invariants have a second table, and each topic in "rows" has a section of its own.
+// formatSections formats the items of one kind, such as "protocols", as titled sections for the
+// command `list`. Most kinds have one section. Invariants have a second, on which commands check
+// them, and the course's runs (kind "rows") have one for each topic.
 func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 	table := func(title string, text func(listEntry) string) string {
 		lines, widest := l.Paint.Strong(title)+"\n", slices.Max(cli.Map(entries, func(e listEntry) int { return len(e.name) }))
@@ -196,8 +203,8 @@ func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 	return all
 }
 
-// invariantOwners returns all protocols, followed by a pseudo-protocol that holds the invariants of
-// all applications.
+// invariantOwners returns everything that defines invariants: all protocols, and a pseudo-protocol
+// that holds the invariants of the client applications, such as locks and job schedulers.
 func (l *lab) invariantOwners() []protocols.Protocol {
 	applications := protocols.Protocol{Name: "applications"}
 	for _, r := range recipes.All() {
@@ -206,7 +213,8 @@ func (l *lab) invariantOwners() []protocols.Protocol {
 	return append(slices.Clone(l.Catalog), applications)
 }
 
-// commandsChecking returns, for each of run, check and torture, whether it can check the named invariant.
+// commandsChecking returns whether the named invariant can be checked by each of the commands `run`
+// (simulation), `check` (model checking) and `torture` (real processes).
 func (l *lab) commandsChecking(name string) (support []invariantSupport) {
 	owners := slices.DeleteFunc(l.invariantOwners(), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
 	definition := protocols.Invariant{Name: name}
@@ -235,15 +243,17 @@ func (l *lab) commandsChecking(name string) (support []invariantSupport) {
 	return support
 }
 
-// isCheckedByTorture reports whether `torture` checks the invariants of a protocol. It does not for
-// the coordination service, whose invariants need notes that only simulated applications emit.
+// isCheckedByTorture reports whether a protocol's invariants are checked by `torture`, the command
+// that injects faults into real processes. They are not if the protocol runs only in simulation.
+// Nor are those of the ZooKeeper service, which need events that only simulated client applications
+// report.
 func (l *lab) isCheckedByTorture(owner protocols.Protocol) bool {
 	p, err := l.Catalog.Lookup(owner.Name)
 	return err == nil && p.NewMachine == nil && p.LabOnly == ""
 }
 
-// formatSupport returns one line that marks each command with ✓ or –, followed by the reasons why
-// some commands cannot check the invariant.
+// formatSupport returns one line that shows which commands can (✓) and cannot (–) check an
+// invariant, followed by the reasons why not.
 func formatSupport(support []invariantSupport) string {
 	var marks, reasons []string
 	previous := ""

@@ -18,10 +18,13 @@ import (
 
 // This file holds the two kinds of mutation testing: `sweep --mutants` and `check --mutant all`.
 
-// allMutants is the value of --mutant and --mutants that selects every mutant.
+// allMutants is the value of --mutant and --mutants that selects every mutant, that is, every
+// deliberate bug that can be switched on in a protocol.
 const allMutants = "all"
 
-// sweepMutants executes the command `sweep --mutants`.
+// sweepMutants tests the checks themselves. It switches on each selected deliberate bug (mutant),
+// simulates with many seeds, and prints whether the bug was detected. It is the body of `sweep
+// --mutants`.
 func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 	wanted := l.Catalog.Mutants()
 	if flags.mutants != allMutants {
@@ -43,12 +46,15 @@ func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 	return cli.ViolatedUnless(report.Passed())
 }
 
-// tableHeader returns the header row of a table of mutants, given the last part of each column's message ID.
+// tableHeader returns the translatable column titles for a table of mutation test results. Each
+// argument is the last part of a title's message ID.
 func tableHeader(columns ...string) []i18n.Message {
 	return cli.Map(columns, func(column string) i18n.Message { return i18n.New("command.column." + column) })
 }
 
-// printSweptMutants prints the result of `sweep --mutants` as a table, and explains each unexpected row.
+// printSweptMutants prints a table of which deliberate bugs (mutants) were detected by simulating
+// many seeds. It then explains each case in which another property than expected failed, or the run
+// without the bug failed.
 func (l *lab) printSweptMutants(report *scenarios.MutationReport) {
 	rows := [][]i18n.Message{tableHeader("mutant", "property", "scenario", "detected", "shrunk", "control")}
 	var statuses []verdict.Status
@@ -83,16 +89,19 @@ func (l *lab) printSweptMutants(report *scenarios.MutationReport) {
 	l.printMutationOutcome(statuses)
 }
 
-// mutantChecks is the output of `check --mutant all --json`.
+// mutantChecks is the JSON output of `check --mutant all`, which tests whether the model checker
+// finds each deliberate bug (mutant).
 type mutantChecks struct {
 	Schema  int                   `json:"schema"`
 	Mutants []*runner.MutantCheck `json:"mutants"`
-	// Found counts the mutants that were detected and whose control run found no violation.
+	// Found counts the bugs that were detected, and for which the same search without the bug found
+	// no violation.
 	Found int `json:"found"`
 }
 
-// checkMutants executes the command `check --mutant all` for the named protocols, or for all
-// protocols if names is empty. After an interrupt it prints the mutants that it has finished.
+// checkMutants tests whether the model checker finds each deliberate bug (mutant) of the named
+// protocols, or of all protocols if names is empty. After an interrupt it prints the results so
+// far. It is the body of `check --mutant all`.
 func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags) error {
 	for _, name := range names {
 		if _, err := l.findModel(name, ""); err != nil {
@@ -132,7 +141,7 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 	return cli.ExitWith(cli.WorstExitCode(cli.Map(report.Mutants, (*runner.MutantCheck).Verdict)))
 }
 
-// printCheckedMutants prints the result of `check --mutant all` as a table.
+// printCheckedMutants prints a table of which deliberate bugs (mutants) the model checker found.
 func (l *lab) printCheckedMutants(mutants []*runner.MutantCheck) {
 	rows := [][]i18n.Message{tableHeader("mutant", "property", "steps", "states", "time", "control")}
 	for _, m := range mutants {
@@ -151,7 +160,8 @@ func (l *lab) printCheckedMutants(mutants []*runner.MutantCheck) {
 	l.printMutationOutcome(cli.Map(mutants, (*runner.MutantCheck).Verdict))
 }
 
-// describeControl returns the outcome of searching a mutant's bounds without its bug.
+// describeControl describes the control experiment of a mutation test: the same model-checking
+// search, with the deliberate bug switched off.
 func describeControl(control *runner.ControlCheck) i18n.Message {
 	states := count("command.count.states", control.Distinct)
 	switch {
@@ -163,8 +173,8 @@ func describeControl(control *runner.ControlCheck) i18n.Message {
 	return i18n.New("command.mutants.control-partial", "States", states, "Depth", control.Depth)
 }
 
-// printMutationOutcome prints how many mutants were detected. It takes one status for each mutant,
-// which is Holds if the mutant was detected and its control run passed.
+// printMutationOutcome prints how many deliberate bugs (mutants) were detected. It takes one status
+// for each bug, which is Holds if the bug was detected and the same test passed without it.
 func (l *lab) printMutationOutcome(statuses []verdict.Status) {
 	failed := slices.DeleteFunc(slices.Clone(statuses), func(s verdict.Status) bool { return s == verdict.Holds })
 	partly := i18n.New("command.mutants.some-detected", "Count", len(statuses)-len(failed), "Total", len(statuses))

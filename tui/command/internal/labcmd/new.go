@@ -25,7 +25,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newNew returns the command `new`, whose subcommand `protocol` writes a module to start from.
+// newNew returns the command `new`. Its subcommand `protocol` writes a Go module with a small
+// working protocol, as a starting point for the user's own.
 func newNew(l *lab) *cobra.Command {
 	var dir, checkout string
 	protocol := &cobra.Command{
@@ -46,8 +47,8 @@ func newNew(l *lab) *cobra.Command {
 	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol of your own"}, " of new", protocol)
 }
 
-// mainTemplate is the main.go of a new module, before "skeleton" is replaced by the protocol's
-// name.
+// mainTemplate is the main.go of the Go module that `new protocol` generates. The word "skeleton"
+// in it is replaced by the new protocol's name.
 const mainTemplate = `// This is quorumlab with one more protocol: try go run . step skeleton.
 package main
 
@@ -59,8 +60,9 @@ import (
 func main() { command.Main(skeleton.Protocol()) }
 `
 
-// writeProtocolModule writes a module with a renamed copy of package skeleton into dir. The module
-// depends on quorumlab's source in the folder checkout. Empty folder names select the defaults.
+// writeProtocolModule writes a Go module into dir that holds a copy of the example protocol,
+// renamed to name. The module depends on quorumlab's source, which is in the folder given by
+// checkout. Empty folder names select the defaults.
 func (l *lab) writeProtocolModule(ctx context.Context, name, dir, checkout string) error {
 	pkg := strings.ReplaceAll(name, "-", "")
 	if err := l.checkNewName(name, pkg); err != nil {

@@ -37,13 +37,14 @@ func (l *lab) printDetail(m i18n.Message) {
 	}
 }
 
-// printConclusion prints the line that ends a result, with the symbol and the colour of a status.
+// printConclusion prints the last line of a command's result, with the symbol and the colour for
+// the given status, such as ✓ for a pass.
 func (l *lab) printConclusion(status verdict.Status, m i18n.Message) {
 	fmt.Fprintln(l.Out, l.Paint.ForStatus(status, l.Text(m)))
 }
 
-// printWithSymbol prints an item that begins with a verdict's symbol and a label, both in the
-// symbol's colour. The label may be empty.
+// printWithSymbol prints an indented item such as "✓ agreement: text". The symbol and the label,
+// which may be empty, are in the colour that belongs to the symbol.
 func (l *lab) printWithSymbol(symbol string, label, text i18n.Message) {
 	lead, separator := symbol, " "
 	if !label.IsZero() {
@@ -54,8 +55,9 @@ func (l *lab) printWithSymbol(symbol string, label, text i18n.Message) {
 	cli.PrintParagraph(l.Out, itemIndent+l.Paint.ForSymbol(symbol, lead)+separator, continuationIndent, l.Text(text))
 }
 
-// printVerdict prints one verdict with its explanation. The description of a measurement already
-// names the property.
+// printVerdict prints the result of checking one property, with its explanation. It puts the
+// property's name first, unless the result is a measured value, whose description already includes
+// the name.
 func (l *lab) printVerdict(v verdict.Verdict) {
 	var label i18n.Message
 	if v.Measured.IsZero() {
@@ -64,7 +66,8 @@ func (l *lab) printVerdict(v verdict.Verdict) {
 	l.printWithSymbol(v.Symbol(), label, v.Describe())
 }
 
-// printVerdicts prints the verdicts that the scenario is about, or all verdicts with --verbose.
+// printVerdicts prints the results of the property checks. Without --verbose it prints only those
+// that the scenario focuses on or that were not as expected.
 func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	var withinBounds []i18n.Message
 	otherNames := map[verdict.Status][]string{}
@@ -91,8 +94,8 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	}
 }
 
-// printHiddenCount prints one line that counts, by status, the verdicts that printVerdicts leaves
-// out. It prints nothing with --verbose.
+// printHiddenCount prints one line that counts, by status, the check results that are not shown
+// without --verbose. It prints nothing if that flag is set.
 func (l *lab) printHiddenCount(verdicts []verdict.Verdict) {
 	counts, total := map[verdict.Status]int{}, 0
 	for _, v := range verdicts {
@@ -158,8 +161,8 @@ func (l *lab) printTable(rows [][]i18n.Message) {
 	}
 }
 
-// count returns the message with the given ID for a number of things, such as "1,024 states". The
-// catalogue entry shows the number through the placeholder Number.
+// count returns a translatable message for a number of things, such as "1,024 states". The id
+// selects the wording, in which the placeholder Number stands for n with its digits grouped.
 func count[N int | uint64](id string, n N) i18n.Message {
 	return i18n.New(id, "Count", n, "Number", cli.GroupDigits(uint64(n)))
 }

@@ -20,7 +20,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// programHelp is the part of the help of `run` that explains --node.
+// programHelp is the help text for the flag --node, with which the simulated nodes are the user's
+// own program.
 const programHelp = "With --node the nodes are your own program, in any language. It speaks the protocol of\n" +
 	"Maelstrom (github.com/jepsen-io/maelstrom): JSON messages on standard input and output. The\n" +
 	"workloads are echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv,\n" +
@@ -33,8 +34,9 @@ const programHelp = "With --node the nodes are your own program, in any language
 	"then have any request, such as `{at: 1s, client: c1, request: {type: broadcast, message: 7}}`.\n" +
 	"--set protocol.log=true shows the program's standard error in step and in traces.\n\n"
 
-// programFlags holds --node and the flags that go with it. Like Maelstrom's options, they describe
-// a scenario whose nodes are an external program.
+// programFlags holds the flag --node, which names an external program to run as the nodes, and the
+// flags for that test's workload, cluster size and faults. They resemble Maelstrom's options, and
+// take the place of a scenario file.
 type programFlags struct {
 	node, workload, consistency string
 	nodes, rate                 int
@@ -42,7 +44,7 @@ type programFlags struct {
 	faults                      []string
 }
 
-// programFlagNames lists the names of the flags in programFlags.
+// programFlagNames lists the flags that describe a test whose nodes are an external program.
 var programFlagNames = []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"}
 
 // noFaults is the value of --faults that injects no faults.
@@ -53,8 +55,9 @@ func faultNames() []string {
 	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
 }
 
-// register adds --node and the flags that go with it to a command. The argument faults is the
-// default of --faults.
+// register adds to a command the flag --node, which runs an external program as the nodes, and the
+// flags for that test's workload, cluster size and faults. The argument faults is the default of
+// --faults.
 func (f *programFlags) register(cmd *cobra.Command, faults string) {
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
@@ -69,8 +72,9 @@ func (f *programFlags) register(cmd *cobra.Command, faults string) {
 	cli.RestrictFlag(cmd, "consistency", "isolation level", levelNames)
 }
 
-// validateArgs returns a validator for a command's arguments. With --node it allows no arguments
-// and checks the ranges of the flags. Without --node it rejects those flags and calls withoutNode.
+// validateArgs returns a validator for a command's arguments. If --node names an external program
+// to run as the nodes, it allows no arguments and checks the ranges of the related flags. Otherwise
+// it rejects those flags and calls withoutNode.
 func (f *programFlags) validateArgs(withoutNode cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -117,9 +121,9 @@ func (f *programFlags) scenarioYAML() string {
 	return b.String()
 }
 
-// openPrograms opens the external programs that a scenario names, and warns if one is a native
-// executable. It must only be called for a scenario that the user chose, never for one from a
-// trace.
+// openPrograms loads the external programs that a scenario runs as its nodes, and warns if one is a
+// native executable, whose runs cannot be repeated. Because this permits the programs to run, call
+// it only for a scenario that the user chose, never for one read from a trace.
 func (l *lab) openPrograms(scenario *spec.Scenario) error {
 	for i := range scenario.Runs {
 		p := scenario.Runs[i].Program
@@ -139,8 +143,8 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 	return nil
 }
 
-// newHost returns a host for external programs, which caches compiled code in the user's cache
-// folder.
+// newHost returns the runtime that executes external programs as nodes. It caches compiled
+// WebAssembly in the user's cache folder.
 func newHost() *wasi.Host {
 	folder, err := os.UserCacheDir()
 	if err != nil {

@@ -64,7 +64,8 @@ func newReplay(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// replay executes the command `replay` for a single trace file of any kind.
+// replay executes the run recorded in one trace file again, compares it with the recording, and
+// prints the result. The trace may come from the simulator, the model checker or a real node.
 func (l *lab) replay(ctx context.Context, name string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
@@ -96,6 +97,7 @@ func (l *lab) replay(ctx context.Context, name string) error {
 // traceKind says which command wrote a trace file.
 type traceKind int
 
+// These are the kinds of trace file.
 const (
 	// unknownTrace is a file that does not begin like any trace. Reading it as a scenarioTrace gives
 	// the best error message.
@@ -138,7 +140,8 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	return &traceFile{buffered, file, name, kind}, nil
 }
 
-// counterexampleReplay is the output of `replay --json` for a trace from `check`.
+// counterexampleReplay is the JSON output of replaying a counterexample that the model checker
+// saved.
 type counterexampleReplay struct {
 	Schema     int               `json:"schema"`
 	Model      string            `json:"model"`
@@ -150,8 +153,9 @@ type counterexampleReplay struct {
 	Run      []explain.Step `json:"run"`
 }
 
-// replayCounterexample follows a trace from `check` through its model and, if the model consists of
-// a protocol's nodes, through the simulator. It is an internal error if the violation does not recur.
+// replayCounterexample replays a counterexample that the model checker saved, and prints its steps.
+// If the model consists of a protocol's real nodes, it also replays the steps in the simulator. It
+// is an internal error if the violation does not recur.
 func (l *lab) replayCounterexample(file *traceFile) error {
 	t, err := tracefile.Read(file)
 	if err != nil {
@@ -225,9 +229,8 @@ func clusterTraces(dir string) []string {
 	return names
 }
 
-// checkNodeTraces opens the named traces of real nodes and passes them to recorded.Check, which
-// executes them again and calls each watcher with every step. It may return a partial report
-// together with an error.
+// checkNodeTraces replays the named trace files of real nodes and checks them, calling each watcher
+// function with every step. It may return a partial report together with an error.
 func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 	var sources []recorded.Source
 	for _, name := range names {
@@ -244,8 +247,9 @@ func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...f
 // historyFileName is the name of the file with the client history in the folder of a run.
 const historyFileName = "history.jsonl"
 
-// checkClusterHistory checks the client history that `torture` wrote into the cluster's folder, given
-// the name of one node's trace in that folder. It returns no verdicts if there is no history.
+// checkClusterHistory checks the client history that a fault-injection test on real processes left
+// in the cluster's folder. The argument is the path of one node's trace in that folder. It returns
+// no verdicts if there is no history.
 func checkClusterHistory(ctx context.Context, traceName string) ([]verdict.Verdict, error) {
 	name := filepath.Join(filepath.Dir(filepath.Dir(traceName)), historyFileName)
 	ops, _, err := cli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
@@ -258,7 +262,8 @@ func checkClusterHistory(ctx context.Context, traceName string) ([]verdict.Verdi
 	return []verdict.Verdict{v}, err
 }
 
-// replayNodes executes the command `replay` for the named traces of real nodes.
+// replayNodes replays the named trace files of real nodes as one run, checks the invariants and any
+// recorded client history, and prints the result.
 func (l *lab) replayNodes(ctx context.Context, names []string) error {
 	checked, err := l.checkNodeTraces(ctx, names)
 	if err != nil {
@@ -283,8 +288,8 @@ func (l *lab) replayNodes(ctx context.Context, names []string) error {
 	return cli.ExitWith(exitCodeOf(&runner.Report{Verdicts: report.Verdicts}))
 }
 
-// printNodesReplay prints the incarnations and the verdicts of replayed real nodes, and hints at what
-// their traces cannot show.
+// printNodesReplay prints the result of replaying real nodes' traces: a line for each period from a
+// node's start to its stop, the verdicts, and hints about what the traces cannot show.
 func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *recorded.Report) {
 	for _, in := range report.Incarnations {
 		text := i18n.New("command.replay.incarnation", "Node", in.Node, "Cluster", in.Cluster, "Protocol", i18n.List(in.Protocol, in.Mutant),
@@ -307,9 +312,9 @@ func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *rec
 	}
 }
 
-// printStepCommands prints, for each step at which a verdict reports a violation, the `step` command
-// that opens the named traces there. That command takes one file or a cluster's folder, so nothing is
-// printed for any other set of files.
+// printStepCommands prints, for each violation found in the named traces, a command line that opens
+// them in the interactive debugger (`step`) at the violating step. The debugger takes one file or a
+// cluster's folder, so nothing is printed for any other set of files.
 func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, checked *recorded.Report) {
 	argument := names[0]
 	if len(names) > 1 {

@@ -33,7 +33,8 @@ type reportFlags struct {
 	out       string
 }
 
-// newReport returns the command `report`, which measures what each protocol gives up under faults.
+// newReport returns the command `report`, which runs protocols through the same faults and measures
+// what each sacrifices, such as consistency or availability.
 func newReport(l *lab) *cobra.Command {
 	var flags reportFlags
 	cmd := &cobra.Command{
@@ -66,7 +67,9 @@ func newReport(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// report executes the command `report`.
+// report measures the protocols, scenario runs or recorded histories that the flags select, writes
+// the comparison into the output folder, and prints a summary. It is the body of the command
+// `report`.
 func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if err := cli.RejectTogether(l.Command, "scenario", ": they make different reports", "history"); err != nil {
 		return err
@@ -118,8 +121,9 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	return nil
 }
 
-// collectReportData reads the histories or executes the runs that the flags of `report` select.
-// After an interrupt it may return partial data together with the error.
+// collectReportData gathers the measurements for the command `report`, by reading the recorded
+// histories or running the simulations that the flags select. After an interrupt it may return
+// partial data together with the error.
 func (l *lab) collectReportData(ctx context.Context, flags reportFlags) (*reports.Measurements, error) {
 	if len(flags.histories) > 0 {
 		var recordings []reports.Recording
@@ -154,7 +158,8 @@ func (l *lab) collectReportData(ctx context.Context, flags reportFlags) (*report
 // maxReportSeeds limits --seeds of `report`, which keeps the results of all runs in memory.
 const maxReportSeeds = 10_000
 
-// reportRows returns the configurations to compare: the runs of --scenario, or else the protocols.
+// reportRows returns the configurations that a report compares, one for each row of its tables.
+// They are the runs of the scenario given by --scenario, or else the protocols.
 func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 	if flags.scenario != "" {
 		scenario, err := l.loadScenario(flags.scenario, &scenarioFlags{})
@@ -175,7 +180,9 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 	return reports.ComparisonRows(l.Lab, flags.protocols)
 }
 
-// readRecording reads a history of operations, transactions or both.
+// readRecording reads a file with a history of client operations, transactions or both, for
+// measuring it in a report. The argument initial is the value of --initial, which gives the keys'
+// initial values.
 func readRecording(name, initial string) (reports.Recording, error) {
 	ops, report, err := cli.ReadHistory(name, historyfile.DecodeOptions{})
 	if err != nil {
@@ -210,8 +217,9 @@ func prepareReportFolder(folder string) (undo func(), err error) {
 	return undo, cli.CheckWritable(filepath.Join(folder, "report.html"))
 }
 
-// printTradeoffs prints what each row of a report gave up, the impossible findings and the
-// expectations that were not checked.
+// printTradeoffs prints the summary of a report: what each compared configuration sacrificed under
+// faults, such as consistency or availability. It then prints any results that point to a bug in
+// quorumlab, and the scenario's expected results that were not checked.
 func (l *lab) printTradeoffs(report *reports.Report) {
 	for i := range report.Rows {
 		row := &report.Rows[i]

@@ -19,7 +19,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// runFlags holds the flags of `run`.
+// runFlags holds the flags of `run`, the command that simulates a scenario with one seed.
 type runFlags struct {
 	scenarioFlags
 	trace   string
@@ -60,7 +60,8 @@ func newRun(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// run executes the command `run` for the scenario that the argument names.
+// run simulates the scenario that the argument names with one seed, writes any requested trace and
+// history files, and prints the result. It is the body of the command `run`.
 func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 	scenario, err := l.loadScenario(argument, &flags.scenarioFlags)
 	if err != nil {
@@ -172,8 +173,8 @@ func writeHistory(name string, result *runner.Result) error {
 	return result.WriteHistory(cli.CreateFile, name, cli.InsertBeforeExtension(name, ".transactions"))
 }
 
-// saveReport writes report.json into the folder of --save, and points the symbolic link `latest`
-// beside that folder at it.
+// saveReport writes the report as report.json into the given folder. In the parent folder, it
+// points the symbolic link `latest` at that folder.
 func saveReport(folder string, report *runner.Report) error {
 	if err := cli.CreateFile(filepath.Join(folder, "report.json"), func(w io.Writer) error { return render.WriteJSON(w, report) }); err != nil {
 		return err

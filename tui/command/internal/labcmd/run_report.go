@@ -19,23 +19,27 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// eventIndent is as wide as the columns for the time and the kind of an event.
+// eventIndent indents the continuation lines of an event's description, so that they begin after
+// the columns for the event's time and kind.
 const eventIndent = "                    "
 
 // maxListedOperations is the largest number of client operations that `run` lists among the events
 // of a run. `replay` and `shrink` list all of them.
 const maxListedOperations = 24
 
-// minListedWait is the duration from which a client operation is listed twice, at its start and at its end.
+// minListedWait is how long a client operation must take for the printed timeline of a run to show
+// its request as well as its response.
 const minListedWait = 100 * time.Millisecond
 
-// addRunOutputFlags adds --lang and --verbose to a command that prints runs with printRuns.
+// addRunOutputFlags adds --lang and --verbose to a command that prints the events and verdicts of a
+// scenario's runs.
 func (l *lab) addRunOutputFlags(cmd *cobra.Command) {
 	l.AddLanguageFlag(cmd)
 	l.AddVerboseFlag(cmd, "every check, the protocol's routine events, a lesson's questions, and the measurements")
 }
 
-// printReport prints the title of a scenario, followed by its runs.
+// printReport prints the title of a scenario, followed by the events and verdicts of each of its
+// runs.
 func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 	fmt.Fprintln(l.Out, l.title(scenario.Name, scenario.Title))
 	if scenario.Source != "" && l.Verbose {
@@ -78,8 +82,9 @@ func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 	l.printSummary(report)
 }
 
-// mainEvents returns the events to show without --verbose. It leaves out the protocol's routine
-// events, a lesson's questions, and narration that one of the earlier runs has at the same time.
+// mainEvents returns the events of a run that are shown without --verbose. It leaves out the
+// protocol's routine events, quiz questions for students, and commentary that one of the scenario's
+// earlier runs has already shown at the same time.
 func mainEvents(events []runner.Event, earlier []runner.Result) []runner.Event {
 	return slices.DeleteFunc(slices.Clone(events), func(event runner.Event) bool {
 		isSame := func(other runner.Event) bool { return other.At == event.At && other.Text.Equal(event.Text) }
@@ -115,8 +120,9 @@ func eventsWithClients(result *runner.Result) []runner.Event {
 	return events
 }
 
-// printEvents prints each event with its time and kind. An event of one of the cited steps also shows
-// the step's number, so that the reader can find what a verdict refers to.
+// printEvents prints each event of a run with its time and kind. The argument cited lists the
+// simulator steps that verdicts refer to. An event at one of these also shows the step's number, so
+// that the reader can find it.
 func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 	printRow := func(at time.Duration, kind string, text i18n.Message) {
 		kind += strings.Repeat(" ", max(0, 8-tui.Columns(kind)))
@@ -140,7 +146,9 @@ func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 	}
 }
 
-// printMeasurements prints the availability of each side of a run, and how long its transactions were in doubt.
+// printMeasurements prints the share of requests that were answered in a run, for each group of
+// nodes such as the majority side of a partition. It also prints how long prepared transactions
+// waited for their outcome.
 func (l *lab) printMeasurements(result *runner.Result) {
 	if sides := result.Sides(); len(sides) > 0 {
 		period := i18n.New("command.availability.during-faults")
@@ -169,7 +177,9 @@ func (l *lab) printMeasurements(result *runner.Result) {
 	}
 }
 
-// printRemarks prints what a run skipped or did not check, and what the protocol gave up.
+// printRemarks prints the notes that follow a run's verdicts: the requests and faults that were
+// skipped, the expected results that were not checked, and what the protocol sacrificed, such as
+// availability.
 func (l *lab) printRemarks(result *runner.Result) {
 	if result.Work != nil {
 		l.printParagraph(count("command.run.skipped-requests", result.Work.Skipped))

@@ -25,7 +25,8 @@ type scenarioFlags struct {
 	program programFlags
 }
 
-// register adds --set and --mutant to a command, and makes the shell complete the names of
+// register adds two flags to a command: --set, which overrides a value in the scenario, and
+// --mutant, which switches on a deliberate bug. It also makes the shell complete the names of
 // scenarios.
 func (p *scenarioFlags) register(l *lab, cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "override a value of the scenario, as `path=value`; may be repeated")
@@ -34,19 +35,21 @@ func (p *scenarioFlags) register(l *lab, cmd *cobra.Command) {
 	cmd.ValidArgsFunction = cli.CompleteFrom(l.BuiltinNames)
 }
 
-// registerWithSeed is like register, but also adds --seed and --run, for commands that use a single
-// seed.
+// registerWithSeed adds the flags of a command that executes a scenario with a single seed: --set,
+// --mutant, --seed and --run.
 func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
 	p.register(l, cmd)
 	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of all random choices")
 	cmd.Flags().StringVar(&p.run, "run", "", "execute only the run with this `name`")
 }
 
-// refineHelp describes the flag --refine.
+// refineHelp is the help text of the flag --refine, which checks that the Zab implementation
+// refines its TLA+ specification.
 const refineHelp = "check every step of Zab against the specification, zab-spec"
 
-// repeatCommand returns a command line that executes a scenario with the given flags, followed by
-// those flags of the running command that affect a run. The scenario is "" if --node replaces it.
+// repeatCommand returns a command line with which the user can reproduce a result. It consists of
+// the given subcommand, scenario and flags, followed by those flags of the running command that
+// affect a run. The scenario is "" if the nodes are an external program given with --node.
 func (l *lab) repeatCommand(command, scenario string, flags ...string) string {
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
@@ -54,8 +57,9 @@ func (l *lab) repeatCommand(command, scenario string, flags ...string) string {
 	return cli.CommandLine(slices.Concat([]string{command}, flags, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine", "lang", "verbose"))...)
 }
 
-// loadScenario returns the scenario that a command's argument names, or the one that --node and its
-// flags describe. It opens the scenario's programs and translates its narration for --lang.
+// loadScenario returns the scenario that a command's argument names or, if --node gives an external
+// program, the one that the flags describe. It loads any external programs that the scenario uses
+// as nodes, and translates its commentary into the language of --lang.
 func (l *lab) loadScenario(argument string, p *scenarioFlags) (*spec.Scenario, error) {
 	scenario, err := l.readScenario(argument, p)
 	if err == nil {
@@ -71,8 +75,9 @@ func (l *lab) loadScenario(argument string, p *scenarioFlags) (*spec.Scenario, e
 	return course.Translate(scenario, l.Lang)
 }
 
-// readScenario parses the scenario for --node if that flag is set, else a file if the argument
-// looks like a path, and else a built-in scenario.
+// readScenario parses a scenario. If --node gives an external program to run as the nodes, the
+// scenario is generated from the flags. Otherwise the argument is the path of a file, if it looks
+// like one, or the name of a built-in scenario.
 func (l *lab) readScenario(argument string, p *scenarioFlags) (*spec.Scenario, error) {
 	if p.program.node != "" {
 		return l.Parse("--node", strings.NewReader(p.program.scenarioYAML()), p.sets...)
@@ -114,7 +119,8 @@ func isPath(argument string) bool {
 		slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(argument))
 }
 
-// mutantNames returns the names of all mutants.
+// mutantNames returns the names of all mutants, the deliberate bugs that can be switched on in the
+// protocols.
 func (l *lab) mutantNames() []string {
 	return cli.Map(l.Catalog.Mutants(), func(m protocols.Mutant) string { return m.Name })
 }

@@ -18,7 +18,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// shrinkReport is the output of `shrink --json`.
+// shrinkReport is the JSON output of `shrink`, the command that reduces a failing run to the fewest
+// faults and operations that still fail.
 type shrinkReport struct {
 	Schema   int    `json:"schema"`
 	Scenario string `json:"scenario"`
@@ -55,7 +56,9 @@ func newShrink(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// shrink executes the command `shrink` for the named trace, and writes the shrunk trace to the file out.
+// shrink reads the trace of a failing run from the named file, and removes faults and operations as
+// long as the same property fails. It writes the trace of the reduced run to the file named by out,
+// and prints that run.
 func (l *lab) shrink(ctx context.Context, name, out string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
@@ -91,13 +94,14 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	return nil
 }
 
-// maxSavedFailures is the number of failures that `sweep --keep` shrinks and saves. The others can be
-// reproduced from their seeds.
+// maxSavedFailures is the largest number of failing runs that `sweep --keep`, a test with many
+// seeds, minimizes and saves as traces. The others can be reproduced from their seeds.
 const maxSavedFailures = 10
 
-// shrinkAndSave shrinks some of a sweep's failures, saves their traces in a folder, and sets their
-// field Trace. It returns the results of shrinking by index in failed. If ctx ends, it saves the
-// remaining ones unshrunk, so that no finding is lost.
+// shrinkAndSave minimizes some of the failing runs that a test with many seeds found, saves their
+// traces in a folder, and records each file's name in the failure. It returns the minimized runs by
+// their index in failed. If ctx ends, it saves the remaining ones as they are, so that none is
+// lost.
 func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
 	results := map[int]*scenarios.ShrinkResult{}
 	for _, i := range selectFailures(failed, maxSavedFailures) {
@@ -121,8 +125,9 @@ func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, fol
 	return results, nil
 }
 
-// selectFailures returns the indices of at most limit failures to save. The first failure of each
-// combination of scenario, run, mode and property comes before all repetitions.
+// selectFailures returns the indices of at most limit failing runs to save. It prefers variety: the
+// first failure of each combination of scenario, run, violated property, and scripted or random
+// faults comes before all repetitions.
 func selectFailures(failed []scenarios.Failure, limit int) []int {
 	var first, others []int
 	type kind struct{ scenario, run, mode, property string }
@@ -140,8 +145,9 @@ func selectFailures(failed []scenarios.Failure, limit int) []int {
 	return all[:min(len(all), limit)]
 }
 
-// saveFailure executes a scenario with the seed and the mutant of a failure, and writes the trace to
-// the named file. It returns an internal error if the failure does not recur.
+// saveFailure reproduces a failing run and writes its trace to the named file. It executes the
+// scenario in document with the failure's seed and deliberate bug, if any. It returns an internal
+// error if the failure does not recur.
 func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
 	report, err := l.runWithTrace(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
 	if err != nil {

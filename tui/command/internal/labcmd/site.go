@@ -18,10 +18,12 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// simulatorPackage is the package that is compiled to WebAssembly for the page.
+// simulatorPackage is the import path of the program that is compiled to WebAssembly, so that the
+// simulator can run in a web page.
 const simulatorPackage = "quorumlab/reports/site/wasm"
 
-// newSite returns the site command, which writes the stepper for browsers into a folder.
+// newSite returns the command `site`, which writes a static web site in which users step through
+// simulations in their browser.
 func newSite(l *lab) *cobra.Command {
 	return &cobra.Command{
 		Use:   "site FOLDER",
@@ -37,7 +39,8 @@ func newSite(l *lab) *cobra.Command {
 	}
 }
 
-// site executes the site command.
+// site builds the simulator for browsers, and writes it with its web page into the folder. It is
+// the body of the command `site`.
 func (l *lab) site(ctx context.Context, folder string) error {
 	l.Progress.Show("building the simulator for browsers")
 	simulator, runtime, err := buildSimulator(ctx)

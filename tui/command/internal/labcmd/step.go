@@ -23,7 +23,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// stepFlags holds the flags of the step command.
+// stepFlags holds the flags of `step`, the command that opens a run in the interactive debugger.
 type stepFlags struct {
 	scenarioFlags
 	at, branch string
@@ -65,7 +65,8 @@ func newStep(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// parseStartStep converts the value of --at into a step number or stepper.AtViolation.
+// parseStartStep parses the flag --at, which says where in a run the interactive debugger opens. It
+// returns a step number, or stepper.AtViolation for the word "violation".
 func parseStartStep(at string) (int, error) {
 	if at == "violation" {
 		return stepper.AtViolation, nil
@@ -77,7 +78,9 @@ func parseStartStep(at string) (int, error) {
 	return int(step), nil
 }
 
-// step executes the step command. argument is "" if the user has named nothing to open.
+// step opens a scenario, trace or model in the interactive debugger or, without a terminal, prints
+// its steps. If argument is "", it shows the built-in course instead. It is the body of the command
+// `step`.
 func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error {
 	start, err := parseStartStep(flags.at)
 	if err != nil {
@@ -109,8 +112,8 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 	return l.printRunSteps(ctx, opened.Source, all)
 }
 
-// showScreen runs the stepper on the terminal. argument is what the user asked to open, or "" for
-// the course.
+// showScreen runs the full-screen interactive debugger on the terminal. The argument is what the
+// user asked to open, or "" for the built-in course of lessons.
 func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags, options tui.Options) (err error) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(100) // The stepper makes little garbage and runs for a long time.
@@ -159,7 +162,8 @@ func loadProgress() (completed []string, save func([]string) error) {
 	}
 }
 
-// printCourse prints the contents of the course.
+// printCourse prints the table of contents of the built-in course, whose lessons are scenarios to
+// step through.
 func (l *lab) printCourse() error {
 	course, err := course.Chapters(l.Lab, l.Lang)
 	if err != nil {
@@ -177,7 +181,8 @@ func (l *lab) printCourse() error {
 	return nil
 }
 
-// applyBranchFlag makes the run with the given index start with the interventions in the value of
+// applyBranchFlag makes the run with the given index repeat manual interventions from an earlier
+// debugging session, such as crashing a node. The string branch encodes them, and is the value of
 // --branch.
 func applyBranchFlag(s *stepper.Source, run int, branch string) error {
 	var interventions []trace.Intervention
@@ -215,7 +220,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 	return cli.ExitWith(exitCodeOf(report))
 }
 
-// stepJSON is the output of step --json.
+// stepJSON is the output of `step --json`, which lists every simulator step of a scenario's runs.
 type stepJSON struct {
 	Schema   int              `json:"schema"`
 	Scenario string           `json:"scenario"`
@@ -235,7 +240,8 @@ type eventJSON struct {
 	Text  string `json:"text"`
 }
 
-// eventsOf returns the steps of the tree's current branch in their JSON form.
+// eventsOf returns, in their JSON form, the steps of the execution that the debugger currently
+// shows. The tree holds that execution and its alternatives.
 func eventsOf(t *stepper.Tree) (events []eventJSON) {
 	branch, name := t.Branch(), t.World().Setup().Name
 	for row := range branch.AllRows() {

@@ -20,7 +20,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// openedSource is the stepper.Source that an argument of step or export refers to.
+// openedSource is a scenario, trace or model that has been opened for stepping through or for
+// export, with the names of the runs that it contains.
 type openedSource struct {
 	*stepper.Source
 	// runs names the runs in a trace. If it is nil, all of the scenario's runs are available.
@@ -29,8 +30,8 @@ type openedSource struct {
 	verify func(context.Context) error
 }
 
-// openSource opens the argument of step, which is a cluster's folder, a trace, a scenario or, if no
-// scenario has that name, a model.
+// openSource opens what the user wants to step through. The argument names a real cluster's folder,
+// a trace file, a scenario or, if no scenario has that name, one of the model checker's models.
 func (l *lab) openSource(argument string, p *scenarioFlags) (s openedSource, err error) {
 	file, err := l.openTrace(argument)
 	if err == nil {
@@ -108,7 +109,8 @@ func (l *lab) openRecordedSource(traces []string) (s openedSource, err error) {
 	return s, err
 }
 
-// openModelSource opens a trace of the model checker. name identifies the trace in errors.
+// openModelSource opens a counterexample that the model checker saved, for stepping through it. The
+// name identifies the file in errors.
 func (l *lab) openModelSource(name string, t *tracefile.Trace) (s openedSource, err error) {
 	model, err := l.modelOf(name, t)
 	if err != nil {
@@ -118,7 +120,8 @@ func (l *lab) openModelSource(name string, t *tracefile.Trace) (s openedSource, 
 	return s, cli.InternalError(cli.WithFileName(name, err))
 }
 
-// modelOf builds the model that a trace belongs to, and adds the default parameters to the trace.
+// modelOf builds the model in which a saved counterexample was found. It also fills in, in t, the
+// model parameters that were left at their defaults.
 func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err error) {
 	var entry *modeldef.Definition
 	if document := t.Parameters["scenario"]; document != "" {

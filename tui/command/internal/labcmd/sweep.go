@@ -18,7 +18,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// sweepFlags holds the flags of `sweep`.
+// sweepFlags holds the flags of `sweep`, the command that simulates scenarios with many seeds.
 type sweepFlags struct {
 	scenarioFlags
 	seeds string
@@ -26,8 +26,8 @@ type sweepFlags struct {
 	shard string
 	keep  string // The folder for the traces of failures, or "".
 	mode  string
-	// mutants is "all" or a comma-separated list of mutants for mutation testing. It is "" for an
-	// ordinary sweep.
+	// mutants is "all" or a comma-separated list of deliberate bugs, for testing that the checks
+	// detect them. It is "" for an ordinary sweep.
 	mutants string
 	// reachAll makes a sweep inconclusive if an event never occurred or a check was never exercised.
 	reachAll bool
@@ -94,7 +94,8 @@ func newSweep(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// sweep executes the command `sweep` for the scenarios that names lists.
+// sweep simulates the named scenarios with many seeds in parallel, and prints the failures. It is
+// the body of the command `sweep`.
 func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error {
 	from, to, wrongSeeds := parseSeeds(flags.seeds, maxSeeds)
 	shard, wrongShard := parseShard(flags.shard)
@@ -147,9 +148,9 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	return cmp.Or(saveErr, ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
 }
 
-// showSweep prints a sweep's report, followed by a command line that reproduces the first failure.
-// shrunk holds the shrunk failures by their index in the report, and arguments maps each scenario's
-// name to the argument that selected it.
+// showSweep prints the report on simulating many seeds (a sweep), followed by a command line that
+// reproduces the first failure. The map shrunk holds the minimized failures by their index in the
+// report, and arguments maps each scenario's name to the argument that selected it.
 func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
 	l.PrintResult(report, func() { l.printSweep(report, shrunk) })
 	if len(report.Failed) == 0 {
@@ -173,8 +174,9 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 	}
 }
 
-// sweepExitCode returns the exit code for a sweep's report. If reachAll is true, an event that
-// never occurred or a check that was never exercised makes the sweep inconclusive.
+// sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If
+// reachAll is true, the result is inconclusive when some kind of protocol event never occurred, or
+// some check never had anything to check.
 func sweepExitCode(report *scenarios.SweepReport, reachAll bool) int {
 	switch {
 	case len(report.Failed) > 0:
@@ -206,14 +208,16 @@ func parseSeeds(text string, maxCount uint64) (from, to uint64, err error) {
 	return from, to, nil
 }
 
-// Upper limits for the flags of a sweep. A larger value is almost certainly a typing mistake.
+// These are the upper limits for the numbers of seeds, of parallel jobs, and of parts (shards) into
+// which a range of seeds is split. A larger value is almost certainly a typing mistake.
 const (
 	maxSeeds  = uint64(1 << 40)
 	maxJobs   = 1 << 10
 	maxShards = 1 << 20
 )
 
-// parseShard parses the value of --shard, which has the form i/n.
+// parseShard parses the flag --shard. Its value i/n selects the i-th of n parts of a range of
+// seeds, so that several machines can share the work.
 func parseShard(text string) (scenarios.Shard, error) {
 	index, of, _ := strings.Cut(text, "/")
 	i, errIndex := strconv.Atoi(index)

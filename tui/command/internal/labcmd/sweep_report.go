@@ -18,20 +18,23 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// maxListedFailures is the number of failures that `sweep` lists one by one. It lists later ones
-// only if their traces were saved.
+// maxListedFailures is the number of failing runs that the report on simulating many seeds lists
+// one by one. It lists later ones only if their traces were saved.
 const maxListedFailures = 20
 
-// addSweepOutputFlags adds --lang and --verbose to a command that prints a sweep's report.
+// addSweepOutputFlags adds --lang and --verbose to a command that prints the report on simulating
+// many seeds (a sweep).
 func (l *lab) addSweepOutputFlags(cmd *cobra.Command) {
 	l.AddLanguageFlag(cmd)
 	l.AddVerboseFlag(cmd, "which events never occurred, and which checks were skipped or never exercised")
 }
 
-// describeMode says which faults a sweep injects in a mode, as in "random faults".
+// describeMode says whether a test with many seeds injects the scenario's scripted faults, random
+// faults or both.
 func describeMode(mode scenarios.Mode) i18n.Message { return i18n.New("command.mode." + string(mode)) }
 
-// printSweep prints a sweep's report. The map shrunk holds the shrunk failures by their index in report.Failed.
+// printSweep prints the report on simulating many seeds (a sweep). The map shrunk holds the
+// minimized failures by their index in report.Failed.
 func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult) {
 	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", describeMode(report.Mode))
 	if report.Shard.Of > 1 {
@@ -50,8 +53,9 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	l.printSweepOutcome(report)
 }
 
-// printFailures prints failures that all have the given status, each with its seed. A panic's stack
-// is printed only with the first failure that has it.
+// printFailures lists failing runs that all have the given status, each with its seed. The map
+// shrunk holds their minimized versions by index. A panic's stack is printed only with the first
+// failure that has it.
 func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure, shrunk map[int]*scenarios.ShrinkResult) {
 	unlisted := 0
 	for i, f := range failures {
@@ -86,9 +90,9 @@ func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
 	return i18n.Sentences(size, i18n.New("command.shrink.not-minimal"))
 }
 
-// printSweepGaps prints what a sweep says nothing about: the expectations that were not checked, the
-// events that never occurred and the checks that were never exercised. Without --verbose it only
-// counts them.
+// printSweepGaps prints what a test with many seeds gives no evidence about: expected results that
+// were not checked, protocol events that never occurred, and checks that never had anything to
+// check. Without --verbose it only counts them.
 func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 	if unchecked := i18n.New("command.sweep.unchecked", "Count", len(report.Unchecked)); len(report.Unchecked) > 0 && l.Verbose {
 		l.printParagraph(i18n.New("command.sweep.gap-list", "Text", unchecked))
@@ -112,7 +116,8 @@ func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 	printGaps(i18n.New("command.sweep.never-exercised", "Count", len(report.NeverTested)), report.NeverTested)
 }
 
-// printSweepOutcome prints one line that says whether a sweep found failures.
+// printSweepOutcome prints one line that says whether simulating many seeds (a sweep) found
+// failures.
 func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 	status, text := verdict.Holds, i18n.New("command.sweep.passed")
 	if len(report.Failed) > 0 {
@@ -129,7 +134,8 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 	l.printConclusion(status, text)
 }
 
-// sweepProgress returns the progress line of a sweep, with an estimate of the remaining time.
+// sweepProgress formats the progress of simulating many seeds as one line, with an estimate of the
+// remaining time.
 func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) string {
 	left := "?"
 	if p.Done > 0 {
@@ -144,7 +150,8 @@ func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) string {
 		p.Done, p.Total, cli.Plural(p.Failed, "failure"), cli.GroupDigits(rate), elapsed.Round(time.Second), left)
 }
 
-// newMerge returns the command `sweep merge`, which combines the reports of a sweep's shards.
+// newMerge returns the command `sweep merge`. When a range of seeds was split into parts (shards)
+// that were simulated separately, it combines their reports.
 func newMerge(l *lab) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "merge FILE...",
@@ -161,7 +168,8 @@ func newMerge(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// merge executes the command `sweep merge` for the named files.
+// merge reads the JSON reports on separately simulated parts of a range of seeds from the named
+// files, and prints the combined report. It is the body of `sweep merge`.
 func (l *lab) merge(names []string) error {
 	var shards []*scenarios.SweepReport
 	for _, name := range names {
@@ -179,10 +187,12 @@ func (l *lab) merge(names []string) error {
 	return cli.ExitWith(sweepExitCode(report, false))
 }
 
-// maxShardBytes is the size of the largest report that `sweep merge` reads.
+// maxShardBytes limits the size of each JSON file that `sweep merge` reads when it combines the
+// reports on parts of a range of seeds.
 const maxShardBytes = 64 << 20
 
-// readShard decodes the output of `sweep --json`. It returns a usage error for any other input.
+// readShard decodes the JSON report on one part of a range of simulated seeds, as `sweep --json`
+// writes it. It returns a usage error for any other input.
 func readShard(r io.Reader) (*scenarios.SweepReport, error) {
 	decoder := json.NewDecoder(io.LimitReader(r, maxShardBytes))
 	decoder.DisallowUnknownFields()

@@ -24,7 +24,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// tortureFlags are the flags of `torture`.
+// tortureFlags holds the flags of `torture`, the command that injects a scenario's faults into a
+// cluster of real processes.
 type tortureFlags struct {
 	scenarioFlags
 	dir, mode string
@@ -32,11 +33,13 @@ type tortureFlags struct {
 	netns     bool
 }
 
-// tortureScenario is the scenario that the command torture plays if none is named.
+// tortureScenario names the default scenario of `torture`, the command that injects faults into a
+// cluster of real processes.
 const tortureScenario = "torture"
 
-// mutantScenario is the scenario that the command torture plays for a mutant that names none of its
-// own. Most mutants go wrong when a leader dies with writes in flight.
+// mutantScenario names the default scenario for testing a deliberate bug (mutant) on real
+// processes, if the bug's definition names none. Most of these bugs show when a leader dies with
+// writes in flight.
 const mutantScenario = "deposed-leaders"
 
 // newTorture returns the command `torture`, which plays a scenario on real processes and checks it
@@ -142,8 +145,9 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 	return cmp.Or(runErr, cli.ExitWith(exitCodeOf(report))) // The error belongs to a run after the reported ones.
 }
 
-// backendOptions returns the options of the real backend for the flags of `torture`. The program is
-// the path of the executable that runs the nodes.
+// backendOptions converts the flags of `torture` into the options for running a scenario on real
+// processes. The program is the path of the executable that runs the nodes, and originalRuns holds
+// the scenario's runs before the flags changed them.
 func (l *lab) backendOptions(flags *tortureFlags, program string, originalRuns []spec.Run) cluster.Options {
 	return cluster.Options{
 		Dir: flags.dir, Program: program, Mutant: flags.mutant, Namespaces: flags.netns,
@@ -206,8 +210,9 @@ func (l *lab) selectTortureRuns(scenario *spec.Scenario, f *tortureFlags) ([]spe
 	return nil, cli.UsageError("", "the scenario uses %s, but only %s can be played", strings.Join(protocols, ", "), strings.Join(playable, ", "))
 }
 
-// uncheckedByTorture returns the expectations of the original runs that were not played, with the
-// reason for each. It returns none if --run selected a single run.
+// uncheckedByTorture returns the expected results of those runs of a scenario that were not
+// executed on real processes, each with the reason. It returns none if the user selected a single
+// run with --run.
 func (l *lab) uncheckedByTorture(originalRuns, played []spec.Run, f *tortureFlags) (unchecked []spec.Unchecked) {
 	for _, run := range originalRuns {
 		if f.run != "" || slices.ContainsFunc(played, func(r spec.Run) bool { return r.Name == run.Name }) {
