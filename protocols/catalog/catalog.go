@@ -29,10 +29,10 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// Catalog is the list of protocols that a lab knows, in the order in which it shows them.
+// Catalog is the list of protocols that the program knows, in the order in which it shows them.
 type Catalog []protocols.Protocol
 
-// All returns the protocols that come with the lab, the simpler ones first.
+// All returns the built-in protocols, the simpler ones first.
 func All() Catalog {
 	return Catalog{
 		primarybackup.Protocol(),
@@ -50,6 +50,8 @@ func All() Catalog {
 	}
 }
 
+// validName matches the names that a protocol may have: lower-case letters, digits and hyphens, not
+// beginning with a hyphen.
 var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
 
 // Validate returns an error for the first protocol that lacks a required field, and for a name of a
@@ -112,8 +114,8 @@ func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 	return protocols.Protocol{}, fmt.Errorf("no protocol %q; %s", name, hint.For(name, c.Names()))
 }
 
-// Mutants returns the mutants of each protocol, followed by those of the applications and those
-// that apply to any protocol.
+// Mutants returns all deliberate bugs for mutation testing: those of each protocol, then those of
+// the applications, and then those that apply to any protocol.
 func (c Catalog) Mutants() []protocols.Mutant {
 	var all []protocols.Mutant
 	for i := range c {
@@ -125,7 +127,8 @@ func (c Catalog) Mutants() []protocols.Mutant {
 	return slices.Concat(all, recipes.Mutants(), mutant.Generic())
 }
 
-// Mutant returns the mutant with a given name.
+// Mutant returns the deliberate bug for mutation testing that has the given name, or an error that
+// suggests similar names.
 func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 	var names []string
 	for _, m := range c.Mutants() {
@@ -137,8 +140,9 @@ func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 	return protocols.Mutant{}, fmt.Errorf("no mutant %q; %s", name, hint.For(name, names))
 }
 
-// Types returns every type that the protocols, their mutants and watchers, the applications and
-// the key-value state machine put into an interface. It is the argument for codec.NewCodec.
+// Types returns all types that a codec must know in order to run the catalog's protocols: those of
+// their nodes, messages, records, planted bugs and invariant checkers, and those of the
+// applications and the key-value store. It is the argument for codec.NewCodec.
 func (c Catalog) Types() protocols.Types {
 	types := kv.Types().With(recipes.Types(), bootstrap.Types())
 	var inMemory []any

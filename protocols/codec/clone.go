@@ -41,7 +41,9 @@ func (s *shape) immutable(p unsafe.Pointer) bool {
 	return *(*unsafe.Pointer)(p) == nil // The value is a slice, a map or a pointer.
 }
 
-// deepen turns the shallow copy at p into a deep copy.
+// deepen turns the shallow copy at p into a deep copy, by replacing each slice, map and pointer in
+// it with a copy. The argument depth is the current nesting level, which is limited to catch
+// cycles.
 func (s *shape) deepen(p unsafe.Pointer, depth int) {
 	switch {
 	case s.kind == structKind:
@@ -84,6 +86,7 @@ func (s *shape) deepen(p unsafe.Pointer, depth int) {
 	}
 }
 
+// deepenMap replaces the map v, which is still shared with the original value, by a deep copy.
 func (s *shape) deepenMap(v reflect.Value, depth int) {
 	clone := reflect.MakeMapWithSize(s.typ, v.Len())
 	if v.Len() > 0 {

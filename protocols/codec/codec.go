@@ -60,7 +60,8 @@ func ByGoName(values ...any) protocols.Types {
 	return types
 }
 
-// contractTypes returns the types of package protocols that occur in interfaces.
+// contractTypes returns the events, effects, disk writes and other types of package protocols that
+// every codec knows, by their stable names.
 func contractTypes() protocols.Types {
 	return protocols.Types{
 		"protocols.Disk":               protocols.Disk{},
@@ -89,6 +90,8 @@ func contractTypes() protocols.Types {
 	}
 }
 
+// newCodec returns a codec that knows only the built-in types: booleans, integers, strings and
+// []byte.
 func newCodec() *Codec {
 	c := &Codec{
 		shapes:     map[reflect.Type]*shape{},
@@ -105,13 +108,15 @@ func newCodec() *Codec {
 	return c
 }
 
-// cacheSlot returns the entry of the cache that t maps to. Another type may occupy it.
+// cacheSlot returns the slot for type t in the codec's direct-mapped cache of type descriptions.
+// Another type may occupy that slot.
 func (c *Codec) cacheSlot(t reflect.Type) **shape {
 	return &c.cache[uintptr(typeAddress(t))/32%uintptr(len(c.cache))]
 }
 
-// lookup returns the shape of a type that occurs at the top level or in an interface. It panics
-// with a protocols.ContractError if the type is not registered, which is a bug in the protocol.
+// lookup returns the codec's description of a type that occurs at the top level or in an interface.
+// It panics with a protocols.ContractError if the type is not registered, which is a bug in the
+// protocol.
 func (c *Codec) lookup(t reflect.Type) *shape {
 	if s := *c.cacheSlot(t); s != nil && typeAddress(s.typ) == typeAddress(t) {
 		return s
@@ -148,9 +153,11 @@ func (f *failure) Unwrap() error { return f.error }
 // fail aborts encoding or decoding with the formatted error.
 func fail(format string, args ...any) { panic(&failure{fmt.Errorf(format, args...)}) }
 
+// errDeep is the error for a value that is nested too deeply to be copied, encoded or decoded.
 var errDeep = fmt.Errorf("codec: nested more than %d deep, perhaps a cycle", maxDepth)
 
-// deeper returns depth+1, or panics if that is too deep.
+// deeper returns the nesting depth for the next level of a value, depth+1. It panics if that
+// exceeds the limit, as it does for a cyclic value.
 func deeper(depth int) int {
 	if depth >= maxDepth {
 		panic(&failure{errDeep})
@@ -158,10 +165,10 @@ func deeper(depth int) int {
 	return depth + 1
 }
 
-// Encoder produces canonical bytes for values whose types are not registered, in order to compare
-// or hash them. The bytes cannot be decoded. An Encoder analyses each type when it first meets it,
-// so a Codec is faster for a few values. The zero value is ready for use; it is not safe for
-// concurrent use.
+// Encoder produces the deterministic binary encoding of values whose types are not registered with
+// a codec, in order to compare or hash them. The bytes cannot be decoded. An Encoder analyses each
+// type when it first meets it, so a Codec is faster for a few values. The zero value is ready for
+// use; it is not safe for concurrent use.
 type Encoder struct {
 	// Anonymous leaves the names of Go types out of the bytes. It must be set for a digest that
 	// is sent to another node, whose version of the program may have renamed a type.
@@ -170,13 +177,15 @@ type Encoder struct {
 	codec *Codec
 }
 
-// Append appends the canonical bytes of v, which may be nil. It panics on what
-// is not plain data.
+// Append appends the deterministic binary encoding of v, which may be nil. It panics if v contains
+// something that cannot be encoded, such as a float, a function or an unexported field.
 func (e *Encoder) Append(dst []byte, v any) []byte {
 	return e.open().appendCBOR(dst, v, nil)
 }
 
-// Pieces is like Codec.AppendPieces, for types that are not registered.
+// Pieces passes the deterministic binary encoding of v to the function take, in pieces of size
+// bytes, so that a large encoding is never in memory at once. The types in v need not be
+// registered.
 func (e *Encoder) Pieces(v any, size int, take func(piece []byte) error) error {
 	return e.open().AppendPieces(v, size, take)
 }

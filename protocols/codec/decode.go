@@ -26,9 +26,9 @@ func (c *Codec) DecodeCompatible(b []byte) (any, error) {
 	return (&decoder{codec: c, bytes: b, compatible: true}).decodeAll()
 }
 
-// DecodePieces is like DecodeCompatible for an encoding of the given length that next supplies
-// piece by piece. The function next may reuse the memory of the previous piece. Its error is
-// returned unchanged.
+// DecodePieces decodes a value whose encoding, of the given total length, is supplied piece by
+// piece by the function next. It accepts encodings from older and newer versions of the program.
+// The function may reuse the memory of the previous piece, and its error is returned unchanged.
 func (c *Codec) DecodePieces(length uint64, next func() ([]byte, error)) (any, error) {
 	d := &decoder{codec: c, compatible: true, source: next, left: length}
 	v, err := d.decodeAll()
@@ -99,15 +99,19 @@ func (d *decoder) decodeAll() (v any, err error) {
 	return v, nil
 }
 
+// end aborts decoding if any input is left after the value.
 func (d *decoder) end() {
 	if d.remaining() > 0 {
 		fail("bytes follow the value")
 	}
 }
 
+// remaining returns the number of input bytes that have not been consumed, whether they are
+// buffered or not.
 func (d *decoder) remaining() uint64 { return uint64(len(d.bytes)-d.at) + d.left }
 
-// load brings the next n bytes into memory.
+// load makes sure that the next n bytes of input are in the buffer, by fetching further pieces of
+// the input. It aborts decoding if the input is shorter.
 func (d *decoder) load(n uint64) {
 	if n > d.remaining() {
 		fail("%w", io.ErrUnexpectedEOF)
@@ -155,7 +159,8 @@ func (d *decoder) raw(n uint64) []byte {
 	return d.bytes[d.at-int(n) : d.at]
 }
 
-// head reads the head of a data item other than null and booleans.
+// head reads the header of a CBOR data item other than null and booleans. It returns the item's
+// major type and its argument, which is a value, a length or a tag.
 func (d *decoder) head() (major byte, n uint64) {
 	b := d.peek()
 	d.at++
@@ -178,7 +183,8 @@ func (d *decoder) head() (major byte, n uint64) {
 	return major, n
 }
 
-// headOf reads a head that must be of the given major type.
+// headOf reads the header of a CBOR data item that must have the given major type, and returns its
+// argument, which is a value, a length or a tag.
 func (d *decoder) headOf(major byte) uint64 {
 	found, n := d.head()
 	if found != major {
@@ -220,7 +226,8 @@ func (d *decoder) skip() {
 	}
 }
 
-// interfaceValue decodes the value of an interface whose shape is target.
+// interfaceValue decodes the next CBOR item as the dynamic value of an interface. The argument
+// target describes the interface type, which the value must implement.
 func (d *decoder) interfaceValue(target *shape, depth int) any {
 	if d.simple(cborNull) {
 		return nil
@@ -239,8 +246,8 @@ func (d *decoder) interfaceValue(target *shape, depth int) any {
 	return v
 }
 
-// shape determines the dynamic type of the next interface value. It consumes the tag if there is
-// one, and otherwise infers a built-in type from the next byte.
+// shape returns the description of the dynamic type of the next interface value in the input. It
+// consumes the CBOR tag if there is one, and otherwise infers a built-in type from the next byte.
 func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 	switch first := d.peek(); {
 	case first == cborTrue, first == cborFalse:
@@ -263,7 +270,8 @@ func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 	panic(&failure{&UnknownTypeError{Tag: tag, Inside: depth > 0}})
 }
 
-// value decodes the next data item into v, which must be settable and zero.
+// value decodes the next CBOR item into v, whose type s describes. The value v must be settable and
+// zero.
 func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 	switch s.kind {
 	case boolKind:
@@ -320,6 +328,7 @@ func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 	}
 }
 
+// list decodes a CBOR array into v, a slice or an array whose type s describes.
 func (d *decoder) list(s *shape, v reflect.Value, depth int) {
 	n := d.headOf(majorArray)
 	if s.kind == sliceKind {
@@ -334,6 +343,8 @@ func (d *decoder) list(s *shape, v reflect.Value, depth int) {
 	}
 }
 
+// mapping decodes a CBOR map into v, whose type s describes. The encoded keys must be in strictly
+// increasing order.
 func (d *decoder) mapping(s *shape, v reflect.Value, depth int) {
 	n := d.countOf(d.headOf(majorMap), s.key.minSize+s.elem.minSize)
 	if v.Set(reflect.MakeMapWithSize(s.typ, n)); n == 0 {
@@ -360,6 +371,8 @@ func (d *decoder) mapping(s *shape, v reflect.Value, depth int) {
 	}
 }
 
+// fields decodes a CBOR array into the fields of the struct v, in order. When decoding data from
+// another version of the program, it skips extra fields and leaves missing ones zero.
 func (d *decoder) fields(s *shape, v reflect.Value, depth int) {
 	n, known := d.headOf(majorArray), uint64(len(s.fields))
 	if n != known && !d.compatible {

@@ -50,6 +50,7 @@ func Diff(before, after any) []Change {
 	return d.changes
 }
 
+// differ collects the differences between two values while it walks through them.
 type differ struct {
 	changes []Change
 	// encoder provides the shapes with which changed values are formatted.
@@ -91,8 +92,9 @@ func (d *differ) walk(before, after reflect.Value, depth int) {
 	}
 }
 
-// within compares one field or element of two values. It calls place for the path only if it finds
-// a difference, because most parts are equal.
+// within compares one field or element of two values. If they differ, it prefixes the paths of the
+// differences with the result of place, such as ".Log" or "[3]". That text is computed lazily,
+// because most parts are equal.
 func (d *differ) within(before, after reflect.Value, depth int, place func() string) {
 	known := len(d.changes)
 	if d.walk(before, after, depth); len(d.changes) > known {
@@ -126,7 +128,8 @@ func (d *differ) indirect(before, after reflect.Value, depth int) {
 	}
 }
 
-// note records a change. The zero Value stands for the side that is missing.
+// note records one difference between the values being compared. For an addition or a removal, the
+// missing value is the zero reflect.Value.
 func (d *differ) note(kind Kind, before, after reflect.Value) {
 	change := Change{Kind: kind, Before: d.text(before), After: d.text(after)}
 	if kind == Changed && change.Before == change.After {
@@ -135,7 +138,7 @@ func (d *differ) note(kind Kind, before, after reflect.Value) {
 	d.changes = append(d.changes, change)
 }
 
-// text returns the JSON view of v, or "" for the zero Value.
+// text returns v as JSON for display, or "" for the zero reflect.Value.
 func (d *differ) text(v reflect.Value) string {
 	if !v.IsValid() {
 		return ""
@@ -143,9 +146,9 @@ func (d *differ) text(v reflect.Value) string {
 	return string(d.shape(v.Type()).appendJSON(nil, v, 1))
 }
 
-// exactText formats v so that it differs from another value with the same JSON view. That is needed
-// for an int and an int64, for values whose String method gives the same text, and for strings that
-// are not UTF-8.
+// exactText formats v so that it looks different from another value with the same JSON form. That
+// is needed for an int and an int64, for values whose String method gives the same text, and for
+// strings that are not UTF-8.
 func (d *differ) exactText(v reflect.Value) string {
 	if v.Kind() == reflect.Interface {
 		v = v.Elem()
@@ -160,7 +163,8 @@ func (d *differ) exactText(v reflect.Value) string {
 	return d.text(v)
 }
 
-// shape returns the shape of any plain-data type, whether or not it is registered.
+// shape returns the codec's description of type t, which is needed to format its values. The type
+// need not be registered.
 func (d *differ) shape(t reflect.Type) *shape {
 	codec := d.encoder.open()
 	if t.Kind() == reflect.Pointer {

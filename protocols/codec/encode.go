@@ -23,14 +23,15 @@ const (
 	majorSimple
 )
 
+// These are the one-byte CBOR encodings of false, true and null.
 const (
 	cborFalse byte = 0xf4
 	cborTrue  byte = 0xf5
 	cborNull  byte = 0xf6
 )
 
-// appendHead appends the head of a data item with its argument n in the
-// shortest form.
+// appendHead appends the header of a CBOR data item in its shortest form: the major type and the
+// argument n, which is a value, a length or a tag.
 func appendHead(dst []byte, major byte, n uint64) []byte {
 	major <<= 5
 	switch {
@@ -47,7 +48,8 @@ func appendHead(dst []byte, major byte, n uint64) []byte {
 	}
 }
 
-// headSize returns the number of bytes that appendHead appends.
+// headSize returns the length in bytes of the shortest CBOR header for an item whose value, length
+// or tag is n.
 func headSize(n uint64) int {
 	switch {
 	case n < 24:
@@ -67,8 +69,8 @@ func headSize(n uint64) int {
 // size, since callers may keep the result for a long time.
 var scratchBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// Canonical returns the canonical bytes of v, which may be nil. It panics in the cases in which
-// AppendCanonical returns an error.
+// Canonical returns the deterministic CBOR encoding of v, which may be nil; equal values have equal
+// encodings. It panics if v holds a type that is not registered or is nested too deeply.
 func (c *Codec) Canonical(v any) []byte {
 	room := scratchBuffers.Get().(*[]byte)
 	defer scratchBuffers.Put(room)
@@ -80,20 +82,19 @@ func (c *Codec) Canonical(v any) []byte {
 	return bytes.Clone(out)
 }
 
-// AppendCanonical appends the canonical bytes of v, which may be nil. It
-// returns an error, and dst, if v holds a type that is not registered or is
-// nested too deeply.
+// AppendCanonical appends the deterministic CBOR encoding of v, which may be nil. It returns an
+// error, and dst unchanged, if v holds a type that is not registered or is nested too deeply.
 func (c *Codec) AppendCanonical(dst []byte, v any) (out []byte, err error) {
 	out = dst
 	defer recoverFailure(&err)
 	return c.appendCBOR(dst, v, nil), nil
 }
 
-// AppendPieces passes the canonical bytes of v to take, in pieces of size bytes of which the last
-// may be shorter. The encoding of a large value, such as a snapshot with millions of keys, is thus
-// never in memory at once, although that of a single string or map is. The function take must not
-// keep a piece. AppendPieces returns the first error of take, or the error that AppendCanonical
-// would return.
+// AppendPieces passes the deterministic CBOR encoding of v to the function take, in pieces of size
+// bytes of which the last may be shorter. The encoding of a large value, such as a snapshot with
+// millions of keys, is thus never in memory at once, although that of a single string or map is.
+// The function must not keep a piece. AppendPieces returns the function's first error, or an error
+// if v cannot be encoded.
 func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (err error) {
 	defer recoverFailure(&err)
 	out := &pieceWriter{size, take}
@@ -103,13 +104,15 @@ func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (er
 	return nil
 }
 
-// pieceWriter receives canonical bytes in pieces of a fixed size while they are produced.
+// pieceWriter passes an encoding to a callback in pieces of a fixed size while it is being
+// produced, so that a large encoding is never in memory at once.
 type pieceWriter struct {
 	size int
 	take func(piece []byte) error
 }
 
-// flush passes all complete pieces in buffer to take, and returns the remaining bytes.
+// flush passes all full-size pieces at the start of buffer to the callback, and returns the
+// remaining bytes.
 func (p *pieceWriter) flush(buffer []byte) []byte {
 	rest := buffer
 	for ; len(rest) >= p.size; rest = rest[p.size:] {
@@ -120,8 +123,8 @@ func (p *pieceWriter) flush(buffer []byte) []byte {
 	return append(buffer[:0], rest...)
 }
 
-// appendCBOR appends the canonical bytes of v with its tag. Unlike the method of shape, it avoids
-// moving v to the heap, which matters because most messages are small.
+// appendCBOR appends the CBOR encoding of v, preceded by the tag that identifies its type. It
+// avoids moving v to the heap, which matters because most messages are small.
 func (c *Codec) appendCBOR(dst []byte, v any, out *pieceWriter) []byte {
 	if v == nil {
 		return append(dst, cborNull)
@@ -135,14 +138,15 @@ func (c *Codec) appendCBOR(dst []byte, v any, out *pieceWriter) []byte {
 	return s.appendTagged(dst, value, 1, out)
 }
 
-// isBare reports whether the value at p is encoded without a tag. A string that is not UTF-8 needs
-// a tag, because it would otherwise be decoded as a []byte.
+// isBare reports whether the value at p is encoded without the CBOR tag that identifies its type,
+// as booleans, ints, strings and byte slices are. A string that is not UTF-8 needs the tag, because
+// it would otherwise be decoded as a []byte.
 func (s *shape) isBare(p unsafe.Pointer) bool {
 	return s.bare && (s.kind != stringKind || utf8.ValidString(*(*string)(p)))
 }
 
-// appendTagged appends the value at p, which has a registered type, preceded by its tag if it needs
-// one.
+// appendTagged appends the CBOR encoding of the value at p, whose registered type s describes. The
+// tag that identifies the type comes first, unless the type needs none.
 func (s *shape) appendTagged(dst []byte, p unsafe.Pointer, depth int, out *pieceWriter) []byte {
 	if !s.isBare(p) {
 		dst = appendHead(dst, majorTag, s.tag)
@@ -150,8 +154,8 @@ func (s *shape) appendTagged(dst []byte, p unsafe.Pointer, depth int, out *piece
 	return s.appendCBOR(dst, p, depth, out)
 }
 
-// appendCBOR appends the canonical bytes of the value at p. If out is not nil, complete pieces are
-// flushed to it after each element of a list.
+// appendCBOR appends the CBOR encoding of the value at p, whose type s describes. If out is not
+// nil, the bytes produced so far are passed on to it in pieces after each element of a list.
 func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieceWriter) []byte {
 	switch s.kind {
 	case boolKind:

@@ -13,4 +13,6 @@ func HandleOf(to any) Handle { return Handle{to} }
 // Value returns the object that the handle refers to, or nil if the handle was decoded from bytes.
 func (h Handle) Value() any { return h.to }
 
+// handleType is the reflect.Type of Handle, the reference to an outside object that the codec
+// neither copies deeply, nor encodes, nor compares.
 var handleType = reflect.TypeFor[Handle]()

@@ -48,7 +48,8 @@ func (c *Codec) appendLabelled(dst []byte, v reflect.Value, depth int) []byte {
 	return append(s.appendJSON(append(dst, `,"value":`...), v, depth), '}')
 }
 
-// appendJSON appends the JSON view of v, without the name of its type.
+// appendJSON appends v, whose type s describes, as JSON for display and traces. It does not add the
+// name of the type.
 func (s *shape) appendJSON(dst []byte, v reflect.Value, depth int) []byte {
 	switch s.kind {
 	case boolKind:
@@ -88,7 +89,8 @@ func (s *shape) appendJSON(dst []byte, v reflect.Value, depth int) []byte {
 	return append(dst, "null"...)
 }
 
-// comma appends a comma unless the item's index is 0.
+// comma appends the comma that precedes an item of a JSON list or object, unless the item's index
+// is 0.
 func comma(dst []byte, item int) []byte {
 	if item == 0 {
 		return dst
@@ -126,7 +128,8 @@ func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, first bool)
 	return append(dst, '}')
 }
 
-// empty reports whether v is left out of the JSON view when it is a field of a struct.
+// empty reports whether v is zero or has no elements, so that it is left out of the JSON output
+// when it is a field of a struct.
 func (s *shape) empty(v reflect.Value) bool {
 	switch s.kind {
 	case handleKind:
@@ -152,7 +155,7 @@ func parts(v reflect.Value) int {
 	return v.Len()
 }
 
-// part returns the shape and the value of field or element i of a struct or an array.
+// part returns the type description and the value of field or element i of the struct or array v.
 func (s *shape) part(v reflect.Value, i int) (*shape, reflect.Value) {
 	if s.kind == structKind {
 		return s.fields[i].shape, v.Field(i)
@@ -193,7 +196,8 @@ func (s *shape) appendKey(dst []byte, v reflect.Value) []byte {
 }
 
 // appendKeyText appends a map key as text. The fields or elements of a composite key are separated
-// by commas, and nested ones, for which inner is true, are put in parentheses: 3,(7,8).
+// by commas, and nested composites are put in parentheses: 3,(7,8). The argument inner is true for
+// such a nested part.
 func (s *shape) appendKeyText(dst []byte, v reflect.Value, inner bool) []byte {
 	switch {
 	case s.kind != structKind && s.kind != arrayKind:

@@ -49,6 +49,8 @@ type memory struct {
 	isWord bool
 }
 
+// memoryOf returns the facts about type t that are needed to access its values through unsafe
+// pointers.
 func memoryOf(t reflect.Type) memory {
 	zero := reflect.Zero(t).Interface()
 	return memory{

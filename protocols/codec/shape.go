@@ -51,6 +51,7 @@ type shape struct {
 // kind classifies a type by how the codec encodes it.
 type kind uint8
 
+// These are the classes of Go type that the codec encodes in different ways.
 const (
 	boolKind kind = iota
 	intKind
@@ -66,12 +67,16 @@ const (
 	interfaceKind
 )
 
+// field describes one field of a struct to the codec: its type, its position in memory and its JSON
+// key.
 type field struct {
 	*shape
 	offset uintptr // offset is the distance in memory from the start of the struct.
 	name   []byte  // name is the JSON key with its colon, such as `"zxid":`.
 }
 
+// These are the types of the empty interface and of the built-in values that are encoded without a
+// CBOR tag.
 var (
 	anyType    = reflect.TypeFor[any]()
 	boolType   = reflect.TypeFor[bool]()
@@ -83,8 +88,8 @@ var (
 // refuse aborts the registration of a type, with the formatted reason as the error.
 func refuse(format string, args ...any) { fail("codec: "+format, args...) }
 
-// shape returns the shape of t, computing it on first use. The path from the registered type to t
-// is used in errors.
+// shape returns the codec's description of type t, computing it on first use. It aborts if t cannot
+// be encoded; the argument path, such as "Node.Log[]", then tells the user where t occurs.
 func (c *Codec) shape(t reflect.Type, path string) *shape {
 	if s := c.shapes[t]; s != nil {
 		return s
@@ -130,7 +135,9 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 	return s
 }
 
-// addFields completes the shape of a struct.
+// addFields completes the codec's description of a struct type with those of its fields. It aborts
+// if a field is unexported or two fields have the same JSON name; path locates the struct in that
+// error.
 func (s *shape) addFields(path string) {
 	s.kind, s.minSize = structKind, headSize(uint64(s.typ.NumField()))
 	names := map[string]string{}
@@ -215,8 +222,8 @@ func tagOf(name string) uint64 {
 	return uint64(hash.Sum32() | 1<<31)
 }
 
-// dynamicValue returns the shape and the address of the value that the interface at p holds. Both
-// are nil if the interface is nil.
+// dynamicValue returns the type description and the address of the value that the interface at p
+// holds. Both are nil if the interface is nil.
 func (s *shape) dynamicValue(p unsafe.Pointer) (*shape, unsafe.Pointer) {
 	t := typeIn(p, s.hasMethods)
 	if t == nil {
@@ -235,8 +242,8 @@ func (s *shape) elements(p unsafe.Pointer) (unsafe.Pointer, int) {
 	return (*sliceHeader)(p).data, (*sliceHeader)(p).len
 }
 
-// scratch holds settable values for temporary use: one of the shape's type and, for a map, a key
-// and an element. They are zero while the scratch is in the pool.
+// scratch holds pooled reflect.Values that the codec reuses to avoid allocations: a value of one
+// type and, for a map type, a key and an element. They are zero while they are in the pool.
 type scratch struct {
 	value, key, elem reflect.Value
 	walk             reflect.MapIter
@@ -244,6 +251,8 @@ type scratch struct {
 	bytes            []byte
 }
 
+// getScratch returns reusable temporary values for the type that s describes, from the pool or
+// newly allocated.
 func (s *shape) getScratch() *scratch {
 	if known, ok := s.pool.Get().(*scratch); ok {
 		return known
@@ -255,7 +264,7 @@ func (s *shape) getScratch() *scratch {
 	return fresh
 }
 
-// putScratch clears a scratch that getScratch returned and puts it back in the pool.
+// putScratch zeroes the temporary values that getScratch returned, and puts them back in the pool.
 func (s *shape) putScratch(used *scratch) {
 	if used.value.SetZero(); s.kind == mapKind {
 		used.key.SetZero()

@@ -11,7 +11,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// These kinds of note report gray failures.
+// These are the kinds of event by which a node reports a gray failure: a fault, such as a stalled
+// disk, that leaves the node running but unable to do its work.
 const (
 	// DiskStalled reports that no fsync has returned for StallTimeout. The node stops taking part
 	// in the protocol until one does.
@@ -23,15 +24,15 @@ const (
 	GivingWay protocols.NoteKind = "giving-way"
 )
 
-// These are the values of Text in a GivingWay note.
+// These are the reasons that a node gives for delaying its candidacy in the next elections.
 const (
 	FailedRepeatedly   = "it has repeatedly failed as the leader"
 	CannotCommit       = "it hears a quorum but cannot commit"
 	LosesLargeMessages = "it cannot exchange large messages with a quorum"
 )
 
-// minStallTimeout is a lower bound for StallTimeout, because a busy but healthy disk can take a
-// second for an fsync.
+// minStallTimeout is the least time that an fsync must take before the disk counts as stalled. A
+// busy but healthy disk can take a second.
 const minStallTimeout = 2 * time.Second
 
 // StallTimeout returns how long an fsync may take before the disk counts as stalled. The argument
@@ -71,7 +72,9 @@ type DiskHealth struct {
 	Stalled bool
 }
 
-// Check must be called at the end of every step. It reports whether the disk has just stalled.
+// Check reports whether the disk has just stalled, because writes have been outstanding for longer
+// than timeout, and if so reports that event through out. It must be called at the end of every
+// step, with writing true if the node is waiting for an fsync.
 func (d *DiskHealth) Check(now time.Duration, writing bool, timeout time.Duration, out *protocols.Effects) bool {
 	if d.Stalled || !d.Fsync.Check(now, writing, timeout) {
 		return false
@@ -90,18 +93,20 @@ func (d *DiskHealth) OnPersisted(out *protocols.Effects) (recovered bool) {
 	return recovered
 }
 
-// ForgetFailuresTimer is the name of the timer on whose expiry a node must reset its Candidacy to
-// the zero value.
+// ForgetFailuresTimer names the timer after which a node forgets its failures as a leader and stops
+// delaying its candidacy. When it fires, the node must reset its Candidacy to the zero value.
 const ForgetFailuresTimer = "forget-failures"
 
 const (
-	// failuresTolerated is the number of consecutive failures as leader that cause no back-off.
+	// failuresTolerated is how many times in a row a node may fail as the leader before it delays
+	// its candidacy in elections.
 	failuresTolerated = 1
-	// maxDoublings limits how often the back-off doubles, because the node may be the only one that
-	// can lead.
+	// maxDoublings limits how often the delay of a failed leader's next candidacy doubles, because
+	// the node may be the only one that can lead.
 	maxDoublings = 2
-	// backoffsRemembered is how long a node keeps backing off, in multiples of the base back-off.
-	// If it stopped as soon as another node leads, two faulty nodes could take turns for ever.
+	// backoffsRemembered is how long a failed leader keeps delaying its candidacy, in multiples of
+	// the base delay. If it stopped as soon as another node leads, two faulty nodes could take
+	// turns for ever.
 	backoffsRemembered = 32
 )
 
@@ -117,7 +122,7 @@ type Candidacy struct {
 }
 
 // Fail records that the node has failed as a leader. From the second consecutive failure on, the
-// node backs off.
+// node delays its candidacy in elections, starting with the delay base.
 func (c *Candidacy) Fail(base time.Duration, out *protocols.Effects) {
 	if c.Failures < failuresTolerated {
 		c.Failures++
@@ -126,15 +131,18 @@ func (c *Candidacy) Fail(base time.Duration, out *protocols.Effects) {
 	c.GiveWay(FailedRepeatedly, base, out)
 }
 
-// GiveWay makes the node back off at once, after a failure that is certainly its own.
+// GiveWay makes the node delay its candidacy in the next elections, without first tolerating a
+// failure. It is called when a leader's failure is certainly its own fault. The arguments are the
+// reason to report and the initial delay.
 func (c *Candidacy) GiveWay(why string, base time.Duration, out *protocols.Effects) {
 	c.Failures = min(max(c.Failures, failuresTolerated), failuresTolerated+maxDoublings) + 1
 	out.Note(protocols.Note{Kind: GivingWay, Text: why})
 	out.SetTimer(protocols.Timer{Name: ForgetFailuresTimer}, backoffsRemembered*base, backoffsRemembered*base)
 }
 
-// OnLeaderWorks records that the cluster has a working leader, which ends a series of failures. A
-// node that is backing off returns to the base back-off.
+// OnLeaderWorks records that the cluster has a working leader, which ends this node's series of
+// failures as a leader. If the node is delaying its candidacy, the delay drops back to its initial
+// value.
 func (c *Candidacy) OnLeaderWorks() {
 	if c.Failures > failuresTolerated {
 		c.Failures = failuresTolerated + 1
@@ -157,9 +165,9 @@ func (c *Candidacy) Backoff(base time.Duration) time.Duration {
 const minLargeWrite = 512
 
 // Starvation lets a follower detect that the large writes which it forwards never appear in the
-// log, although it receives the leader's heartbeats. The leader cannot notice messages that it
-// never receives, so the follower reports the problem, and the leader then uses Padding to find out
-// which side is at fault.
+// log, although it receives the leader's heartbeats, as happens on a link with a small MTU. The
+// leader cannot notice messages that it never receives, so the follower reports the problem. The
+// leader then enlarges its heartbeats to find out which of the two is at fault.
 type Starvation struct {
 	// Leader is the node to which the writes were forwarded.
 	Leader protocols.NodeID
@@ -170,8 +178,9 @@ type Starvation struct {
 	Ticks uint64
 }
 
-// OnTick must be called at every tick, with the size of the largest forwarded write that is still
-// waiting.
+// OnTick counts the ticks for which a large write that this follower forwarded to the leader has
+// gone unapplied. It must be called at every tick, with the size of the largest forwarded write
+// that is still waiting.
 func (s *Starvation) OnTick(leader protocols.NodeID, bytes int) {
 	if bytes < minLargeWrite {
 		return
@@ -190,8 +199,9 @@ func (s *Starvation) OnApplied(bytes int) {
 	}
 }
 
-// Report returns the size to report to the leader: Bytes if large writes have waited for more than
-// the given number of ticks, and 0 otherwise.
+// Report returns the size of the writes that this follower suspects are being lost on their way to
+// the leader, so that it can tell the leader. It returns 0 unless large writes have waited for more
+// than the given number of ticks.
 func (s *Starvation) Report(leader protocols.NodeID, ticks uint64) int {
 	if s.Leader != leader || s.Ticks <= ticks {
 		return 0
@@ -199,30 +209,35 @@ func (s *Starvation) Report(leader protocols.NodeID, ticks uint64) int {
 	return s.Bytes
 }
 
-// OnHeartbeat clears the state if the heartbeat is padded, which shows that the leader has received
-// the report.
+// OnHeartbeat makes the follower forget its suspicion that large writes are being lost, if the
+// leader's heartbeat is padded. The padding shows that the leader has received the follower's
+// report and is testing the link.
 func (s *Starvation) OnHeartbeat(padding Padding) {
 	if padding != "" {
 		*s = Starvation{}
 	}
 }
 
-// StarvationReporter is a Replicator that reports lost writes to its leader. A node that wraps it,
-// and forwards writes in messages of its own, must keep that Starvation up to date.
+// StarvationReporter is a consensus node that tells its leader when the large writes that it
+// forwards seem to get lost. A node that wraps it, and forwards writes in messages of its own, must
+// report those writes to the tracker that ForwardedWrites returns.
 type StarvationReporter interface {
 	protocols.Replicator
 	ForwardedWrites() *Starvation
 }
 
-// Padding makes a heartbeat and its reply large. A leader that suspects the loss of large messages
-// pads its heartbeats until a quorum has echoed one, as IS-IS pads its hellos (RFC 3719, section 6).
-// If the fault is the leader's, it loses its quorum instead, and gives way.
+// Padding is filler that makes a heartbeat and its reply large. A leader that suspects the loss of
+// large messages pads its heartbeats until a quorum has echoed one, as IS-IS pads its hellos (RFC
+// 3719, section 6). If the fault is the leader's, it loses its quorum instead, and lets another
+// node lead.
 type Padding string
 
-// MaxPadding is the largest Padding in bytes. It exceeds the MTU of jumbo frames.
+// MaxPadding is the most filler, in bytes, that a leader adds to a heartbeat to test whether large
+// messages get through. It exceeds the MTU of jumbo frames.
 const MaxPadding = 16 << 10
 
-// NewPadding returns a Padding of the given size in bytes, limited to MaxPadding.
+// NewPadding returns filler of the given size in bytes, up to MaxPadding, with which a leader
+// enlarges a heartbeat to test whether large messages get through.
 func NewPadding(bytes int) Padding {
 	return Padding(strings.Repeat("_", min(max(bytes, 0), MaxPadding)))
 }

@@ -11,8 +11,8 @@ import (
 // Chunk is one piece of a snapshot that is too large for a single message. The chunks of one
 // snapshot form a series.
 type Chunk struct {
-	// Series identifies the snapshot. It is a digest of the whole snapshot or, for a large one, of its
-	// sessions and its last part.
+	// Series identifies the snapshot that the chunk belongs to. It is a hash of the whole snapshot
+	// or, for a large one, of its client sessions and its last part.
 	Series uint64
 	// Position is the number of this chunk, from 1 to Total.
 	Position uint32
@@ -36,8 +36,9 @@ func (c Chunk) EncodedSize() int {
 	return len(encoder.Append(nil, c.Part))
 }
 
-// sessionsPart holds some of the sessions of a sessionsSnapshot. Forgotten is the same in all
-// parts.
+// sessionsPart holds some of a snapshot's client sessions, open and ended, when the snapshot is
+// split into chunks. Forgotten, the highest client ID that is no longer remembered, is the same in
+// all parts.
 type sessionsPart struct {
 	Open      []Session
 	Ended     []EndedSession
@@ -50,8 +51,8 @@ type SnapshotSplitter interface {
 	protocols.StateMachine
 	// SplitSnapshot cuts a snapshot into one or more parts, which are the same for equal snapshots.
 	// Each part is at most size bytes when encoded, unless an indivisible item is larger. If
-	// snapshots are protocols.Sized, every part must identify the revision of the state, because
-	// the series of a large snapshot is computed from its last part.
+	// snapshots are protocols.Sized, every part must identify the revision of the state, because a
+	// large snapshot is identified by a hash of its last part.
 	SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record
 	// JoinSnapshot rebuilds a snapshot from its parts, given in order. It returns an error if they
 	// are not the output of SplitSnapshot.
@@ -89,13 +90,16 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	return chunks
 }
 
-// maxDigestedBytes is the size of the largest snapshot whose whole content is hashed for
-// Chunk.Series. Hashing a million keys would stall the node for a quarter of a second.
+// maxDigestedBytes is the size of the largest snapshot whose whole content is hashed to identify it
+// during a transfer. Hashing a million keys would stall the node for a quarter of a second.
 const maxDigestedBytes = 1 << 20
 
-// partOverhead is the maximum number of bytes that an encoded part needs besides its entries.
+// partOverhead is the maximum number of bytes that one encoded chunk of a snapshot needs besides
+// its entries.
 const partOverhead = 32
 
+// splitSessions divides the client sessions of a snapshot into one or more parts of at most size
+// bytes each. A single session that is larger gets a part of its own.
 func splitSessions(whole sessionsSnapshot, size int, encoder *codec.Encoder) []protocols.Record {
 	var parts []protocols.Record
 	part := sessionsPart{Forgotten: whole.Forgotten}
@@ -125,7 +129,7 @@ func splitSessions(whole sessionsSnapshot, size int, encoder *codec.Encoder) []p
 // digest.
 const digestBufferSize = 64 << 10
 
-// digest returns the FNV-1a hash and the length of a snapshot's canonical bytes.
+// digest returns the FNV-1a hash and the length of a snapshot's binary encoding.
 func digest(encoder *codec.Encoder, whole sessionsSnapshot) (sum uint64, length int) {
 	hash := fnv.New64a()
 	_ = encoder.Pieces(whole, digestBufferSize, func(piece []byte) error { // Writing to a hash cannot fail.
@@ -136,7 +140,8 @@ func digest(encoder *codec.Encoder, whole sessionsSnapshot) (sum uint64, length 
 	return hash.Sum64(), length
 }
 
-// Assembly collects the chunks of one snapshot in order. The zero value is empty.
+// Assembly collects, in order, the chunks of a snapshot that is being received. The zero value is
+// empty.
 type Assembly struct {
 	// Series identifies the snapshot that is being received.
 	Series uint64
@@ -146,13 +151,13 @@ type Assembly struct {
 	Parts []protocols.Record
 }
 
-// Next returns the position of the chunk that is needed next. It exceeds Total when the series is
-// complete.
+// Next returns the number, from 1, of the snapshot chunk that is needed next. It exceeds Total when
+// all chunks have arrived.
 func (a *Assembly) Next() uint32 { return uint32(len(a.Parts)) + 1 }
 
-// Add adds a chunk, and reports whether the series is now complete. A duplicate is ignored, and the
-// first chunk of another series starts the assembly over. Any other chunk that is out of order is
-// an error and changes nothing.
+// Add stores a received chunk, and reports whether the snapshot is now complete. A duplicate is
+// ignored, and the first chunk of another snapshot discards the chunks collected so far. Any other
+// chunk that is out of order is an error and changes nothing.
 func (a *Assembly) Add(chunk Chunk) (complete bool, err error) {
 	known := a.Total > 0 && chunk.Series == a.Series && chunk.Total == a.Total
 	switch {
@@ -171,9 +176,9 @@ func (a *Assembly) Add(chunk Chunk) (complete bool, err error) {
 	return a.Next() > a.Total, nil
 }
 
-// Join returns the snapshot that a complete assembly holds. It returns an error if the assembly is
-// incomplete or is not a snapshot of this kind of state machine. Join does not verify the digest,
-// because a peer with another version of the program may have hashed other fields.
+// Join rebuilds a snapshot from the received chunks in a. It returns an error if chunks are
+// missing, or if they are not a snapshot of this kind of state machine. Join does not verify the
+// snapshot's hash, because a peer with another version of the program may have hashed other fields.
 func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 	if a.Total == 0 || a.Next() <= a.Total {
 		return nil, fmt.Errorf("kv: %d of %d chunks of a snapshot", len(a.Parts), a.Total)
@@ -184,6 +189,8 @@ func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 	return s.joinParts(a.Parts)
 }
 
+// joinParts rebuilds a snapshot from the contents of its chunks: first those with client sessions,
+// and then those with the state machine's data.
 func (s *Sessions) joinParts(parts []protocols.Record) (whole sessionsSnapshot, err error) {
 	for len(parts) > 0 {
 		part, ok := parts[0].(sessionsPart)
@@ -215,8 +222,9 @@ func SizeOf(value any) int {
 	return 0
 }
 
-// Size implements protocols.Sized. It counts only the state machine's snapshot.
+// Size returns the approximate size in bytes of the state machine's snapshot. The client sessions
+// are not counted.
 func (s sessionsSnapshot) Size() int { return SizeOf(s.Machine) }
 
-// Size implements protocols.Sized.
+// Size returns the approximate size in bytes of the snapshot's keys and values.
 func (j journalSnapshot) Size() int { return j.Values.Size() }

@@ -6,9 +6,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Expire is the command that ends the sessions of idle clients. Replicas do not agree on time, so
-// the leader decides who is idle and proposes an Expire as client 0. The sessions then end at the
-// same position in the log on every replica.
+// Expire is the replicated command that ends the sessions of idle clients. Replicas do not agree on
+// time, so the leader decides who is idle and proposes this command on its own behalf, with client
+// ID 0. The sessions then end at the same position in the log on every replica.
 type Expire struct {
 	// Clients holds the sessions to end, each with the last request that the leader knew to be
 	// executed. If a client has had a later request executed by the time the Expire is applied, it was
@@ -16,7 +16,7 @@ type Expire struct {
 	Clients []EndedSession
 }
 
-// maxExpired is the maximum number of clients in one Expire.
+// maxExpired is the maximum number of idle sessions that one replicated command ends.
 const maxExpired = 256
 
 // expire ends those sessions in e whose clients have been idle since e was proposed.
@@ -46,6 +46,7 @@ func (a *IdleTracker) Touch(sessions *Sessions, client protocols.ClientID) {
 	}
 }
 
+// markActive records the current tick as the time at which the client was last active.
 func (a *IdleTracker) markActive(client protocols.ClientID) {
 	if a.LastActive == nil {
 		a.LastActive = map[protocols.ClientID]uint64{}

@@ -8,60 +8,69 @@ import (
 	"quorumlab/protocols/internal/pages"
 )
 
-// Journal is a state machine that executes the same commands as a KV, but stores its keys
-// compactly, so that a real server can hold millions and take snapshots cheaply.
+// Journal is the key-value state machine for real servers. It executes the same commands as KV, the
+// simple map that simulations use, but stores its keys compactly, so that it can hold millions and
+// take snapshots cheaply.
 type Journal struct {
 	// Values holds the keys and their values.
 	Values pages.Map
 	// Revision counts the commands that have changed the content. Equal logs give equal revisions.
 	Revision uint64
-	// Marked is the content at the last Mark command.
+	// Marked is a copy of the content that every replica took at the same log position, for
+	// comparison.
 	Marked MarkedState
 }
 
-// MarkedState is the content of a Journal at a Mark command. It is dropped after many further
+// MarkedState is a copy of the key-value store that every replica takes at the same log position,
+// on a Mark command, so that an operator can compare the replicas. It is dropped after many further
 // changes, to limit the memory that it retains.
 type MarkedState struct {
-	// Name is the name of the mark, or "" if there is none.
+	// Name is the name given in the command that requested the copy, or "" if there is no copy.
 	Name string
-	// Revision is the revision of the Journal at the mark.
+	// Revision is the store's revision when the copy was taken.
 	Revision uint64
-	// Values holds the keys and values at the mark.
+	// Values holds the copied keys and values.
 	Values pages.Map
-	// Bytes is the total size of the commands since the mark.
+	// Bytes is the total size of the commands applied since the copy was taken.
 	Bytes int
 }
 
-// A mark is dropped after this many changes, or bytes of commands.
+// These constants limit how long a copy of the store is kept for comparing replicas. It is dropped
+// after this many further changes, or this many bytes of commands.
 const (
 	markChanges = 1024
 	markBytes   = 32 << 20
 )
 
-// journalSnapshot is the record that Journal.Snapshot returns. If the format of pages changes, its
-// name in Types must change too, so that older snapshots are refused.
+// journalSnapshot is a snapshot of a Journal, the compact key-value store. If the encoding of its
+// keys and values changes, the name under which this type is registered must change too, so that
+// older snapshots are refused.
 type journalSnapshot struct {
 	Revision uint64
 	Values   pages.Map
 }
 
-// journalPart is one piece of a journalSnapshot. Revision and Count are the same in all pieces.
+// journalPart is one chunk of a snapshot of the compact key-value store. The store's revision and
+// its number of keys are repeated in every chunk.
 type journalPart struct {
 	Revision uint64
 	Count    int
 	Values   pages.Part
 }
 
+// get returns the value of a key, and whether the key exists.
 func (j *Journal) get(key string) Result {
 	value, found := j.Values.Get(key)
 	return Result{Value: strings.Clone(value), Found: found} // A session may keep the result, which must not retain the page.
 }
 
+// set stores a value under a key, and increments the store's revision.
 func (j *Journal) set(key, value string) {
 	j.Values.Set(key, value)
 	j.Revision++
 }
 
+// remove deletes a key and reports whether it existed. If so, it increments the store's revision.
 func (j *Journal) remove(key string) bool {
 	found := j.Values.Remove(key)
 	if found {
@@ -70,10 +79,11 @@ func (j *Journal) remove(key string) bool {
 	return found
 }
 
-// NewJournal returns a Journal without keys.
+// NewJournal returns an empty key-value store of the compact kind that real servers use.
 func NewJournal() *Journal { return &Journal{} }
 
-// Apply implements protocols.StateMachine, as KV does.
+// Apply executes a key-value command or transaction and returns its result. A Mark command instead
+// makes the store keep a copy of its current content, so that replicas can be compared.
 func (j *Journal) Apply(command protocols.Command) protocols.Result {
 	if c, ok := command.(Command); ok && c.Op == Mark {
 		j.Marked = MarkedState{Name: c.Value, Revision: j.Revision, Values: j.Values.Copy()}
@@ -94,17 +104,19 @@ func (j *Journal) Apply(command protocols.Command) protocols.Result {
 	return result
 }
 
-// Query implements protocols.StateMachine.
+// Query answers a Get without changing the store. It reports false for any other command.
 func (j *Journal) Query(command protocols.Command) (protocols.Result, bool) {
 	return query(j, command)
 }
 
-// Snapshot implements protocols.StateMachine.
+// Snapshot returns a copy of the keys, the values and the revision. It is cheap, because the copy
+// shares memory with the store until the store changes.
 func (j *Journal) Snapshot() protocols.Record {
 	return journalSnapshot{Revision: j.Revision, Values: j.Values.Copy()}
 }
 
-// Restore implements protocols.StateMachine. A record of another type panics.
+// Restore replaces the store's content with that of a snapshot, or empties the store if the
+// snapshot is nil. It panics if the record did not come from Journal.Snapshot.
 func (j *Journal) Restore(snapshot protocols.Record) {
 	var restored journalSnapshot
 	if snapshot != nil {
@@ -113,7 +125,8 @@ func (j *Journal) Restore(snapshot protocols.Record) {
 	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision}
 }
 
-// SplitSnapshot implements SnapshotSplitter.
+// SplitSnapshot cuts a snapshot of the store into chunks of at most size encoded bytes, so that it
+// can be sent in several messages.
 func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	whole := snapshot.(journalSnapshot)
 	var parts []protocols.Record
@@ -123,7 +136,8 @@ func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols
 	return parts
 }
 
-// JoinSnapshot implements SnapshotSplitter.
+// JoinSnapshot rebuilds a snapshot from the chunks that SplitSnapshot returned, given in order. It
+// returns an error if they are malformed.
 func (j *Journal) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {
 	if len(parts) == 0 {
 		return nil, fmt.Errorf("kv: a Journal's snapshot of no parts")

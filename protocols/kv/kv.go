@@ -33,12 +33,14 @@ const (
 	// Append adds Value to the end of the list stored at Key, whose elements are delimited by
 	// Separator. It returns the zero Result.
 	Append Op = "append"
-	// Mark makes every replica's Journal retain its content at this position in the log, so that an
-	// operator can compare the replicas. Value names the mark. Clients do not use this operation.
+	// Mark makes every replica keep a copy of its store at this position in the log, so that an
+	// operator can compare the replicas. Value is a name for the copy. Only Journal supports this
+	// operation, and clients do not use it.
 	Mark Op = "mark"
 )
 
-// Separator separates the elements of a list; no element contains it.
+// Separator separates the elements of a list that Append operations build up in a key's value. No
+// element contains it.
 const Separator = " "
 
 // Command is one operation on a KV.
@@ -55,7 +57,7 @@ type Command struct {
 	Absent bool
 }
 
-// Size implements protocols.Sized.
+// Size returns the total length in bytes of the command's key and values.
 func (c Command) Size() int { return len(c.Key) + len(c.Value) + len(c.Expect) }
 
 // Result is the answer to a Command. The documentation of each Op says which fields it sets.
@@ -71,7 +73,7 @@ type Result struct {
 	Error string
 }
 
-// Size implements protocols.Sized.
+// Size returns the total length in bytes of the result's value and error.
 func (r Result) Size() int { return len(r.Value) + len(r.Error) }
 
 // KV is a state machine that maps string keys to string values. The zero value is an empty store.
@@ -132,6 +134,7 @@ func apply(m store, command protocols.Command) protocols.Result {
 	}
 }
 
+// execute executes a single key-value command on the store and returns its result.
 func execute(m store, c Command) Result {
 	switch c.Op {
 	case Get:
@@ -166,6 +169,7 @@ func (m *KV) Query(command protocols.Command) (protocols.Result, bool) {
 	return query(m, command)
 }
 
+// query answers a Get from the store. It reports false for any other command.
 func query(m store, command protocols.Command) (protocols.Result, bool) {
 	c, ok := command.(Command)
 	if !ok || c.Op != Get {
@@ -188,11 +192,13 @@ func (m *KV) Restore(snapshot protocols.Record) {
 	}
 }
 
+// get returns the value of a key, and whether the key exists.
 func (m *KV) get(key string) Result {
 	value, found := m.Values[key]
 	return Result{Value: value, Found: found}
 }
 
+// set stores a value under a key.
 func (m *KV) set(key, value string) {
 	if m.Values == nil { // The zero KV has no map yet.
 		m.Values = map[string]string{}
@@ -200,6 +206,7 @@ func (m *KV) set(key, value string) {
 	m.Values[key] = value
 }
 
+// remove deletes a key, and reports whether it existed.
 func (m *KV) remove(key string) bool {
 	_, found := m.Values[key]
 	delete(m.Values, key)
@@ -210,7 +217,7 @@ func (m *KV) remove(key string) bool {
 // writes. Only a store without a total order of writes, such as quorumstore, returns such results.
 const SiblingSeparator = "‖"
 
-// kvPart is one piece of a kvSnapshot that was split for transfer.
+// kvPart is one chunk of a snapshot of the key-value store that was split for transfer.
 type kvPart struct{ Entries []kvEntry }
 
 // kvEntry is a key with its value, or with a piece of a long value. More is true if the next entry
@@ -224,8 +231,8 @@ type kvEntry struct {
 // value.
 const entryOverhead = 20
 
-// SplitSnapshot implements SnapshotSplitter. The keys are in ascending order. A value that is too
-// long is spread over several parts, but a key never is.
+// SplitSnapshot cuts a snapshot of the store into chunks of about size encoded bytes, with the keys
+// in ascending order. A value that is too long is spread over several chunks, but a key never is.
 func (m *KV) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	values := snapshot.(kvSnapshot).Values
 	var parts []protocols.Record
@@ -252,7 +259,8 @@ func (m *KV) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Reco
 	return append(parts, part)
 }
 
-// JoinSnapshot implements SnapshotSplitter.
+// JoinSnapshot rebuilds a snapshot from the chunks that SplitSnapshot returned, given in order. It
+// returns an error if a chunk has the wrong type.
 func (m *KV) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {
 	values := map[string]string{}
 	var piece []byte
@@ -279,7 +287,7 @@ type Transaction struct {
 	Commands []Command
 }
 
-// Size implements protocols.Sized.
+// Size returns the total length in bytes of the keys and values in the transaction's commands.
 func (t Transaction) Size() int {
 	size := 0
 	for _, c := range t.Commands {
@@ -299,7 +307,7 @@ type TransactionResult struct {
 	Error string
 }
 
-// Size implements protocols.Sized.
+// Size returns the total length in bytes of the values and errors in the transaction's results.
 func (r TransactionResult) Size() int {
 	size := len(r.Error)
 	for _, result := range r.Results {
@@ -363,7 +371,9 @@ func executeTransaction(m store, t Transaction) TransactionResult {
 	return done
 }
 
-// executeAdd executes a command whose Op is Add.
+// executeAdd adds the integer in c.Value to the integer stored under c.Key, where a missing key
+// counts as 0. It changes nothing if the stored value is not an integer, or if the sum would be
+// negative or overflow.
 func executeAdd(m store, c Command) Result {
 	amount, err := strconv.ParseInt(c.Value, 10, 64)
 	if err != nil {
@@ -385,11 +395,12 @@ func executeAdd(m store, c Command) Result {
 	return result
 }
 
-// PreservesBalance implements commit.BalancePreserving. It is true only for a Get.
+// PreservesBalance reports whether the command is certain to leave the sum of all account balances
+// unchanged, which is so only for a Get. The check that transfers conserve money uses it.
 func (c Command) PreservesBalance() bool { return c.Op == Get }
 
-// PreservesBalance implements commit.BalancePreserving. It is true if the transaction consists of
-// reads and of additions whose sum is zero.
+// PreservesBalance reports whether the transaction is certain to leave the sum of all account
+// balances unchanged: it must consist of reads, and of additions whose sum is zero.
 func (t Transaction) PreservesBalance() bool {
 	sum := int64(0)
 	for _, c := range t.Commands {

@@ -27,7 +27,7 @@ type Sessions struct {
 }
 
 const (
-	// SessionLimit is the Limit of a Sessions that NewSessions returns.
+	// SessionLimit is the default for the maximum number of open client sessions.
 	SessionLimit = 1024
 	// EndedPerSession is the number of ended sessions that are remembered for each session that may be
 	// open.
@@ -57,8 +57,9 @@ func NewSessions(machine protocols.StateMachine) *Sessions {
 	return &Sessions{Limit: SessionLimit, Machine: machine, Initial: machine.Snapshot()}
 }
 
-// SessionsFromConfig wraps the state machine of a node's configuration, as NewSessions does. It
-// records an error in r if there is no state machine or if the members are invalid.
+// SessionsFromConfig wraps the state machine in a node's configuration with client sessions, so
+// that retried requests are executed only once. It records an error in r if there is no state
+// machine or if the members are invalid.
 func SessionsFromConfig(r *protocols.ParameterReader) Sessions {
 	r.Require(protocols.ValidMembers(r.Voters(), r.Nodes), "the members %v are not some of the nodes %v in increasing order", r.Voters(), r.Nodes)
 	if r.Require(r.Machine != nil, "a state machine is needed"); r.Err != nil {
@@ -67,7 +68,8 @@ func SessionsFromConfig(r *protocols.ParameterReader) Sessions {
 	return *NewSessions(r.Machine)
 }
 
-// StateMachine implements protocols.Replica.
+// StateMachine returns the wrapped state machine, without the client sessions. A node that embeds
+// Sessions thereby lets the checkers compare its state with other replicas.
 func (s *Sessions) StateMachine() protocols.StateMachine { return s.Machine }
 
 // find returns the index in Open of a client's session, or -1 if it has none. The search starts at
@@ -82,14 +84,12 @@ func (s *Sessions) find(client protocols.ClientID) int {
 
 // Apply executes a client's command unless the request may have been executed before, and reports
 // whether it executed it now. A retry of the client's last request returns the first result. For an
-// expired request (see CachedResult) the result is nil and the outcome is unknown, so the node must
-// not answer the client.
+// older request, or one whose session has ended, the result is nil and the outcome is unknown, so
+// the node must not answer the client.
 //
-// A protocols.Reconfigure is recorded in the session but not passed to the state machine; its
-// result is nil.
-//
-// Commands of client 0 have no session and are always executed. An Expire ends sessions only if it
-// comes from client 0.
+// A membership change is recorded in the session but not passed to the state machine; its result is
+// nil. Commands with client ID 0 come from the servers themselves, have no session and are always
+// executed. Only they may expire sessions.
 func (s *Sessions) Apply(
 	client protocols.ClientID, request uint64, command protocols.Command,
 ) (result protocols.Result, fresh bool) {
@@ -129,9 +129,9 @@ func (s *Sessions) Remember(client protocols.ClientID, request uint64, result pr
 	}
 }
 
-// CachedResult implements protocols.ResultCache. It returns the result of the client's last
-// executed request. A request is expired if the client has had a later one executed, or if its
-// session has ended: it will never be executed from now on, and any result that it had is lost.
+// CachedResult returns the stored result, and found, if the request is the client's last executed
+// one. It reports expired if the client has had a later request executed, or if its session has
+// ended. Such a request will never be executed from now on, and any result that it had is lost.
 func (s *Sessions) CachedResult(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, found, expired bool) {
@@ -151,9 +151,10 @@ func (s *Sessions) CachedResult(
 	return nil, false, client <= s.Forgotten
 }
 
-// SessionEnded reports whether a request has expired because the client's session has ended. A node
-// that receives such a request refuses it with protocols.SessionExpired and does not propose it.
-// The refusal says nothing about earlier copies of the request, which may have been executed.
+// SessionEnded reports whether a request can no longer be executed because the client's session has
+// ended. A node that receives such a request refuses it with protocols.SessionExpired and does not
+// propose it. The refusal says nothing about earlier copies of the request, which may have been
+// executed.
 func (s *Sessions) SessionEnded(client protocols.ClientID, request uint64) bool {
 	_, _, expired := s.CachedResult(client, request)
 	return expired && s.find(client) < 0
@@ -178,8 +179,10 @@ func (s *Sessions) storeResult(client protocols.ClientID, request uint64, result
 	s.Open = append(s.Open, Session{Client: client, Request: request, Result: result})
 }
 
-// end moves the session Open[index] to Ended. If Ended is then too long, the entry with the lowest
-// client ID is dropped: IDs increase over time, so that client is the least likely to return.
+// end ends the open session with the given index, and remembers its last request number so that
+// retries are not executed again. If too many ended sessions are then remembered, the one with the
+// lowest client ID is dropped: IDs increase over time, so that client is the least likely to
+// return.
 func (s *Sessions) end(index int) {
 	session := s.Open[index]
 	s.Open = slices.Delete(s.Open, index, index+1)
@@ -199,7 +202,8 @@ func FindEnded(ended []EndedSession, client protocols.ClientID) (at int, found b
 	})
 }
 
-// sessionsSnapshot is the record that Sessions.Snapshot returns. Its fields are those of Sessions.
+// sessionsSnapshot is a snapshot of a replicated state machine together with its client sessions,
+// open and ended.
 type sessionsSnapshot struct {
 	Open      []Session
 	Ended     []EndedSession

@@ -6,13 +6,16 @@ import (
 	"quorumlab/protocols"
 )
 
-// Generic returns the mutants that apply to any protocol.
+// Generic returns the deliberate bugs that mutation testing can plant in any protocol.
 func Generic() []protocols.Mutant { return Of[generic]() }
 
+// generic provides the deliberate bugs that mutation testing can plant in any protocol.
 type generic struct{}
 
+// Mutants returns the deliberate bugs that mutation testing can plant in any protocol.
 func (generic) Mutants() []protocols.Mutant { return genericMutants }
 
+// genericMutants lists the deliberate bugs that mutation testing can plant in any protocol.
 var genericMutants = []protocols.Mutant{{
 	Name: "canary-1-percent", Property: "linearizable",
 	Bug:      "in one run out of a hundred, a node gives each client the previous client's answer",
@@ -40,8 +43,8 @@ var genericMutants = []protocols.Mutant{{
 	Rule:  dropAfterUnknown,
 }}
 
-// dropAfterUnknown is a rule that drops all messages from a peer once it has sent an
-// UnknownMessage.
+// dropAfterUnknown plants a bug for mutation testing: once a peer has sent a message of a type that
+// only a newer version knows, the node ignores all messages from that peer.
 func dropAfterUnknown(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Received); ok {
 		if _, unexpected := e.Message.(protocols.UnknownMessage); unexpected {
@@ -54,9 +57,9 @@ func dropAfterUnknown(m *protocols.MutantNode, now time.Duration, event protocol
 	m.Inner.Step(now, event, out)
 }
 
-// swapResults is a rule that, in one run of a hundred, gives each client the result that was meant
-// for the previous one. The time of the first request of client 1, which depends on the seed,
-// decides whether a run is affected.
+// swapResults plants a rare bug for mutation testing: in one run of a hundred, a node gives each
+// client the result that was meant for the previous one. The time of client 1's first request,
+// which depends on the seed, decides whether a run is affected.
 func swapResults(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const runs = 100
 	crossed := &m.Numbers[0]

@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Step holds the arguments of one step of a mutated node.
+// Step holds the arguments of one step of a node with a planted bug. The code that plants the bug
+// may alter them before it runs the correct node.
 type Step struct {
 	*protocols.MutantNode
 	// Now is the reading of the node's clock.
@@ -18,17 +19,17 @@ type Step struct {
 	Out *protocols.Effects
 }
 
-// Run lets the correct node make the step. It returns the effects that the node appended, which the
-// rule may change in place.
+// Run lets the correct node handle the event. It returns the effects that the node produced, which
+// the caller may change in place to plant a bug.
 func (s Step) Run() protocols.Effects {
 	first := len(*s.Out)
 	s.Inner.Step(s.Now, s.Event, s.Out)
 	return (*s.Out)[first:]
 }
 
-// Around returns a rule that calls the given function in place of each step of a node of type N.
-// The function usually calls Step.Run. Nodes of other types, such as a scenario's applications, run
-// unchanged.
+// Around plants a bug by calling the given function in place of each step of a node of type N. The
+// function usually calls Step.Run to execute the correct step. Nodes of other types, such as a
+// scenario's applications, run unchanged.
 func Around[N protocols.Node](rule func(n N, s Step)) protocols.MutantRule {
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		if n, ok := m.Inner.(N); ok {
@@ -39,8 +40,8 @@ func Around[N protocols.Node](rule func(n N, s Step)) protocols.MutantRule {
 	}
 }
 
-// Before returns a rule that calls change before each step of a node of type N. The node receives
-// the event that change returns; if that is nil, the event is dropped.
+// Before plants a bug by calling the function change before each step of a node of type N. The node
+// receives the event that the function returns; if that is nil, the event is dropped.
 func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.MutantRule {
 	return Around(func(n N, s Step) {
 		if s.Event = change(n, s.Event); s.Event != nil {
@@ -49,7 +50,7 @@ func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.
 	})
 }
 
-// AlterState returns a rule that modifies a node of type N before each step, for example to
+// AlterState plants a bug by modifying a node of type N before each of its steps, for example to
 // override a setting.
 func AlterState[N protocols.Node](change func(n N)) protocols.MutantRule {
 	return Before(func(n N, event protocols.Event) protocols.Event {
@@ -58,8 +59,8 @@ func AlterState[N protocols.Node](change func(n N)) protocols.MutantRule {
 	})
 }
 
-// After returns a rule that calls change after each step of a node of type N. The function may
-// modify the node and the effects of the step.
+// After plants a bug by calling the function change after each step of a node of type N. The
+// function may modify the node and the effects of the step.
 func After[N protocols.Node](change func(n N, event protocols.Event, effects *protocols.Effects)) protocols.MutantRule {
 	return Around(func(n N, s Step) {
 		first := len(*s.Out)
@@ -69,8 +70,8 @@ func After[N protocols.Node](change func(n N, event protocols.Event, effects *pr
 	})
 }
 
-// IgnoreDiskLoss is a rule that hides from a node that its disk has been replaced, by resetting
-// Disk.Serial to 0.
+// IgnoreDiskLoss plants a bug for mutation testing: it resets the disk's serial number at startup,
+// so that the node does not notice that its disk has been replaced.
 var IgnoreDiskLoss = Before(func(_ protocols.Node, event protocols.Event) protocols.Event {
 	if recovered, boots := event.(protocols.Recovered); boots {
 		recovered.Disk.Serial = 0
@@ -79,13 +80,13 @@ var IgnoreDiskLoss = Before(func(_ protocols.Node, event protocols.Event) protoc
 	return event
 })
 
-// AlterReceived returns a rule that modifies every message of type M before the node receives it.
+// AlterReceived plants a bug by modifying every message of type M before the node receives it.
 func AlterReceived[M any](change func(message *M)) protocols.MutantRule {
 	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event { return ForgeReceived(event, change) })
 }
 
-// ForgeReceived returns the event with its message modified by change, if it delivers a message of
-// type M. It returns any other event unchanged.
+// ForgeReceived applies the function change to the message that an event delivers, if that message
+// has type M, and returns the modified event. It returns any other event unchanged.
 func ForgeReceived[M any](event protocols.Event, change func(*M)) protocols.Event {
 	if message, ok := ReceivedMessage[M](event); ok {
 		change(&message)
@@ -101,12 +102,13 @@ func ReceivedMessage[M any](event protocols.Event) (message M, ok bool) {
 	return message, ok
 }
 
-// AlterSent returns a rule that modifies every message of type M that the node sends.
+// AlterSent plants a bug by modifying every message of type M that the node sends.
 func AlterSent[M any](change func(message *M)) protocols.MutantRule {
 	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, change) })
 }
 
-// ForgeSent applies change to every message of type M that the effects send.
+// ForgeSent applies the function change, in place, to every message of type M that a node's effects
+// send.
 func ForgeSent[M any](effects protocols.Effects, change func(*M)) {
 	for i := range effects {
 		send, _ := effects[i].(protocols.Send)
@@ -117,8 +119,8 @@ func ForgeSent[M any](effects protocols.Effects, change func(*M)) {
 	}
 }
 
-// RewriteWrites replaces the writes of every Persist among the effects with the result of change,
-// which receives a copy of them.
+// RewriteWrites alters what a node's step writes to disk. It passes a copy of each batch of disk
+// writes among the effects to the function change, and uses the result instead.
 func RewriteWrites(effects protocols.Effects, change func([]protocols.Write) []protocols.Write) {
 	for i := range effects {
 		if persist, ok := effects[i].(protocols.Persist); ok {
@@ -128,8 +130,8 @@ func RewriteWrites(effects protocols.Effects, change func([]protocols.Write) []p
 	}
 }
 
-// RewriteMeta applies change to the metadata of every SetMeta among the effects. It panics if the
-// metadata is not of type M.
+// RewriteMeta applies the function change to every metadata record that the effects write to disk.
+// It panics if such a record is not of type M.
 func RewriteMeta[M any](effects protocols.Effects, change func(*M)) {
 	RewriteWrites(effects, func(writes []protocols.Write) []protocols.Write {
 		for i := range writes {
@@ -143,13 +145,14 @@ func RewriteMeta[M any](effects protocols.Effects, change func(*M)) {
 	})
 }
 
-// IsAppend reports whether a write is a protocols.Append.
+// IsAppend reports whether a disk write appends a record to the log.
 func IsAppend(w protocols.Write) bool {
 	_, ok := w.(protocols.Append)
 	return ok
 }
 
-// OmitWrites removes the writes of type W. It is meant as an argument of RewriteWrites.
+// OmitWrites returns the disk writes without those of type W. Passing it to RewriteWrites plants a
+// bug in which a node fails to persist something.
 func OmitWrites[W protocols.Write](writes []protocols.Write) []protocols.Write {
 	return slices.DeleteFunc(writes, func(w protocols.Write) bool {
 		_, is := w.(W)
@@ -157,9 +160,10 @@ func OmitWrites[W protocols.Write](writes []protocols.Write) []protocols.Write {
 	})
 }
 
-// IgnoreFsyncErrors returns a rule under which a node of type N continues after a failed fsync, as
-// PostgreSQL did before 2019. In every seventh Persist, the appended records are replaced on disk
-// by the record lost. If counts is not nil, only Persists with a write that it matches are counted.
+// IgnoreFsyncErrors plants the bug that a node of type N continues after a failed fsync, as
+// PostgreSQL did before 2019. In every seventh batch of disk writes, each appended log record is
+// replaced by the first argument, which stands for lost data. If the second argument is not nil,
+// only batches with a write that it accepts are counted.
 func IgnoreFsyncErrors[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.MutantRule {
 	const every = 7
 	return Around(func(_ N, s Step) {
@@ -178,8 +182,9 @@ func IgnoreFsyncErrors[N protocols.Node](lost protocols.Record, counts func(prot
 	})
 }
 
-// SkipFsync returns a rule that reports a Persist as complete at once if early selects its writes.
-// It does not do so while the node is waiting for an earlier Persist.
+// SkipFsync plants the bug that a node does not wait for an fsync: a batch of disk writes is
+// reported as durable at once if the given function returns true for it. That does not happen while
+// the node is waiting for an earlier batch.
 func SkipFsync(early func(m *protocols.MutantNode, writes []protocols.Write) bool) protocols.MutantRule {
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		switch e := event.(type) {

@@ -7,14 +7,17 @@ import (
 	"quorumlab/protocols"
 )
 
-// List is an empty struct type whose method returns a list of mutants. A node's state cannot hold a
-// function, so a wrapper finds its rule through this type parameter.
+// List is implemented by an empty struct type that provides a package's deliberate bugs for
+// mutation testing. A node's state cannot hold a function, so the node that wraps a correct one
+// takes such a type as its type parameter, and finds the bug's code through it.
 type List interface {
-	// Mutants returns the list. It is called at every step, so it should return a package variable.
+	// Mutants returns the deliberate bugs. It is called at every step, so it should return a
+	// package variable.
 	Mutants() []protocols.Mutant
 }
 
-// Of returns the mutants of L, each with its Wrap function set.
+// Of returns the deliberate bugs that L provides, ready for use: each has its Wrap function set,
+// which plants the bug in a node.
 func Of[L List]() []protocols.Mutant {
 	var list L
 	all := slices.Clone(list.Mutants())
@@ -25,10 +28,12 @@ func Of[L List]() []protocols.Mutant {
 	return all
 }
 
-// wrapper is a node that makes each step by the rule of one mutant of L.
+// wrapper is a node that wraps a correct node and gives it one of the deliberate bugs that L
+// provides.
 type wrapper[L List] protocols.MutantNode
 
-// Step implements protocols.Node.
+// Step looks up the planted bug by its name, and lets the bug's code handle the event in place of
+// the correct node. It panics if there is no such bug.
 func (m *wrapper[L]) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	var list L
 	all := list.Mutants()
@@ -41,5 +46,5 @@ func (m *wrapper[L]) Step(now time.Duration, event protocols.Event, out *protoco
 	panic("mutant: no rule for " + m.Mutant)
 }
 
-// Unwrap returns the correct node, for protocols.As.
+// Unwrap returns the correct node in which the bug is planted.
 func (m *wrapper[L]) Unwrap() protocols.Node { return m.Inner }

@@ -16,8 +16,9 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// Check fails the test if one of the types is not plain data, or if a random value of one violates
-// an invariant of package codec.
+// Check runs property tests on random values of each of the given types. It fails the test if the
+// codec cannot handle a type, or does not clone, encode, decode, compare and display a value
+// correctly.
 func Check(t *testing.T, named ...protocols.Types) {
 	t.Helper()
 	zeros := protocols.Types{}.With(named...).Values()
@@ -42,13 +43,15 @@ func Check(t *testing.T, named ...protocols.Types) {
 	}
 }
 
-// suite has one method per property, for values of the type root.
+// suite holds the property tests of the codec, one per method, for random values of one type: the
+// one in the field root.
 type suite struct {
 	codec *codec.Codec
 	root  reflect.Type
 	types []reflect.Type
 }
 
+// draw returns a random value of the type under test.
 func (s suite) draw(t *rapid.T) any { return drawOf(t, s.root, s.types) }
 
 // clone checks that a clone is deeply equal to the original and shares no memory with it.
@@ -87,7 +90,8 @@ func overwrite(p place) {
 	}
 }
 
-// canonical checks that two values have equal bytes and an empty Diff exactly if they are equal.
+// canonical compares a with a second, randomly chosen value. It checks that their encodings are
+// equal, and that Diff finds nothing, exactly if the values are equal.
 func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
 	switch rapid.IntRange(0, 2).Draw(t, "other") {
@@ -118,7 +122,8 @@ func swapNil(p place) {
 	}
 }
 
-// changeOne changes one leaf, and reports false if there is none.
+// changeOne changes one randomly chosen boolean, number, string or byte slice inside *v, and
+// returns where it is. It reports false if *v contains none.
 func changeOne(t *rapid.T, v *any) (place, bool) {
 	var count int
 	walk(reflect.ValueOf(v).Elem(), func(p place) {
@@ -185,7 +190,8 @@ func (s suite) decodeGarbage(t *rapid.T, v any) {
 	}
 }
 
-// diff checks that after one leaf is changed, Diff reports exactly that leaf.
+// diff checks that after one boolean, number, string or byte slice inside a value is changed, Diff
+// reports exactly that change.
 func (s suite) diff(t *rapid.T, before any) {
 	after := s.codec.Clone(before)
 	changed, ok := changeOne(t, &after)

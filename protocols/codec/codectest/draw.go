@@ -23,11 +23,14 @@ func drawOf(t *rapid.T, root reflect.Type, types []reflect.Type) any {
 	return v.Interface()
 }
 
+// drawer generates random values for property tests. It fills interfaces with values of the listed
+// types.
 type drawer struct {
 	t     *rapid.T
 	types []reflect.Type
 }
 
+// builtins lists the built-in types of which a random value may be put into an empty interface.
 var builtins = []reflect.Type{
 	reflect.TypeFor[bool](), reflect.TypeFor[string](), reflect.TypeFor[[]byte](),
 	reflect.TypeFor[int](), reflect.TypeFor[int64](), reflect.TypeFor[uint8](),
@@ -83,12 +86,14 @@ func (d *drawer) length(nesting int) int {
 	return rapid.IntRange(-1, 3).Draw(d.t, "length")
 }
 
+// elements assigns a random value to each element of the slice or array v.
 func (d *drawer) elements(v reflect.Value, nesting int) {
 	for i := range v.Len() {
 		d.fill(v.Index(i), nesting)
 	}
 }
 
+// mapping assigns a random map to v, or leaves it nil.
 func (d *drawer) mapping(v reflect.Value, nesting int) {
 	n := d.length(nesting)
 	if n < 0 {
@@ -104,6 +109,7 @@ func (d *drawer) mapping(v reflect.Value, nesting int) {
 	}
 }
 
+// holder assigns the interface v a random value of a type that implements it, or leaves it nil.
 func (d *drawer) holder(v reflect.Value, nesting int) {
 	if nesting >= maxNesting {
 		return

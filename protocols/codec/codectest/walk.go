@@ -10,7 +10,8 @@ import (
 	"unicode"
 )
 
-// place is one part of a value that walk visits, with the path that leads to it.
+// place is one field or element inside a test value, with the path that leads to it, such as
+// Log[3].Zxid.
 type place struct {
 	path string
 	// exact is true if Diff would spell the path in the same way.
@@ -24,6 +25,8 @@ func walk(v reflect.Value, visit func(place)) {
 	walkFrom(place{exact: true, v: v}, visit)
 }
 
+// walkFrom calls visit for every field and element nested in p's value, inner ones first, and then
+// for p itself.
 func walkFrom(p place, visit func(place)) {
 	switch p.v.Kind() {
 	case reflect.Struct:
@@ -62,6 +65,7 @@ func walkFrom(p place, visit func(place)) {
 	visit(p)
 }
 
+// copyOf returns a settable shallow copy of v.
 func copyOf(v reflect.Value) reflect.Value {
 	c := reflect.New(v.Type()).Elem()
 	c.Set(v)
@@ -80,7 +84,8 @@ func isLeaf(v reflect.Value) bool {
 	}
 }
 
-// changeLeaf assigns a different value to a leaf.
+// changeLeaf assigns a different value to v, which is a boolean, an integer, a string or a byte
+// slice.
 func changeLeaf(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:
@@ -142,6 +147,7 @@ func keyText(key reflect.Value) (text string, exact bool) {
 	return strings.Join(texts, ","), exact
 }
 
+// quoted returns text in double quotes, and reports whether it needed no escapes.
 func quoted(text string) (string, bool) {
 	escapes := func(r rune) bool { return r == '"' || r == '\\' || r == unicode.ReplacementChar || !strconv.IsPrint(r) }
 	return strconv.Quote(text), !strings.ContainsFunc(text, escapes)

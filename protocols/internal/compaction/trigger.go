@@ -9,15 +9,17 @@ import (
 )
 
 const (
-	// defaultLimit is the number of bytes of commands that a log may always hold.
+	// defaultLimit is the number of bytes of commands since the last snapshot that forces a new
+	// one, unless that snapshot was itself larger.
 	defaultLimit = 32 << 20
 	// MaxRetainedBytes is the number of bytes of commands that a log may keep from before its
 	// snapshot, for followers that lag behind.
 	MaxRetainedBytes = 4 << 20
 )
 
-// Trigger counts the bytes of the commands that were applied since the last snapshot. A limit on
-// the number of commands alone would let a log of large commands use any amount of memory.
+// Trigger decides when a node should take a snapshot and compact its log. It counts the bytes of
+// the commands applied since the last snapshot, because a limit on their number alone would let a
+// log of large commands use any amount of memory.
 type Trigger struct {
 	// Bytes is the total size of the commands since the last snapshot.
 	Bytes int
@@ -27,17 +29,19 @@ type Trigger struct {
 	SnapshotSize int
 }
 
-// Add counts a command that was applied.
+// Add adds the size of an applied command to the bytes counted since the last snapshot.
 func (t *Trigger) Add(command protocols.Command) { t.Bytes += kv.SizeOf(command) }
 
-// Full reports whether the commands since the last snapshot exceed the limit times a factor. A
-// node that would rather postpone its snapshot passes a factor above 1.
+// Full reports whether the commands applied since the last snapshot have reached the log's size
+// limit multiplied by factor. A node that would rather postpone its snapshot passes a factor above
+// 1.
 func (t *Trigger) Full(factor uint64) bool {
 	return t.Bytes >= defaultLimit && uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit))
 }
 
-// Due reports whether the node should take a snapshot. That is so if the log is Full, or if the
-// caller finds that it has enough commands and they are not small compared with the state.
+// Due reports whether the node should take a snapshot. That is so if the log has reached its limit
+// in bytes. It is also so if the caller says that the log has enough commands, unless they are
+// small compared with the last snapshot.
 func (t *Trigger) Due(enoughCommands bool) bool {
 	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
 }
@@ -55,8 +59,9 @@ func (t *Trigger) Reset(snapshot protocols.Record) {
 	}
 }
 
-// Stagger gives the node with the given index, among so many nodes, a head start of its own, so
-// that nodes which apply the same commands do not all write their snapshots at once.
+// Stagger keeps nodes that apply the same commands from all writing their snapshots at once. It
+// starts the count of logged bytes at an offset that depends on index, the node's position among
+// the given number of nodes.
 func (t *Trigger) Stagger(index, nodes int) {
 	t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodes * index
 }

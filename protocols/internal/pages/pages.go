@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// Map is a map from strings to strings that is sorted by key.
+// Map is a compact map from strings to strings that is sorted by key and cheap to copy. It packs
+// consecutive entries into small immutable strings called pages, which copies of the map share.
 type Map struct {
 	// Groups holds the pages in order. No page or group is empty. Copies of the map share pages and
 	// groups; a group may be modified in place only if it has spare capacity, which marks it as not
@@ -24,25 +25,30 @@ type Map struct {
 }
 
 const (
-	// maxPageSize is the maximum size in bytes of a page with several entries. Two adjacent pages
-	// that together have less than half of it are merged.
+	// maxPageSize is the maximum size in bytes of a page, a string into which several consecutive
+	// map entries are packed. Two adjacent pages that together have less than half of it are
+	// merged.
 	maxPageSize = 512
-	// maxGroupSize is the maximum number of pages in a group.
+	// maxGroupSize is the maximum number of pages in a group, the slice that is copied when a
+	// shared map changes one of its pages.
 	maxGroupSize = 32
 )
 
-// pageRef locates a page by the index of its group and its index in that group.
+// pageRef locates a page, a string of packed map entries, in the map's two-level slice: by the
+// index of its group of pages, and its index in that group.
 type pageRef struct{ group, index int }
 
-// keyAt decodes the key of the entry at an offset in a page. It returns the length of the prefix
-// shared with the previous key, the rest of the key, and the offset of the value's length.
+// keyAt decodes the prefix-compressed key of the map entry at an offset in page, a string of packed
+// entries. It returns the length of the prefix shared with the previous key, the rest of the key,
+// and the offset at which the entry's value is encoded.
 func keyAt(page string, at int) (shared int, rest string, body int) {
 	shared, at = numberAt(page, at)
 	rest, body = textAt(page, at)
 	return shared, rest, body
 }
 
-// appendKey appends the key of an entry: the length of the shared prefix, and the rest of the key.
+// appendKey appends the prefix-compressed key of a map entry: the length of the prefix that it
+// shares with the previous key, and the rest of the key.
 func appendKey(dst []byte, shared int, rest string) []byte {
 	dst = binary.AppendUvarint(dst, uint64(shared))
 	dst = binary.AppendUvarint(dst, uint64(len(rest)))
@@ -90,7 +96,7 @@ func (p *Map) Copy() Map {
 	return Map{Groups: slices.Clone(p.Groups), Count: p.Count}
 }
 
-// Size returns the total size of the pages in bytes.
+// Size returns the total size in bytes of the map's keys and values in their packed form.
 func (p *Map) Size() int {
 	bytes := 0
 	for _, group := range p.Groups {
@@ -105,8 +111,9 @@ func (p *Map) Size() int {
 // is in use.
 func (p *Map) All() iter.Seq2[string, string] { return p.From("") }
 
-// From is like All but starts at the given key. The values are substrings of pages:
-// retaining a value retains its page.
+// From returns an iterator over the keys and values in order, starting at the given key. The values
+// are substrings of the map's packed storage, so retaining a value also retains its neighbors'
+// memory.
 func (p *Map) From(from string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		if len(p.Groups) == 0 {
@@ -159,8 +166,8 @@ func (p *Map) Suffixes(prefix string) iter.Seq[[]byte] {
 	}
 }
 
-// findPage returns the page that holds a key, or into which the key would be inserted. The map must
-// not be empty.
+// findPage locates the page (a string of packed entries) that holds a key, or into which the key
+// would be inserted. The map must not be empty.
 func (p *Map) findPage(key string) pageRef {
 	after := func(page string) bool {
 		first, _ := textAt(page, 1) // Byte 0 is the shared length, which is 0.
@@ -171,10 +178,11 @@ func (p *Map) findPage(key string) pageRef {
 	return pageRef{group, sort.Search(len(pages), func(i int) bool { return after(pages[i]) })}
 }
 
-// at returns the page that s refers to.
+// at returns the page, a string of packed map entries, at the location s.
 func (p *Map) at(s pageRef) string { return p.Groups[s.group][s.index] }
 
-// next returns the location of the following page, if there is one.
+// next returns the location of the page of map entries that follows s in key order, and reports
+// whether there is one.
 func (p *Map) next(s pageRef) (pageRef, bool) {
 	if s.index++; s.index == len(p.Groups[s.group]) {
 		s = pageRef{s.group + 1, 0}
@@ -182,7 +190,8 @@ func (p *Map) next(s pageRef) (pageRef, bool) {
 	return s, s.group < len(p.Groups)
 }
 
-// previous returns the location of the preceding page, if there is one.
+// previous returns the location of the page of map entries that precedes s in key order, and
+// reports whether there is one.
 func (p *Map) previous(s pageRef) (pageRef, bool) {
 	if s.index > 0 {
 		return pageRef{s.group, s.index - 1}, true
@@ -192,8 +201,9 @@ func (p *Map) previous(s pageRef) (pageRef, bool) {
 	return pageRef{s.group - 1, len(p.Groups[s.group-1]) - 1}, true
 }
 
-// entryPosition locates a key in a page. The entry occupies the bytes [from:to]. If the key is not
-// found, both are the offset at which it would be inserted.
+// entryPosition is the result of searching for a key in a page, a string of packed map entries. The
+// entry occupies the bytes [from:to]. If the key is not found, both are the offset at which it
+// would be inserted.
 type entryPosition struct {
 	found    bool
 	value    string
@@ -202,9 +212,10 @@ type entryPosition struct {
 	shared int
 }
 
-// find searches a page for a key without decompressing the keys. It tracks the prefix that the key
-// shares with the previous entry. An entry with a longer shared prefix is still smaller than the
-// key, and one with a shorter prefix is greater.
+// find searches page, a string of sorted and prefix-compressed map entries, for a key without
+// decompressing the keys. It tracks the prefix that the key shares with the previous entry. An
+// entry with a longer shared prefix is still smaller than the key, and one with a shorter prefix is
+// greater.
 func find(page, key string) entryPosition {
 	var p entryPosition
 	for p.from < len(page) {
@@ -232,7 +243,7 @@ func find(page, key string) entryPosition {
 }
 
 // Get returns the value of a key, and reports whether the key exists. The value is a substring of
-// its page, as with From.
+// the map's packed storage, so retaining it also retains its neighbors' memory.
 func (p *Map) Get(key string) (value string, found bool) {
 	if len(p.Groups) == 0 {
 		return "", false
@@ -278,8 +289,8 @@ func (p *Map) Set(key, value string) {
 	}
 }
 
-// replace replaces one page with zero or more pages. It splits a group that becomes too large, and
-// removes one that becomes empty.
+// replace replaces one page (a string of packed map entries) with zero or more pages. Pages are
+// stored in groups; it splits a group that becomes too large, and removes one that becomes empty.
 func (p *Map) replace(at pageRef, pages ...string) {
 	group := p.Groups[at.group]
 	if cap(group) == len(group) {
@@ -295,8 +306,9 @@ func (p *Map) replace(at pageRef, pages ...string) {
 	}
 }
 
-// splitPage divides a page that is too large. It cuts in the middle or, if this is the map's last
-// page, near the end, which leaves full pages when keys are inserted in order.
+// splitPage divides a page, a string of packed map entries, that has grown too large. It cuts in
+// the middle or, if this is the map's last page, near the end, which leaves full pages when keys
+// are inserted in order.
 func splitPage(page string, last bool) []string {
 	middle := len(page) / 2
 	if last {
@@ -351,7 +363,8 @@ func (p *Map) Remove(key string) bool {
 	return true
 }
 
-// mergePages merges two adjacent pages if both are small, and reports whether it did.
+// mergePages merges two adjacent pages (strings of packed map entries) if both are small, and
+// reports whether it did.
 func (p *Map) mergePages(at, next pageRef) bool {
 	one, two := p.at(at), p.at(next)
 	if len(one)+len(two) >= maxPageSize/2 {

@@ -15,16 +15,17 @@ type Part struct {
 	PageContinues bool
 }
 
-// partOverhead is the maximum number of bytes that an encoded Part needs besides its pages, and
-// pageOverhead is the maximum that each page adds to its content.
+// These constants bound the encoding overhead, in bytes, when a map is split for transfer: that of
+// each chunk, and that of each page of packed entries in a chunk.
 const (
 	partOverhead = 16
 	pageOverhead = 20
 )
 
-// Split divides the map into one or more parts, which are the same for equal maps. Each is at most
-// size bytes when encoded, provided that size exceeds the overhead; long pages are cut. The parts
-// share memory with the map, which must not be changed afterwards.
+// Split divides the map into one or more parts for transfer, which are the same for equal maps.
+// Each is at most size bytes when encoded, provided that size exceeds the encoding overhead; a long
+// entry is spread over several parts. The parts share memory with the map, which must not be
+// changed afterwards.
 func (p *Map) Split(size int) []Part {
 	most := max(size-partOverhead-pageOverhead, 1)
 	var parts []Part
@@ -68,7 +69,8 @@ func (p *Map) Split(size int) []Part {
 	return parts
 }
 
-// Join rebuilds the groups of a Map from its parts, given in order.
+// Join rebuilds a Map's packed entries, the value of its field Groups, from the parts that Split
+// returned, given in order. It returns an error if the last part is missing.
 func Join(parts []Part) ([][]string, error) {
 	var groups [][]string
 	var piece []byte // piece collects a page that spans several parts.
