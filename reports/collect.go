@@ -18,7 +18,8 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// Measurements holds the measurements of every run of a report, before they are aggregated.
+// Measurements holds the raw results of all runs that a report on protocols is based on, before
+// they are aggregated over the seeds.
 type Measurements struct {
 	rows   []Row
 	models []Model
@@ -30,9 +31,10 @@ type Measurements struct {
 // Seeds returns the seeds for which all runs were completed.
 func (m *Measurements) Seeds() []uint64 { return m.seeds }
 
-// Collect runs each phase of each row with each seed, on all cores. The result does not depend on
-// the number of cores. If ctx ends early, Collect returns the seeds completed so far together with
-// the error. If progress is not nil, it is called after each run, never concurrently.
+// Collect gathers the data for a report. For each protocol configuration (row), it simulates each
+// of its fault experiments with each seed, on all cores. The result does not depend on the number
+// of cores. If ctx ends early, Collect returns the seeds completed so far together with the error.
+// If progress is not nil, it is called after each run, never concurrently.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, total int)) (*Measurements, error) {
 	m := &Measurements{rows: slices.Clone(rows), models: modelHierarchy(slices.ContainsFunc(rows, Row.hasTransactions))}
 	type job struct {
@@ -83,15 +85,19 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 	return m, err
 }
 
-// countsCostIn reports whether messages and fsyncs are counted in the named phase of the row.
+// countsCostIn reports whether messages and fsyncs are counted in the named experiment (phase) of
+// this configuration. They are counted in one designated experiment without faults, or in the only
+// one.
 func (r *Row) countsCostIn(phase string) bool { return phase == phaseCost || len(r.Phases) == 1 }
 
-// hasTransactions reports whether clients run list-append transactions in any phase of the row.
+// hasTransactions reports whether clients run list-append transactions in any of the experiments
+// for this configuration.
 func (r Row) hasTransactions() bool {
 	return slices.ContainsFunc(r.Phases, func(phase string) bool { return runner.HasTransactions(r.findRun(phase)) })
 }
 
-// Recording is a history that was read from a file, such as one that Jepsen wrote.
+// Recording is a history of client operations that was read from a file, such as one that Jepsen
+// wrote, to be measured in a report.
 type Recording struct {
 	// Name is the name of the file.
 	Name string
@@ -113,8 +119,9 @@ type Recording struct {
 // disagree under eventual consistency.
 const recordedSettleTime = 2 * time.Second
 
-// MeasureRecordings measures recorded histories, each of which becomes one row. Figures that need
-// the state of the nodes stay unknown, and so do all durations if a history has no times.
+// MeasureRecordings measures histories of client operations that were read from files. Each becomes
+// one row of the report's tables. Quantities that need the internal state of the nodes stay
+// unknown, and so do all durations if a history has no timestamps.
 func MeasureRecordings(ctx context.Context, recordings []Recording) (*Measurements, error) {
 	hasTransactions := slices.ContainsFunc(recordings, func(r Recording) bool { return r.Transactions != nil })
 	m := &Measurements{models: modelHierarchy(hasTransactions), isRecorded: true}
@@ -159,8 +166,8 @@ func (r *Recording) measure() sample {
 	return s
 }
 
-// check returns the result of checking the recorded history against each model. The first model
-// must be linearizability.
+// check returns the result of checking the recorded history against each consistency model or
+// isolation level. The first must be linearizability.
 func (r *Recording) check(ctx context.Context, models []Model) []checker.ModelResult {
 	h := checker.MixedHistory{
 		KVHistory:    checker.KVHistory{History: r.History, Initial: r.Initial, Search: history.Options{Clock: r.Clock}, SettleTime: int64(recordedSettleTime)},

@@ -16,7 +16,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Configuration is a protocol with a choice of parameters. Each row of a report has one.
+// Configuration is a protocol with a choice of parameters. A report compares several
+// configurations, one in each row of its tables.
 type Configuration struct {
 	// ID identifies the configuration on the command line, and names its folder in the report.
 	ID string `json:"id"`
@@ -28,18 +29,20 @@ type Configuration struct {
 	Parameters string `json:"parameters"`
 	// Description explains how the protocol works in this configuration. It may be empty.
 	Description i18n.Message `json:"description,omitzero"`
-	// FaultTarget is the node that the standard comparison isolates and crashes, as a scenario names
-	// it: "leader", or "n1" for a protocol without a leader. It is "" in any other report.
+	// FaultTarget is the node that the built-in comparison of protocols isolates and crashes, as a
+	// scenario names it: "leader", or "n1" for a protocol without a leader. It is "" in any other
+	// report.
 	FaultTarget string `json:"fault_target,omitempty"`
 	// Placement says which nodes store a key in the standard comparison.
 	Placement i18n.Message `json:"placement,omitzero"`
 }
 
-// isInComparison reports whether the configuration runs the scenario of the standard comparison,
-// as opposed to a user's scenario or a recorded history.
+// isInComparison reports whether the configuration is measured with the built-in scenario that puts
+// all protocols through the same faults, as opposed to a user's scenario or a recorded history.
 func (c *Configuration) isInComparison() bool { return c.FaultTarget != "" }
 
-// describeFaultTarget returns a phrase for the node that the standard comparison isolates and crashes.
+// describeFaultTarget returns a phrase for the node that is isolated and crashed when protocols are
+// compared: the leader or, without one, a fixed coordinator.
 func (c *Configuration) describeFaultTarget() i18n.Message {
 	if c.FaultTarget == leaderRole {
 		return i18n.New("report.target.leader")
@@ -50,8 +53,9 @@ func (c *Configuration) describeFaultTarget() i18n.Message {
 // leaderRole is the name by which a scenario's timeline refers to the current leader.
 const leaderRole = "leader"
 
-// configurations returns the variants of all protocols, in catalog order. A key-value protocol that
-// declares no variant is compared with its default parameters.
+// configurations returns all protocol configurations that a report can compare: the parameter sets
+// that each protocol declares for this purpose. A key-value protocol that declares none is included
+// with its default parameters.
 func configurations(lab *scenarios.Lab) []Configuration {
 	var all []Configuration
 	for _, p := range lab.Catalog {
@@ -80,8 +84,8 @@ func configurations(lab *scenarios.Lab) []Configuration {
 	return all
 }
 
-// ConfigurationNames returns the names that ComparisonRows accepts: the IDs of all configurations
-// and the names of their protocols.
+// ConfigurationNames returns the names by which a user can select what a report compares: the IDs
+// of all protocol configurations, and the names of their protocols.
 func ConfigurationNames(lab *scenarios.Lab) []string {
 	var names []string
 	for _, c := range configurations(lab) {
@@ -93,27 +97,30 @@ func ConfigurationNames(lab *scenarios.Lab) []string {
 	return names
 }
 
-// Row is a configuration together with the runs that a report executes for it.
+// Row is one row of a report's tables: a protocol configuration, together with the experiments,
+// such as a partition or a crash, that are simulated for it.
 type Row struct {
 	// Configuration identifies the protocol and its parameters.
 	Configuration
 	// Scenario defines the runs. It is nil for a recorded history.
 	Scenario *spec.Scenario
-	// Phases names the runs of Scenario that belong to this row.
+	// Phases names this row's experiments. Each is a run of Scenario, and is repeated with every
+	// seed.
 	Phases []string
 
 	// samples holds the measurements of the runs, indexed by phase and then by seed.
 	samples [][]sample
 }
 
-// findRun returns the scenario's run for the named phase.
+// findRun returns the definition of the named experiment (phase), which is the scenario's run of
+// that name.
 func (r *Row) findRun(phase string) *spec.Run {
 	return find(r.Scenario.Runs, func(run *spec.Run) bool { return run.Name == phase })
 }
 
-// ComparisonRows returns the rows of the standard comparison, in which every configuration gets
-// the same workload and the same faults. If names is not empty, it returns only the configurations
-// whose ID or protocol is in names.
+// ComparisonRows returns the rows for a report that compares protocols: one for each protocol
+// configuration, all with the same workload and the same faults. If names is not empty, it returns
+// only the configurations whose ID or protocol is in names.
 func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
 	var rows []Row
 	for _, c := range configurations(lab) {
@@ -133,8 +140,8 @@ func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
 	return rows, nil
 }
 
-// ScenarioRows returns one row for each run of a scenario. If protocols is not empty, it returns
-// only the runs of those protocols.
+// ScenarioRows returns the rows for a report that compares the runs of one scenario, with one row
+// for each run. If protocols is not empty, it returns only the runs of those protocols.
 func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 	var rows []Row
 	for i := range scenario.Runs {
@@ -153,44 +160,48 @@ func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 	return rows
 }
 
-// The names of the phases of the standard comparison, which are the runs in comparison.yaml.tmpl.
+// These are the names of the experiments (phases) that every protocol goes through in the built-in
+// comparison. They are the runs in comparison.yaml.tmpl.
 const (
-	phasePartition  = "partition"  // Two nodes, including the fault target, are isolated.
-	phaseCrash      = "crash"      // The fault target crashes.
+	phasePartition  = "partition"  // Two nodes, including any leader, are isolated.
+	phaseCrash      = "crash"      // The leader, or else the first node, crashes.
 	phaseOwnerCrash = "owner"      // Another node that stores data crashes.
 	phaseSlow       = "slow"       // Messages take ten times as long.
 	phaseCost       = "steady-5ms" // The phase without faults in which costs are counted.
 	// steadyPrefix begins the name of each phase without faults. The network delay follows it.
 	steadyPrefix = "steady-"
-	// phaseNoFault stands for all phases without faults together in a PhaseCount.
+	// phaseNoFault stands for all experiments without faults together, when violations are counted.
 	phaseNoFault = "no-fault"
 )
 
-// steadyDelays lists the one-way delays, in milliseconds, of the phases without faults.
+// steadyDelays lists the one-way network delays, in milliseconds, at which protocols are measured
+// without faults.
 var steadyDelays = []int{1, 5, 10, 20, 40}
 
-// steadyDelay returns the one-way delay in a phase name such as "steady-5ms". The result ok is
-// false for any other name.
+// steadyDelay returns the one-way network delay in the name of an experiment without faults, such
+// as "steady-5ms". The result ok is false for any other name.
 func steadyDelay(phase string) (millis int, ok bool) {
 	_, err := fmt.Sscanf(phase, steadyPrefix+"%dms", &millis)
 	return millis, err == nil
 }
 
-// comparisonTemplate is the scenario of the standard comparison, as a template for comparisonData.
+// comparisonTemplate is the text template of the scenario that puts every protocol through the same
+// workload and faults.
 //
 //go:embed comparison.yaml.tmpl
 var comparisonTemplate string
 
-// comparisonData holds the values that fill in comparisonTemplate.
+// comparisonData holds the values that are filled into the scenario template for comparing
+// protocols: one protocol configuration, the clients, and their scheduled requests.
 type comparisonData struct {
 	Configuration
-	// FaultTargetPhrase describes Configuration.FaultTarget for the narration.
+	// FaultTargetPhrase names the node that is isolated or crashed, for the scenario's commentary.
 	FaultTargetPhrase i18n.Message
 	// Clients lists all clients.
 	Clients []comparisonClient
 	// Probes lists the keys that are written once during the fault and read at the end.
 	Probes []probe
-	// CrossReads lists the reads of other clients' probes during the fault.
+	// CrossReads lists the reads, during the fault, of keys that other clients have written once.
 	CrossReads []probe
 	// FinalReads lists the reads of all registers long after the last write.
 	FinalReads []probe
@@ -198,7 +209,8 @@ type comparisonData struct {
 	Delays []int
 }
 
-// comparisonScenario returns the scenario of the standard comparison for one configuration.
+// comparisonScenario returns the scenario that puts one protocol configuration through the workload
+// and the faults that are common to all compared protocols.
 func comparisonScenario(lab *scenarios.Lab, c Configuration) (*spec.Scenario, error) {
 	t := template.Must(template.New("comparison").Funcs(template.FuncMap{"english": render.English}).Parse(comparisonTemplate))
 	data := comparisonData{c, c.describeFaultTarget(), comparisonClients(), probes(), crossReads(), finalReads(), steadyDelays}
@@ -220,19 +232,21 @@ func (d comparisonData) ClientNames(prefix string) string {
 	return strings.Join(names, ", ")
 }
 
-// comparisonNodes is the size of the cluster in the standard comparison.
+// comparisonNodes is the number of nodes in the scenario with which a report compares protocols.
 const comparisonNodes = 5
 
-// comparisonClient is a client of the standard comparison.
+// comparisonClient describes one simulated client in the scenario with which a report compares
+// protocols.
 type comparisonClient struct {
 	Name    string
 	Timeout string // Timeout is a duration in the syntax of scenarios.
 	Node    int    // Node is the number, from 1, of the only node that the client contacts.
 }
 
-// comparisonClients returns the clients of the standard comparison. The prefix of a name gives the
-// workload: c for registers, p for probes, t for transfers and l for list transactions. Register
-// clients pause about as long as their timeout, so an unanswered request delays few later ones.
+// comparisonClients returns the clients of the scenario with which a report compares protocols. The
+// prefix of a name gives the workload: c reads and writes registers, p writes keys once to detect
+// lost writes, t makes bank transfers, and l runs list-append transactions. Register clients pause
+// about as long as their timeout, so an unanswered request delays few later ones.
 func comparisonClients() []comparisonClient {
 	var clients []comparisonClient
 	for _, group := range []struct {
@@ -246,14 +260,16 @@ func comparisonClients() []comparisonClient {
 	return clients
 }
 
-// probe schedules a read of a key, and optionally the key's only write. Because nothing overwrites
-// such a key, a final read that finds no value proves that the write was lost.
+// probe schedules a client's read of a key, and optionally the only write that the key ever gets.
+// Because nothing overwrites such a key, a final read that finds no value proves that the write was
+// lost.
 type probe struct {
 	Client, Key             string
 	WriteMillis, ReadMillis int // These are times since the start of the run.
 }
 
-// The schedule of the probe clients. Times and intervals are in milliseconds.
+// These constants give the schedule of the clients that test for lost writes, by writing keys
+// (probes) once during the fault and reading them later. Times and intervals are in milliseconds.
 const (
 	probesPerClient   = 9
 	firstProbeWrite   = 8200
@@ -263,12 +279,13 @@ const (
 	finalReadInterval = 60
 	firstCrossRead    = 12600
 	crossReadInterval = 11
-	// crossReadProbe is the number of the probe that clients read from each other during the fault.
+	// crossReadProbe says which of its keys, counted from 1, other clients read from each such
+	// client during the fault.
 	crossReadProbe = 5
 )
 
-// probes returns the schedule by which each probe client writes a new key every second during the
-// fault, and by which the keys are read one after another at the end.
+// probes returns the schedule of the test for lost writes. One client at each node writes a new key
+// every second during the fault, and the keys are read one after another at the end of the run.
 func probes() []probe {
 	var list []probe
 	for i := range probesPerClient {
@@ -282,9 +299,10 @@ func probes() []probe {
 	return list
 }
 
-// crossReads returns the schedule by which each probe client reads the latest probes of the clients
-// two nodes away. Whichever two nodes are isolated, some such pair spans the partition. If both
-// clients of a pair miss each other's write, the history is not sequentially consistent (Lamport, 1979).
+// crossReads returns a schedule of reads that tests sequential consistency during a partition. One
+// client at each node reads the keys just written by the clients two nodes away. Whichever two
+// nodes are isolated, some such pair spans the partition. If both clients of a pair miss each
+// other's write, the history is not sequentially consistent (Lamport, 1979).
 func crossReads() []probe {
 	var list []probe
 	for n := range comparisonNodes {
@@ -298,8 +316,8 @@ func crossReads() []probe {
 	return list
 }
 
-// finalReads returns the schedule by which every probe client reads every register at the end of
-// the run. These reads exercise eventual consistency.
+// finalReads returns the schedule by which one client at each node reads every register at the end
+// of the run. These reads test eventual consistency.
 func finalReads() []probe {
 	var list []probe
 	for i, key := range []string{"x1", "x2", "x3", "x4", "x5"} {

@@ -84,8 +84,9 @@ func (r *Report) titleSection() section {
 	return section{Level: 1, Title: i18n.New("report.heading.comparison"), Note: note}
 }
 
-// violationSections returns a heading and one section for each counterexample, or nil if there is
-// none. Consecutive models of a row that share a counterexample share a section.
+// violationSections returns the part of the report that lists consistency violations: a heading and
+// one section for each counterexample, or nil if there is none. If one counterexample shows that a
+// configuration violates several consecutive consistency models, they share a section.
 func (r *Report) violationSections() []section {
 	var all []section
 	for i := range r.Rows {
@@ -109,7 +110,8 @@ func (r *Report) violationSections() []section {
 	return append([]section{{Level: 2, Title: i18n.New("report.heading.violations")}}, all...)
 }
 
-// violationTitle returns the heading for a counterexample that shows a row to violate the named models.
+// violationTitle returns the heading for a counterexample. It says that the protocol configuration
+// whose title is in row violates the named consistency models.
 func violationTitle(row i18n.Message, models []string) i18n.Message {
 	var names []i18n.Message
 	for _, model := range models {
@@ -118,7 +120,8 @@ func violationTitle(row i18n.Message, models []string) i18n.Message {
 	return i18n.New("report.violation.title", "Row", row, "Count", len(names), "Models", i18n.And(names...))
 }
 
-// section returns a section without a title that explains the counterexample and links to its pages.
+// section returns the part of the report's page that explains the counterexample and links to its
+// visualizations. The caller sets the title.
 func (c *Counterexample) section() section {
 	s := section{Level: 3, Text: c.Explanation, Note: i18n.New("report.violation.size", "Count", len(c.Operations)), Code: c.Command, Class: "violation"}
 	if c.ReplayPage != "" {

@@ -10,20 +10,24 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// The thresholds above or below which a figure gets an explanation.
+// These are the thresholds at which a measured value is surprising enough for the report to add an
+// explanation.
 const (
-	// negligibleShare is the share of successful operations below which a side counts as down.
+	// negligibleShare is the share of successful operations below which a group of clients counts
+	// as having no service.
 	negligibleShare = 0.1
 	// slowdownFactor is the growth of the median latency from which operations count as slow.
 	slowdownFactor = 5
 	// longFailoverMillis is the failover time from which the failover explains lost availability.
 	longFailoverMillis = 300
-	// longInDoubtMillis is the time in doubt from which participants count as blocked.
+	// longInDoubtMillis is how long prepared participants must wait for a transaction's outcome to
+	// count as blocked.
 	longInDoubtMillis = 1000
 )
 
-// explainFigures adds to row.Explanations the causes of figures that may surprise a reader. Each
-// rule looks only at figures; none depends on the name of a protocol.
+// explainFigures adds paragraphs to one configuration's results (row) that explain measured values
+// which may surprise a reader. Each rule looks only at the measurements; none depends on the name
+// of a protocol.
 func (r *Report) explainFigures(row *RowReport) {
 	if kind := row.findUnsupportedKind(); kind != "" {
 		row.addExplanation(i18n.New("report.why.unsupported", "Operations", kindName(kind)))
@@ -49,7 +53,8 @@ func (r *Report) explainFigures(row *RowReport) {
 	}
 }
 
-// addExplanation appends a paragraph to r.Explanations.
+// addExplanation adds a paragraph that explains a surprising measurement to this configuration's
+// results.
 func (r *RowReport) addExplanation(paragraph i18n.Message) {
 	r.Explanations = append(r.Explanations, paragraph)
 }
@@ -67,8 +72,9 @@ func (r *RowReport) findUnsupportedKind() history.Kind {
 	return ""
 }
 
-// explainPartition adds explanations of the availability and latency on the two sides of the
-// partition in phase p. It says nothing about a side without requests.
+// explainPartition adds paragraphs to this configuration's results that explain the availability
+// and latency measured on the two sides of the partition in experiment p. It says nothing about a
+// side without requests.
 func (r *RowReport) explainPartition(p *PhaseReport) {
 	minority, majority := p.findSide(sideMinority), p.findSide(sideMajority)
 	majorityWrites, hasWrites := majority.successRatio(history.Write)
@@ -95,8 +101,8 @@ func (r *RowReport) explainPartition(p *PhaseReport) {
 	}
 }
 
-// explainCrashesAndDelays adds explanations of a row's figures in the two crash phases and the slow
-// phase of the standard comparison.
+// explainCrashesAndDelays adds paragraphs to one configuration's results (row) that explain
+// surprising measurements in the built-in experiments with a crashed node and with a slow network.
 func (r *Report) explainCrashesAndDelays(row *RowReport) {
 	inDoubt := row.inDoubtAfterCrash()
 	if inDoubt.Longest.medianOrZero() >= longInDoubtMillis {

@@ -7,7 +7,8 @@ import (
 	"quorumlab/checker/measure"
 )
 
-// Figure summarizes one quantity that was measured in each of several runs.
+// Figure summarizes one quantity, such as the failover time, that was measured once in each of
+// several runs. It holds the median and the quartiles.
 type Figure struct {
 	// Spread holds the median and the quartiles over the runs that have a value.
 	measure.Spread
@@ -17,8 +18,9 @@ type Figure struct {
 	Missing int `json:"missing,omitempty"`
 }
 
-// newFigure summarizes the values that valueOf returns for the runs, ignoring nil values. It
-// returns nil if all are nil. If fewer than expected runs have a value, the rest count as missing.
+// newFigure computes the median and quartiles of the values that valueOf returns for the runs,
+// ignoring nil values. It returns nil if all are nil. The argument expected is the number of runs
+// that should have a value; any shortfall is recorded as missing.
 func newFigure[Run any](runs []Run, unit string, expected int, valueOf func(*Run) *float64) *Figure {
 	var values []float64
 	for i := range runs {
@@ -33,7 +35,7 @@ func newFigure[Run any](runs []Run, unit string, expected int, valueOf func(*Run
 	return &Figure{Spread: spread, Unit: unit, Missing: max(0, expected-spread.N)}
 }
 
-// medianOrZero returns the median of the figure, or 0 if f is nil.
+// medianOrZero returns the median of the measured values, or 0 if f is nil.
 func (f *Figure) medianOrZero() float64 { return cmp.Or(f, &Figure{}).Median }
 
 // Availability is the share of operations that succeeded in several runs.
@@ -44,7 +46,8 @@ type Availability struct {
 	Percent *Figure `json:"percent"`
 }
 
-// newAvailability adds up the shares that shareOf returns for the samples.
+// newAvailability computes the availability over several runs (samples). The function shareOf
+// returns one run's counts of successful and of all operations.
 func newAvailability(samples []sample, shareOf func(*sample) measure.Share) (a Availability) {
 	for i := range samples {
 		a.Add(shareOf(&samples[i]))

@@ -27,8 +27,9 @@ import (
 type CreateFunc func(name string, write func(io.Writer) error) error
 
 // Write writes all files of the report r, which Summarize must have made from m. Besides the pages
-// and plots, each simulated row gets a folder with its scenario, a history and the files of its
-// counterexamples. Write repeats runs to produce those, and records their paths in r.
+// and plots, each simulated protocol configuration gets a folder with its scenario, a history and
+// the files of its counterexamples. Write repeats runs to produce those, and records their paths in
+// r.
 func (m *Measurements) Write(ctx context.Context, lab *scenarios.Lab, r *Report, create CreateFunc) error {
 	for i := range r.Rows {
 		if m.rows[i].Scenario == nil {
@@ -69,7 +70,8 @@ func textWriter(text string) func(io.Writer) error {
 	}
 }
 
-// rowWriter writes the folder of one simulated row of a report.
+// rowWriter writes the subfolder of a report that holds the evidence for one protocol
+// configuration: its scenario, a client history, and the traces and pages of its counterexamples.
 type rowWriter struct {
 	lab    *scenarios.Lab
 	row    *Row
@@ -82,8 +84,9 @@ type rowWriter struct {
 	replayPages map[string]string
 }
 
-// writeFolder writes the row's scenario, the files of its counterexamples and one history. The
-// history is from the run of the first counterexample, or else from the first phase with firstSeed.
+// writeFolder writes one protocol configuration's scenario, the files of its counterexamples and
+// one client history. The history is from the run of the first counterexample, or else from the
+// first experiment with firstSeed.
 func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSeed uint64) error {
 	report.ScenarioFile = path.Join(w.row.ID, "scenario.yaml")
 	if err := w.create(report.ScenarioFile, textWriter(w.row.Scenario.Text)); err != nil {
@@ -108,11 +111,13 @@ func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSee
 	return result.WriteHistory(w.create, path.Join(w.row.ID, "history.jsonl"), path.Join(w.row.ID, "transactions.jsonl"))
 }
 
-// The numbers of steps that a replay page includes before and after the step of its counterexample.
+// These are the numbers of simulator steps that the web page for a counterexample shows before and
+// after the violating step.
 const replayStepsBefore, replayStepsAfter = 40, 5
 
-// writeCounterexample writes the trace and the pages of a counterexample to the named model, unless
-// they exist already. It sets the step, the paths and the command in c.
+// writeCounterexample writes the trace and the web pages for a violation of the named consistency
+// model, unless they exist already. It records in c the violating step, the files' paths and a
+// command that opens the trace.
 func (w *rowWriter) writeCounterexample(ctx context.Context, model string, c *Counterexample) error {
 	prefix := path.Join(w.row.ID, fmt.Sprintf("%s-seed%d", c.Phase, c.Seed))
 	c.Trace = prefix + ".trace.jsonl"
@@ -144,8 +149,9 @@ func (w *rowWriter) writeCounterexample(ctx context.Context, model string, c *Co
 	return err
 }
 
-// repeatRun returns the run of a counterexample as a tree for the stepper. The first call for a
-// run executes it again and writes its trace to c.Trace.
+// repeatRun returns the run in which a counterexample occurred, in the form that the step-by-step
+// viewer needs. The first call for a run simulates it again and writes its trace to the path
+// c.Trace.
 func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.Tree, error) {
 	if tree := w.runs[c.Trace]; tree != nil {
 		return tree, nil

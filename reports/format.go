@@ -18,10 +18,12 @@ var noValue = i18n.Plain("–")
 // modelName returns the translatable name of a consistency model or an isolation level.
 func modelName(model string) i18n.Message { return i18n.Lookup("report.model."+model, model) }
 
-// phaseName returns the name of a phase. Only the names of the standard phases have translations.
+// phaseName returns the display name of one of a report's experiments (phases), such as
+// "partition". Only the built-in experiments have translations.
 func phaseName(phase string) i18n.Message { return i18n.Lookup("report.phase."+phase, phase) }
 
-// sideName returns the name of a side. A side that a scenario defines has no translation.
+// sideName returns the display name of a group of clients, such as those on the majority side of a
+// partition. A group that a scenario defines has no translation.
 func sideName(side string) i18n.Message { return i18n.Lookup("report.side."+side, side) }
 
 // kindName returns the plural name of a kind of operation, such as "reads".
@@ -84,8 +86,8 @@ func describeFraction(part, total int) i18n.Message {
 	return i18n.New("report.fraction", "Part", part, "Total", total)
 }
 
-// formatQuartiles returns the quartiles in the form " [1–2]". It returns "" if f is nil or the
-// quartiles are equal.
+// formatQuartiles returns the lower and upper quartiles of the measured values in the form "
+// [1–2]". It returns "" if f is nil or the quartiles are equal.
 func (f *Figure) formatQuartiles() string {
 	if f == nil || f.Low == f.High {
 		return ""
@@ -93,7 +95,8 @@ func (f *Figure) formatQuartiles() string {
 	return fmt.Sprintf(" [%s–%s]", formatNumber(f.Low), formatNumber(f.High))
 }
 
-// describe returns the median and the quartiles without a unit, or a dash if f is nil.
+// describe formats the median and the quartiles of the measured values without a unit, or returns a
+// dash if f is nil.
 func (f *Figure) describe() i18n.Message {
 	if f == nil {
 		return noValue
@@ -105,8 +108,9 @@ func (f *Figure) describe() i18n.Message {
 	return i18n.Plain(text)
 }
 
-// describeWait describes the time until an event that was awaited in the given number of runs. If
-// f is nil although there were such runs, it says that the event never happened.
+// describeWait formats the measured time until an event, such as a failover, that was expected in
+// the given number of runs. If f is nil although there were such runs, it says that the event never
+// happened.
 func (f *Figure) describeWait(runs int) i18n.Message {
 	if f == nil && runs > 0 {
 		return i18n.New("report.figure.always-missing", "Count", runs)
@@ -131,7 +135,8 @@ func (a Availability) describe() i18n.Message {
 	return i18n.New("report.availability", "Percent", a.describePercent(), "Quartiles", a.Percent.formatQuartiles(), "Total", a.Total)
 }
 
-// describe returns the three percentiles, the quartiles of the runs' medians and the number of operations.
+// describe formats the 50th, 99th and 99.9th percentiles of the latency, the quartiles of the
+// single runs' medians, and the number of operations.
 func (l Latency) describe() i18n.Message {
 	if l.N == 0 {
 		return noValue
@@ -147,7 +152,8 @@ func (l Latency) describeBriefly() i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s / %s\nn=%d", formatOptional(l.P50), formatOptional(l.P99), l.N))
 }
 
-// describe returns the status of the verdict with the numbers of runs that support it.
+// describe says whether the consistency model held, was violated or could not be decided, and in
+// how many runs.
 func (v *VerdictReport) describe() i18n.Message {
 	switch {
 	case v.Runs == 0:
@@ -160,7 +166,8 @@ func (v *VerdictReport) describe() i18n.Message {
 	return i18n.New("report.verdict.holds-exercised", "Count", v.Runs, "Exercised", v.Exercised)
 }
 
-// describeBriefly is like describe, but omits the reason for a vacuous verdict and the number of checks.
+// describeBriefly says whether the consistency model held, and in how many runs. It leaves out how
+// many operations were checked and, if no run tested the model, why not.
 func (v *VerdictReport) describeBriefly() i18n.Message {
 	switch {
 	case v.Runs == 0:
@@ -171,8 +178,8 @@ func (v *VerdictReport) describeBriefly() i18n.Message {
 	return v.describe()
 }
 
-// describeViolatingRuns returns a list such as "2 of 3 partition runs". The result is empty if only
-// one run exercised the model.
+// describeViolatingRuns says how many runs of each experiment violated the consistency model, as in
+// "2 of 3 partition runs". The result is empty if only one run tested the model.
 func (v *VerdictReport) describeViolatingRuns() i18n.Message {
 	if v.Runs == 1 {
 		return i18n.Message{}

@@ -35,9 +35,9 @@ type junitMessage struct {
 	Details string `xml:",chardata"`
 }
 
-// writeJUnit writes the verdicts as JUnit XML, always in English. Each row is a suite with one case
-// per model and per violated invariant; unknown verdicts count as skipped. A last suite fails if
-// r.Bugs is not empty.
+// writeJUnit writes the verdicts as JUnit XML, always in English. Each protocol configuration is a
+// suite, with one case per consistency model and per violated invariant; unknown verdicts count as
+// skipped. A last suite fails if the report has results that only a bug can cause.
 func (r *Report) writeJUnit(w io.Writer) error {
 	root := junitSuite{XMLName: xml.Name{Local: "testsuites"}, Name: "quorumlab report"}
 	for _, row := range r.Rows {

@@ -21,8 +21,8 @@ type Model struct {
 	StickyAvailable bool `json:"sticky_available"`
 }
 
-// The limits on the steps of the search for an order of the operations. A search that reaches its
-// limit gives the verdict unknown.
+// These limit the number of steps in the search for a linearizable or a sequentially consistent
+// order of a history's operations. A search that reaches its limit gives the verdict unknown.
 const (
 	maxLinearizableSteps = 2_000_000
 	maxSequentialSteps   = 30_000
@@ -52,8 +52,8 @@ func isIsolationLevel(model string) bool {
 	return slices.ContainsFunc(history.Levels(), func(level history.Level) bool { return level.Name == model })
 }
 
-// checkModels has package checker check a history against each model, within the report's search
-// limits. It returns the results in the order of the models.
+// checkModels checks a history against each consistency model or isolation level, with a limit on
+// the length of each search. It returns the results in the order of the models.
 func checkModels(ctx context.Context, h checker.MixedHistory, models []Model) []checker.ModelResult {
 	h.Search.MaxSteps, h.MaxSequentialSteps = maxLinearizableSteps, maxSequentialSteps
 	var names []string

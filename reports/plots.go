@@ -11,7 +11,7 @@ import (
 	"quorumlab/reports/internal/charts"
 )
 
-// plot is one drawn plot of a report.
+// plot is one finished figure of a report: its SVG image, file name, title and caption.
 type plot struct {
 	Title, Caption i18n.Message
 	// File is the name of the SVG file in the report's folder.
@@ -19,7 +19,8 @@ type plot struct {
 	SVG  []byte
 }
 
-// The layout of plots. Sizes are in points.
+// These constants give the layout of a report's plots, each of which is one chart (panel) or a grid
+// of them. Sizes are in points.
 const (
 	gridPanelWidth, gridPanelHeight     = 270, 165 // These apply if a plot has several panels.
 	singlePanelWidth, singlePanelHeight = 640, 330
@@ -27,7 +28,8 @@ const (
 	categoryHeight                      = 16 // This is the height of each line in a panel with categories.
 )
 
-// drawPlots draws all plots of the report r in its language. It omits plots without panels.
+// drawPlots draws all plots of the report r in its language. It omits the plots for which there is
+// no data.
 func (m *Measurements) drawPlots(r *Report) (plots []plot) {
 	add := func(file string, title, caption i18n.Message, panels []charts.Panel) {
 		if len(panels) > 0 {
@@ -53,7 +55,8 @@ func (m *Measurements) drawPlots(r *Report) (plots []plot) {
 // axisLabel returns the label of an axis in the report's language. The name is the last part of a message ID.
 func (r *Report) axisLabel(name string) string { return r.translate(i18n.New("report.axis." + name)) }
 
-// drawPanels chooses the size of the panels of one plot, and returns the plot as SVG.
+// drawPanels draws one or more charts (panels) as a single SVG image. It chooses their size by how
+// many there are.
 func (r *Report) drawPanels(panels []charts.Panel) []byte {
 	width, height := float64(singlePanelWidth), float64(singlePanelHeight)
 	if len(panels) > 1 {
@@ -67,8 +70,8 @@ func (r *Report) drawPanels(panels []charts.Panel) []byte {
 	return charts.Draw(panels, gridColumns, width, height)
 }
 
-// plottedPhase returns the name of the phase that the plots show: the partition phase if the first
-// row has one, or else that row's first phase.
+// plottedPhase returns the name of the experiment (phase) that the report's plots show: the
+// partition, if the first configuration has that experiment, or else its first one.
 func (m *Measurements) plottedPhase() string {
 	if slices.Contains(m.rows[0].Phases, phasePartition) {
 		return phasePartition
@@ -76,14 +79,16 @@ func (m *Measurements) plottedPhase() string {
 	return m.rows[0].Phases[0]
 }
 
-// plottedSamples returns the samples of the row with the given index in the plotted phase, or in
-// the row's first phase if it lacks the plotted one.
+// plottedSamples returns the measurements that the plots show for the configuration with the index
+// row, one for each seed. They come from the experiment chosen for the plots or, if the
+// configuration lacks it, from its first one.
 func (m *Measurements) plottedSamples(row int) []sample {
 	return m.rows[row].samples[max(0, slices.Index(m.rows[row].Phases, m.plottedPhase()))]
 }
 
-// timePanels returns a copy of the panel for each row, with time on the horizontal axis and the
-// faults of the first run shaded. It omits the rows for which seriesOf returns nil.
+// timePanels returns one chart for each compared configuration, with time on the horizontal axis
+// and the faults of the first run shaded. Each is a copy of panel with the data that seriesOf
+// returns. Configurations for which seriesOf returns nil are omitted.
 func (m *Measurements) timePanels(r *Report, panel charts.Panel, seriesOf func([]sample) []charts.Series) (panels []charts.Panel) {
 	for i, row := range m.rows {
 		samples := m.plottedSamples(i)
@@ -98,15 +103,18 @@ func (m *Measurements) timePanels(r *Report, panel charts.Panel, seriesOf func([
 	return panels
 }
 
-// sideStyles gives the charts.Series.Style of each standard side: solid where service is expected
-// to continue, and dashed elsewhere.
+// sideStyles gives the line style in plots for each predefined group of clients, such as the
+// majority side of a partition. It is solid where service is expected to continue, and dashed
+// elsewhere.
 var sideStyles = map[string]int{sideMajority: 0, sideOtherNodes: 0, sideAll: 0, sideMinority: 1, sideFaultyNode: 1}
 
-// customSideStyle is the charts.Series.Style of the sides that a scenario defines.
+// customSideStyle is the line style in plots for the groups of clients that a scenario defines
+// itself.
 const customSideStyle = 2
 
-// availabilitySeries returns one line for each side, with the percentage of successful operations
-// in each second over all samples.
+// availabilitySeries returns a plot line for each group of clients, such as the majority side of a
+// partition. It shows the percentage of successful operations in each second, over all the given
+// runs (samples).
 func availabilitySeries(samples []sample) []charts.Series {
 	sums, all := map[string][]measure.Share{}, []charts.Series{}
 	for i := range samples {
@@ -134,8 +142,9 @@ func availabilitySeries(samples []sample) []charts.Series {
 	return all
 }
 
-// latencySeries returns one scatter series for each outcome, with a point for the latency of each
-// completed operation of the first sample.
+// latencySeries returns the points for a plot of each completed operation's latency over time, in
+// the first of the given runs (samples). Successful, failed and indeterminate operations each form
+// a series.
 func latencySeries(samples []sample) (all []charts.Series) {
 	for style, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
 		series := charts.Series{Style: style, IsScatter: true}
@@ -149,8 +158,8 @@ func latencySeries(samples []sample) (all []charts.Series) {
 	return all
 }
 
-// divergenceSeries returns the divergence of the replicas over time in the first sample, or nil if
-// keys are not replicated.
+// divergenceSeries returns a plot line of how many conflicting values the replicas of a key held
+// over time, in the first of the given runs (samples). It returns nil if keys are not replicated.
 func divergenceSeries(samples []sample) []charts.Series {
 	if samples[0].maxDivergence == nil {
 		return nil
@@ -163,8 +172,9 @@ func divergenceSeries(samples []sample) []charts.Series {
 	return []charts.Series{{IsStepped: true, Points: points}}
 }
 
-// tradeoffPanels returns a panel of write latency against the strongest model that holds, or nil if
-// no row has writes. Each row gets a line of its own, so that labels cannot overlap.
+// tradeoffPanels returns a chart of each configuration's write latency against the strongest
+// consistency model that it satisfied, or nil if none has writes. Each configuration gets a line of
+// its own, so that labels cannot overlap.
 func (r *Report) tradeoffPanels() []charts.Panel {
 	writeLatency := func(row RowReport) *float64 { return row.BaselineLatency[history.Write].P50 }
 	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(row RowReport) bool { return writeLatency(row) == nil })
@@ -188,8 +198,8 @@ func (r *Report) tradeoffPanels() []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// stalenessPanels returns a panel with the cumulative distribution of the age of reads, for each
-// row that has stale reads.
+// stalenessPanels returns a chart with the cumulative distribution of how outdated the values that
+// reads returned were. It has a line for each configuration with stale reads.
 func (m *Measurements) stalenessPanels(r *Report) []charts.Panel {
 	panel := charts.Panel{XLabel: r.axisLabel("age"), YLabel: r.axisLabel("share-of-reads"), LogX: true, MaxY: 1.02, HasLegend: true}
 	for i := range m.rows {
@@ -219,8 +229,8 @@ func (m *Measurements) stalenessPanels(r *Report) []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// visibilityPanels returns a panel with each row's t-visibility in the named phase: the probability
-// that a read sees a write, by the time since the write was acknowledged.
+// visibilityPanels returns a chart of each configuration's t-visibility in the named experiment
+// (phase): the probability that a read sees a write, by the time since the write was acknowledged.
 func (r *Report) visibilityPanels(phase string) []charts.Panel {
 	panel := charts.Panel{XLabel: r.axisLabel("since-acknowledgement"), YLabel: r.axisLabel("share-fresh"), LogX: true, MaxY: 1.02, HasLegend: true}
 	for i := range r.Rows {
@@ -234,8 +244,8 @@ func (r *Report) visibilityPanels(phase string) []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// costPanels returns a panel with the messages per read and per write of each row, or nil if no
-// costs were counted.
+// costPanels returns a chart of the messages per read and per write of each compared configuration,
+// or nil if no messages were counted.
 func (r *Report) costPanels() []charts.Panel {
 	panel := charts.Panel{XLabel: r.axisLabel("messages")}
 	for _, row := range slices.Backward(r.Rows) {

@@ -13,6 +13,7 @@ import (
 	"quorumlab/sim/render"
 )
 
+// These are the embedded HTML template and style sheet of a report's page.
 var (
 	//go:embed report.html.tmpl
 	reportTemplate string

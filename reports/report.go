@@ -15,7 +15,9 @@ import (
 // schemaVersion is the version of the format of report.json.
 const schemaVersion = 1
 
-// Report holds the aggregated results of all runs. Its JSON form is report.json.
+// Report is a finished comparison of protocol configurations or recorded histories, with their
+// consistency, availability, latency and cost aggregated over all runs. Its JSON form is
+// report.json.
 type Report struct {
 	// Lang is the code of the language of the pages and plots. "" means English.
 	Lang string `json:"-"`
@@ -25,7 +27,7 @@ type Report struct {
 	Command string `json:"command"`
 	// CodeVersion is the version of the program that made the report.
 	CodeVersion string `json:"code_version"`
-	// Seeds is the range of seeds with which each phase was run.
+	// Seeds is the range of seeds with which each experiment was run.
 	Seeds SeedRange `json:"seeds"`
 	// Recorded is true if the report covers recorded histories instead of simulated runs.
 	Recorded bool `json:"recorded"`
@@ -55,7 +57,8 @@ type SeedRange struct {
 	N int `json:"n"`
 }
 
-// RowReport holds the results of one configuration, or of one recorded history.
+// RowReport holds the results of one protocol configuration, or of one recorded history. It is one
+// row of the report's tables.
 type RowReport struct {
 	// Configuration identifies the protocol and its parameters.
 	Configuration
@@ -69,11 +72,12 @@ type RowReport struct {
 	Tradeoff i18n.Message `json:"tradeoff"`
 	// Explanations gives the causes of measurements that may surprise a reader.
 	Explanations []i18n.Message `json:"explanations"`
-	// Phases holds the results of each phase, except the phases that only vary the network delay.
+	// Phases holds the results of each experiment, except those that only vary the network delay.
 	Phases []PhaseReport `json:"phases"`
-	// Verdicts holds the verdict over all phases on each of Report.Models, in the same order.
+	// Verdicts holds the verdict over all experiments on each of Report.Models, in the same order.
 	Verdicts []VerdictReport `json:"verdicts"`
-	// BaselineLatency is the latency of each kind of operation in the first phase, before any fault.
+	// BaselineLatency is the latency of each kind of operation in the first experiment, before any
+	// fault.
 	BaselineLatency map[history.Kind]Latency `json:"baseline_latency"`
 	// DelaySensitivity says for each kind of operation how latency grows with the network delay.
 	DelaySensitivity []SensitivityReport `json:"delay_sensitivity"`
@@ -99,7 +103,8 @@ type PACELC struct {
 	Reason i18n.Message `json:"reason"`
 }
 
-// PhaseReport holds the results of one phase, which is one run of a scenario repeated with each seed.
+// PhaseReport holds one protocol configuration's results in one experiment (phase), such as a
+// partition or a crash. The experiment is one run of a scenario, repeated with each seed.
 type PhaseReport struct {
 	// Name is the name of the run in the scenario.
 	Name string `json:"name"`
@@ -113,7 +118,8 @@ type PhaseReport struct {
 	RunsWithFault int `json:"runs_with_fault"`
 	// RunsWithOutage counts the runs with a partition or a crash, which may require a failover.
 	RunsWithOutage int `json:"runs_with_outage"`
-	// Sides holds the availability and latency on each side of the fault.
+	// Sides holds the availability and latency for each group of clients, such as those on the
+	// majority side of a partition.
 	Sides []SideReport `json:"sides"`
 	// CAPAvailability is the share of requests to nodes that did not crash which eventually succeeded.
 	CAPAvailability Availability `json:"cap_availability"`
@@ -141,7 +147,8 @@ type PhaseReport struct {
 	Verdicts []verdict.Status `json:"verdicts"`
 }
 
-// SideReport holds the availability that the clients on one side of a fault saw during the fault.
+// SideReport holds the availability that one group of clients (a side) saw during a fault. A group
+// is, for example, the clients on the minority side of a partition, or those of a crashed node.
 type SideReport struct {
 	// Side is the name of the side, such as "majority".
 	Side string `json:"side"`
@@ -151,7 +158,8 @@ type SideReport struct {
 	Kinds []KindReport `json:"kinds"`
 }
 
-// KindReport holds the availability and latency of one kind of operation on one side of a fault.
+// KindReport holds the availability and latency of one kind of operation, such as reads, for one
+// group of clients during a fault.
 type KindReport struct {
 	// Kind is the kind of operation.
 	Kind history.Kind `json:"kind"`
@@ -163,8 +171,8 @@ type KindReport struct {
 	Supported bool `json:"supported"`
 }
 
-// StalenessReport describes the stale reads of a phase. A read is stale if it misses a write that
-// was acknowledged before the read began.
+// StalenessReport describes the stale reads in one experiment. A read is stale if it misses a write
+// that was acknowledged before the read began.
 type StalenessReport struct {
 	// Reads is the number of reads that were examined.
 	Reads int `json:"reads"`
@@ -189,8 +197,9 @@ type StalenessReport struct {
 	Visibility []VisibilityBucket `json:"t_visibility"`
 }
 
-// VisibilityBucket counts the reads that began within one range of times after the latest write of
-// their key was acknowledged.
+// VisibilityBucket is one bucket of a histogram of how soon writes become visible. It counts the
+// reads that began within one range of times after the latest write of their key was acknowledged,
+// and how many of them saw it.
 type VisibilityBucket struct {
 	// FromMillis is the inclusive start of the range.
 	FromMillis float64 `json:"from_ms"`
@@ -229,15 +238,18 @@ type LostWritesReport struct {
 // InDoubtReport measures the blocking in an atomic commit protocol. A participant is in doubt from
 // its YES vote until it learns the outcome, and keeps its locks meanwhile.
 type InDoubtReport struct {
-	// Branches is the number of transaction branches that were in doubt in a run.
+	// Branches is the number of pairs of a transaction and a participant that were in doubt in a
+	// run.
 	Branches *Figure `json:"branches"`
-	// Longest is the longest time for which a branch was in doubt in a run.
+	// Longest is the longest time for which a participant was in doubt about a transaction in a
+	// run.
 	Longest *Figure `json:"longest"`
 	// LockSeconds is the sum over all locks of the time for which they were held in doubt.
 	LockSeconds *Figure `json:"lock_seconds"`
 	// BlockedRequests is the number of other requests that needed such a lock.
 	BlockedRequests *Figure `json:"blocked_requests"`
-	// Unresolved counts the branches of all runs that were still in doubt at the end.
+	// Unresolved counts the pairs of a transaction and a participant that were still in doubt at
+	// the end of their run.
 	Unresolved int `json:"unresolved"`
 }
 
@@ -264,7 +276,8 @@ type VerdictReport struct {
 	UnknownReason i18n.Message `json:"unknown_reason,omitzero"`
 }
 
-// PhaseCount says how many runs of one phase violated a model.
+// PhaseCount says how many runs of one experiment (phase), such as the partition, violated a
+// consistency model.
 type PhaseCount struct {
 	// Phase is the name of the phase. All phases that only vary the network delay count as "no-fault".
 	Phase string `json:"phase"`
@@ -274,8 +287,9 @@ type PhaseCount struct {
 	Runs int `json:"runs"`
 }
 
-// Counterexample is a small set of operations that violates a model. Its paths are relative to the
-// report's folder. Measurements.Write sets Step and the fields after it, for simulated runs only.
+// Counterexample is a small set of client operations that violates a consistency model, with the
+// files that show it. Their paths are relative to the report's folder. Step and the fields after it
+// are set when the report is written, and only for simulated runs.
 type Counterexample struct {
 	// Phase is the name of the phase in which the violation occurred.
 	Phase string `json:"phase"`
@@ -319,7 +333,8 @@ type LatencyAtDelay struct {
 	Latency Latency `json:"latency"`
 }
 
-// CostReport holds the average cost of one successful operation of a kind.
+// CostReport holds the average number of messages, bytes and fsyncs that one successful read, or
+// one successful write, costs.
 type CostReport struct {
 	// Kind is cost.Read or cost.Write. Transfers count as writes.
 	Kind string `json:"kind"`
@@ -335,17 +350,19 @@ type CostReport struct {
 	MessageDelays *Figure `json:"message_delays"`
 }
 
-// HasEvidence reports whether the clients made any request that could show what the row gives up.
+// HasEvidence reports whether the clients of this configuration made any request from which its
+// consistency or availability can be judged.
 func (r *RowReport) HasEvidence() bool {
 	return slices.ContainsFunc(r.Verdicts, func(v VerdictReport) bool { return v.Runs > 0 }) ||
 		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
 }
 
-// linearizability returns the row's verdict on linearizability.
+// linearizability returns this configuration's verdict on linearizability, over all its runs.
 func (r *RowReport) linearizability() *VerdictReport { return &r.Verdicts[0] }
 
-// strongestModel returns the index and the name of the first model in Verdicts that holds. If no
-// model holds, it returns len(Verdicts) and the phrase "none".
+// strongestModel returns the strongest consistency model that this configuration satisfied, as its
+// index in r.Verdicts and its name. If it satisfied none, the results are len(r.Verdicts) and the
+// phrase "none".
 func (r *RowReport) strongestModel() (int, i18n.Message) {
 	for i, v := range r.Verdicts {
 		if v.Status == verdict.Holds {
@@ -355,23 +372,26 @@ func (r *RowReport) strongestModel() (int, i18n.Message) {
 	return len(r.Verdicts), i18n.New("report.none")
 }
 
-// findPhase returns the phase with the given name, or nil if the row has no such phase.
+// findPhase returns this configuration's results in the named experiment, such as "partition", or
+// nil if it has no such experiment.
 func (r *RowReport) findPhase(name string) *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.Name == name })
 }
 
-// partitionPhase returns the first phase in which a partition took effect and clients on its
-// minority side made requests. It returns nil if there is no such phase.
+// partitionPhase returns this configuration's results in the first experiment in which a partition
+// took effect and clients on its minority side made requests. It returns nil if there is no such
+// experiment.
 func (r *RowReport) partitionPhase() *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.findSide(sideMinority) != nil && p.RunsWithFault > 0 })
 }
 
-// mainPhase returns the phase that represents the row in summaries: the phase with a partition if
-// there is one, or else the first phase.
+// mainPhase returns the results of the experiment that represents this configuration in summaries:
+// the one with a partition if there is one, or else the first.
 func (r *RowReport) mainPhase() *PhaseReport { return cmp.Or(r.partitionPhase(), &r.Phases[0]) }
 
-// inDoubtAfterCrash returns the blocking measured in the phase in which a coordinator crashes. All
-// figures are nil if the row has no such phase or does not use an atomic commit protocol.
+// inDoubtAfterCrash returns how long prepared participants were blocked in the experiment in which
+// the coordinator crashes. All values are nil if the configuration has no such experiment, or does
+// not use an atomic commit protocol.
 func (r *RowReport) inDoubtAfterCrash() InDoubtReport {
 	if p := r.findPhase(phaseCrash); p != nil && p.InDoubt != nil {
 		return *p.InDoubt
@@ -379,7 +399,8 @@ func (r *RowReport) inDoubtAfterCrash() InDoubtReport {
 	return InDoubtReport{}
 }
 
-// findSide returns the side with the given name. It returns nil if p is nil or has no such side.
+// findSide returns the results for the named group of clients, such as "majority", in this
+// experiment. It returns nil if p is nil or has no such group.
 func (p *PhaseReport) findSide(name string) *SideReport {
 	if p == nil {
 		return nil
@@ -387,8 +408,8 @@ func (p *PhaseReport) findSide(name string) *SideReport {
 	return find(p.Sides, func(s *SideReport) bool { return s.Side == name })
 }
 
-// findKind returns the results for a kind of operation. It returns nil if s is nil or no client on
-// the side requested that kind.
+// findKind returns this group of clients' results for one kind of operation, such as reads. It
+// returns nil if s is nil or no client in the group requested that kind.
 func (s *SideReport) findKind(kind history.Kind) *KindReport {
 	if s == nil {
 		return nil
@@ -396,8 +417,8 @@ func (s *SideReport) findKind(kind history.Kind) *KindReport {
 	return find(s.Kinds, func(k *KindReport) bool { return k.Kind == kind })
 }
 
-// successRatio returns the share of a kind of operation that succeeded in time on the side. The
-// result ok is false if the kind was not requested or is not supported.
+// successRatio returns the share of this group of clients' operations of one kind that succeeded
+// within the deadline. The result ok is false if the kind was not requested or is not supported.
 func (s *SideReport) successRatio(kind history.Kind) (ratio float64, ok bool) {
 	k := s.findKind(kind)
 	if k == nil || !k.Supported {

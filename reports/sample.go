@@ -18,8 +18,9 @@ import (
 	"quorumlab/sim"
 )
 
-// The names of the sides of a fault, by which clients are grouped. A scenario may give its clients
-// other sides, which apply unless there is a partition.
+// These are the names of the groups (sides) into which clients are divided by how a fault affects
+// their node. A scenario may put its clients into other groups, which apply unless there is a
+// partition.
 const (
 	sideMajority   = "majority"    // The client's node is in a group of more than half of the nodes.
 	sideMinority   = "minority"    // The client's node is in any other group of a partition.
@@ -28,8 +29,9 @@ const (
 	sideAll        = "all"         // There is no fault, or it affects no particular node.
 )
 
-// sample holds the measurements of one run: one phase of one row, with one seed. Times are in
-// nanoseconds unless a name says otherwise. A nil number was not measured or did not occur.
+// sample holds the measurements of a single run: one protocol configuration in one experiment, with
+// one seed. Times are in nanoseconds unless a name says otherwise. A nil number was not measured or
+// did not occur.
 type sample struct {
 	seed  uint64
 	steps uint64
@@ -45,7 +47,8 @@ type sample struct {
 	// workloadEnd is the intended start of the last operation, and end is the end of the run.
 	workloadEnd, end int64
 
-	// shares holds the availability by side and kind of operation, and timeline by side and second.
+	// shares holds the availability by group of clients and kind of operation, and timeline by
+	// group and second.
 	shares          []measure.SideShare
 	timeline        []measure.SideTimeline
 	capAvailability measure.Share
@@ -78,22 +81,26 @@ type sample struct {
 	divergence []measure.DivergenceLevel
 }
 
-// latencyKey groups operations by kind, by side, and by the period of their intended start.
+// latencyKey is the map key by which a run's latencies are grouped: whether the operation was due
+// before or during the fault, its client's group (such as the minority side of a partition), and
+// its kind.
 type latencyKey struct {
 	period period
 	side   string
 	kind   history.Kind
 }
 
-// period is a part of a run, relative to its faults.
+// period says whether an operation was due before a run's first fault or during its faults.
 type period int
 
+// These are the parts of a run for which latencies are kept apart.
 const (
 	beforeFault period = iota // In a run without faults, this is the whole run.
 	duringFault
 )
 
-// measureRun returns the measurements of a simulated run, and its results for the given models.
+// measureRun returns the measurements of a simulated run, such as availability and latency, and the
+// results of checking its history against the given consistency models.
 func measureRun(ctx context.Context, result *runner.Result, seed uint64, models []Model) sample {
 	s := sample{
 		seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Duration),
@@ -130,7 +137,8 @@ func measureRun(ctx context.Context, result *runner.Result, seed uint64, models 
 }
 
 // scheduledOperations returns all operations of a run's workload, including those that never
-// started, ordered by intended start. Each has its side set, and deletes count as writes.
+// started, ordered by when they were due. Each is tagged with its client's group, such as the
+// minority side of a partition. Deletes count as writes.
 func scheduledOperations(result *runner.Result) []measure.Operation {
 	ops := make([]measure.Operation, 0, len(result.Run.Script))
 	for op := range result.ScheduledOperations() {
@@ -147,9 +155,9 @@ func scheduledOperations(result *runner.Result) []measure.Operation {
 // splitsCluster reports whether a fault is a partition that left the nodes in separate groups.
 func splitsCluster(f record.FaultSpan) bool { return f.Kind == record.Partition && len(f.Groups) > 1 }
 
-// availabilityWindows returns the periods in which availability is measured. Partitions get their
-// own windows, which come first: a response after a partition has healed says nothing about its
-// sides, even if another fault is still active.
+// availabilityWindows returns the time intervals of a run, those with faults, in which availability
+// is measured. Partitions get their own intervals, which come first: a response after a partition
+// has healed says nothing about availability during it, even if another fault is still active.
 func availabilityWindows(result *runner.Result) []measure.Window {
 	partitions := *result
 	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })
@@ -159,8 +167,9 @@ func availabilityWindows(result *runner.Result) []measure.Window {
 	return append(partitions.FaultWindows(), result.FaultWindows()...)
 }
 
-// clientSide returns the name of the side that a session's client is on at the given time. The
-// faults that are active then decide the side; if none is active, the first fault of the run does.
+// clientSide returns the group that the client with the given session number belongs to at a given
+// time, such as "minority" or "faulty node". The group depends on how the faults that are active
+// then affect the client's node. If none is active, the first fault of the run decides.
 func clientSide(result *runner.Result, session int, at time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
 	node := run.Cluster.Nodes[client.Nodes[0]-1].Name
@@ -191,7 +200,8 @@ func clientSide(result *runner.Result, session int, at time.Duration) string {
 	return sideAll
 }
 
-// setWindows sets s.before, s.during and s.workloadEnd from the operations and s.faults.
+// setWindows computes, for this run, the time intervals before and during its faults, and the time
+// at which the last operation was due.
 func (s *sample) setWindows(ops []measure.Operation) {
 	start := s.end
 	for i := range ops {
@@ -266,8 +276,9 @@ func (s *sample) measureLatencies(ops []measure.Operation) {
 	}
 }
 
-// measureNodes takes the measurements that need the state of the nodes: cost, blocking, lost writes
-// and the divergence of replicas. The deadline is in nanoseconds.
+// measureNodes takes the measurements of a run that need the nodes' internal state: the costs in
+// messages and fsyncs, blocked transactions, lost writes and the divergence of replicas. The
+// deadline for a request to count as answered is in nanoseconds.
 func (s *sample) measureNodes(result *runner.Result, deadline int64) {
 	s.inDoubt, s.cost = result.InDoubt, result.Cost
 	truth := result.GroundTruth

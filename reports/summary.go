@@ -13,8 +13,9 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// Summarize aggregates the measurements into a report in the given language. The argument command
-// is the command line that reproduces the report. Counterexamples get their files later, from Write.
+// Summarize aggregates the measurements of all runs into a report in the given language. The
+// argument command is the command line that reproduces the report. It writes no files; Write does
+// that.
 func (m *Measurements) Summarize(command, lang string) *Report {
 	r := &Report{
 		Schema: schemaVersion, Command: command, CodeVersion: runner.CodeVersion(), Lang: lang,
@@ -35,7 +36,8 @@ func (m *Measurements) Summarize(command, lang string) *Report {
 	return r
 }
 
-// summarize aggregates the samples of all phases of the row.
+// summarize aggregates the measurements of all runs of this protocol configuration, with a verdict
+// on each of the given consistency models.
 func (r *Row) summarize(models []Model) RowReport {
 	row := RowReport{
 		Configuration: r.Configuration, ViolatedInvariants: []string{}, Cost: []CostReport{}, Explanations: []i18n.Message{},
@@ -68,7 +70,8 @@ func (r *Row) summarize(models []Model) RowReport {
 	return row
 }
 
-// summarizePhase aggregates the samples of the phase with the given index in r.Phases.
+// summarizePhase aggregates, over all seeds, this configuration's measurements in the experiment
+// with the given index in r.Phases.
 func (r *Row) summarizePhase(phase int, models []Model) PhaseReport {
 	samples := r.samples[phase]
 	p := PhaseReport{Name: r.Phases[phase], Runs: len(samples), Errors: []measure.ErrorCount{}}
@@ -120,8 +123,9 @@ func (l *LostWritesReport) add(other LostWritesReport) {
 	l.CheckedByReads += other.CheckedByReads
 }
 
-// supportedKinds has an entry for each kind of operation that the row's clients requested. The
-// entry is true if, in any run, such an operation succeeded or none was rejected as unsupported.
+// supportedKinds reports, for each kind of operation that clients requested, whether this
+// configuration's protocol supports it. A kind counts as supported if, in some run, such an
+// operation succeeded or none was rejected as unsupported.
 func (r *Row) supportedKinds() map[history.Kind]bool {
 	isSupported := map[history.Kind]bool{}
 	for _, run := range slices.Concat(r.samples...) {
@@ -135,7 +139,9 @@ func (r *Row) supportedKinds() map[history.Kind]bool {
 	return isSupported
 }
 
-// summarizeSides aggregates availability and latency during the fault by side and kind of operation.
+// summarizeSides aggregates the availability and latency during the fault over the given runs
+// (samples). It does so for each kind of operation and each group of clients, such as the minority
+// side of a partition.
 func summarizeSides(samples []sample, isSupported map[history.Kind]bool) []SideReport {
 	kindsBySide := map[string][]history.Kind{}
 	for i := range samples {
@@ -171,8 +177,9 @@ func summarizeSides(samples []sample, isSupported map[history.Kind]bool) []SideR
 	return sides
 }
 
-// sortedLatencies returns, for each sample, the sorted latencies of one kind of operation in one
-// period and on one side. The side "" selects all sides.
+// sortedLatencies returns, for each run (sample), the sorted latencies of one kind of operation,
+// either before or during the fault. The argument side selects a group of clients, such as
+// "minority", or all clients if it is "".
 func sortedLatencies(samples []sample, when period, side string, kind history.Kind) [][]int64 {
 	runs := make([][]int64, len(samples))
 	for i := range samples {
@@ -186,10 +193,12 @@ func sortedLatencies(samples []sample, when period, side string, kind history.Ki
 	return runs
 }
 
-// visibilityBounds holds the start, in milliseconds, of each VisibilityBucket.
+// visibilityBounds holds the lower bounds, in milliseconds, of the histogram buckets for the time
+// from a write's acknowledgement to a later read.
 var visibilityBounds = []float64{0, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}
 
-// summarizeStaleness aggregates the staleness of all reads in the samples.
+// summarizeStaleness counts the stale reads in the given runs (samples), and aggregates how
+// outdated they were.
 func summarizeStaleness(samples []sample) (r StalenessReport) {
 	for i, to := range append(visibilityBounds[1:], -1) { // The last bucket has no end.
 		r.Visibility = append(r.Visibility, VisibilityBucket{FromMillis: visibilityBounds[i], ToMillis: to})
@@ -223,7 +232,8 @@ func summarizeStaleness(samples []sample) (r StalenessReport) {
 	return r
 }
 
-// summarizeInDoubt aggregates the blocking of participants. It returns nil if no sample measured any.
+// summarizeInDoubt aggregates, over the given runs (samples), how long prepared participants were
+// blocked waiting for a transaction's outcome. It returns nil if no run measured that.
 func summarizeInDoubt(samples []sample) *InDoubtReport {
 	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.inDoubt == nil })
 	if len(samples) == 0 {
@@ -238,8 +248,9 @@ func summarizeInDoubt(samples []sample) *InDoubtReport {
 	}
 }
 
-// summarizeSensitivity aggregates the latencies of the phases without faults by kind of operation
-// and network delay. It omits a kind that was measured at fewer than two delays.
+// summarizeSensitivity computes how this configuration's latency grows with the network delay, for
+// each kind of operation, from the experiments without faults. It omits a kind that was measured at
+// fewer than two delays.
 func (r *Row) summarizeSensitivity() []SensitivityReport {
 	all := []SensitivityReport{}
 	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer} {
@@ -266,10 +277,11 @@ func (r *Row) summarizeSensitivity() []SensitivityReport {
 	return all
 }
 
-// costKinds lists the kinds of operation whose costs are reported.
+// costKinds lists the kinds of operation for which a report gives the cost in messages and fsyncs.
 var costKinds = []string{cost.Read, cost.Write}
 
-// addCosts sets r.Cost and r.BackgroundMessages from the samples in which costs were counted.
+// addCosts fills in this configuration's messages, bytes and fsyncs per operation, and its rate of
+// background messages, from those of the given runs (samples) in which they were counted.
 func (r *RowReport) addCosts(samples []sample) {
 	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.cost == nil || s.end == 0 })
 	r.BackgroundMessages = newFigure(samples, "messages/s", 0, func(s *sample) *float64 {
@@ -302,9 +314,10 @@ func (r *RowReport) addCosts(samples []sample) {
 	}
 }
 
-// summarizeVerdicts aggregates the results for the model with the given index and name. The samples
-// are indexed by phase and then by seed. The counterexample is the smallest one of the first phase
-// that violates the model; ties go to the first seed.
+// summarizeVerdicts aggregates the results of many runs for one consistency model, given by its
+// index in the report and its name. The runs' measurements (samples) are indexed by experiment
+// (phase) and then by seed. The counterexample is the smallest one of the first experiment that
+// violates the model; ties go to the first seed.
 func summarizeVerdicts(index int, model string, phases []string, samples [][]sample) VerdictReport {
 	v := VerdictReport{Model: model, Status: verdict.Holds, ViolatedIn: []PhaseCount{}}
 	var whyVacuous i18n.Message

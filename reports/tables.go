@@ -13,7 +13,8 @@ import (
 	"quorumlab/scenarios/course"
 )
 
-// columns returns the headers of a table. Each name is the last part of a message ID.
+// columns returns the translatable column titles of a table. Each name is the last part of a
+// title's message ID.
 func columns(names ...string) []i18n.Message {
 	headers := make([]i18n.Message, len(names))
 	for i, name := range names {
@@ -22,12 +23,14 @@ func columns(names ...string) []i18n.Message {
 	return headers
 }
 
-// verdictCell returns a table cell with the symbol of a status, followed by the given text.
+// verdictCell returns a table cell with the symbol for a check's result, such as ✓ or ✗, followed
+// by the given text.
 func verdictCell(status verdict.Status, text i18n.Message) i18n.Message {
 	return i18n.New("report.verdict.cell", "Symbol", status.Symbol(), "Text", text)
 }
 
-// overviewTable returns the report's first table, which has the main figures of each row.
+// overviewTable returns the report's first table, which has the main results of each compared
+// configuration: linearizability, availability, latency and failover time.
 func (r *Report) overviewTable() section {
 	if r.Recorded {
 		return r.recordedOverviewTable()
@@ -50,8 +53,8 @@ func (r *Report) overviewTable() section {
 	return t
 }
 
-// describeKinds returns one line for each kind of operation with its availability on the side, or a
-// dash if s is nil.
+// describeKinds returns a table cell with the availability that this group of clients saw, on one
+// line for each kind of operation. It returns a dash if s is nil.
 func (s *SideReport) describeKinds() i18n.Message {
 	if s == nil {
 		return noValue
@@ -69,7 +72,8 @@ func (s *SideReport) describeKinds() i18n.Message {
 	return joinLines(lines)
 }
 
-// recordedOverviewTable returns the first table of a report on recorded histories.
+// recordedOverviewTable returns the summary table of a report on histories that were read from
+// files, with the consistency, availability, latency and stale reads of each.
 func (r *Report) recordedOverviewTable() section {
 	t := section{
 		Level: 2, Title: i18n.New("report.heading.overview"), Note: i18n.New("report.note.recorded-overview"),
@@ -88,8 +92,8 @@ func (r *Report) recordedOverviewTable() section {
 	return t
 }
 
-// describeAvailability returns one line for each kind of operation with its availability on all
-// sides together.
+// describeAvailability returns a table cell with the availability that all clients together saw in
+// this experiment, on one line for each kind of operation.
 func (p *PhaseReport) describeAvailability() i18n.Message {
 	shares := map[history.Kind]measure.Share{}
 	for _, side := range p.Sides {
@@ -106,8 +110,9 @@ func (p *PhaseReport) describeAvailability() i18n.Message {
 	return joinLines(lines)
 }
 
-// modelTable returns the table of each row's verdict on each model, followed by the definitions of
-// the models in the report's language. It returns an error if the language is unknown.
+// modelTable returns the table of which consistency models each compared configuration satisfied,
+// followed by the definitions of the models in the report's language. It returns an error if the
+// language is unknown.
 func (r *Report) modelTable() (section, error) {
 	statements, err := course.TranslatedStatements(cmp.Or(r.Lang, course.English))
 	if err != nil {
@@ -128,8 +133,9 @@ func (r *Report) modelTable() (section, error) {
 	return t, nil
 }
 
-// detailTables returns the tables of faults, of each phase, of latency, of blocking and of cost. It
-// omits tables without rows.
+// detailTables returns the tables at the end of a report: the injected faults, the results of each
+// experiment, latency by network delay, blocked transactions, and cost per operation. It omits
+// empty tables.
 func (r *Report) detailTables() []section {
 	var tables []section
 	if !r.Recorded {
@@ -155,7 +161,8 @@ func (r *Report) detailTables() []section {
 	return slices.DeleteFunc(tables, func(t section) bool { return len(t.Rows) == 0 })
 }
 
-// faultTable returns the table of the faults in each row's runs with the first seed.
+// faultTable returns the table of the faults that were injected into each compared configuration in
+// the runs with the first seed.
 func (r *Report) faultTable() section {
 	t := section{Title: i18n.New("report.heading.faults"), Columns: columns("protocol", "faults")}
 	if r.Rows[0].isInComparison() {
@@ -176,8 +183,8 @@ func (r *Report) faultTable() section {
 	return t
 }
 
-// availabilityTable returns the table of availability, latency and errors in the named phase, by
-// row, side and kind of operation.
+// availabilityTable returns the table of availability, latency and errors in the named experiment
+// (phase). It has a line for each configuration, group of clients and kind of operation.
 func (r *Report) availabilityTable(phase string) section {
 	t := section{
 		Title:   i18n.New("report.heading.phase-availability", "Phase", phaseName(phase)),
@@ -214,7 +221,8 @@ func (p *PhaseReport) describeErrors() i18n.Message {
 	return i18n.First(i18n.List(counts...), i18n.New("report.none"))
 }
 
-// dataTable returns the table of failover, staleness, divergence and lost writes in the named phase.
+// dataTable returns the table of each configuration's failover time, stale reads, replica
+// divergence and lost writes in the named experiment (phase).
 func (r *Report) dataTable(phase string) section {
 	t := section{
 		Title:   i18n.New("report.heading.phase-data", "Phase", phaseName(phase)),
@@ -280,7 +288,8 @@ func (r *Report) sensitivityTable() section {
 	return t
 }
 
-// inDoubtTable returns the table of blocking in the atomic commit protocols, by row and phase.
+// inDoubtTable returns the table of how long prepared participants were blocked in the atomic
+// commit protocols, for each configuration and experiment.
 func (r *Report) inDoubtTable() section {
 	t := section{
 		Title: i18n.New("report.heading.in-doubt"), Note: i18n.New("report.note.in-doubt"),

@@ -10,15 +10,15 @@ import (
 )
 
 // minAvailability is the share of each kind of operation that must succeed within the deadline for
-// a side to count as available.
+// the service to count as available to a group of clients, such as one side of a partition.
 const minAvailability = 0.8
 
-// isAvailable reports whether at least minAvailability of each supported kind of operation
-// succeeded on the side. A nil side had no requests, and counts as available.
+// isAvailable reports whether, for this group of clients, at least 80% of each supported kind of
+// operation succeeded in time. A nil group made no requests, and counts as available.
 func (s *SideReport) isAvailable() bool { return s.findUnavailableKind() == nil }
 
-// findUnavailableKind returns the first supported kind of operation of which less than
-// minAvailability succeeded on the side. It returns nil if there is none or s is nil.
+// findUnavailableKind returns the first supported kind of operation of which less than 80%
+// succeeded in time for this group of clients. It returns nil if there is none or s is nil.
 func (s *SideReport) findUnavailableKind() *KindReport {
 	if s == nil {
 		return nil
@@ -29,31 +29,37 @@ func (s *SideReport) findUnavailableKind() *KindReport {
 	})
 }
 
-// isFullyAvailable reports whether the side had requests and all of them succeeded in time.
+// isFullyAvailable reports whether this group of clients made requests, and all of them succeeded
+// in time.
 func (s *SideReport) isFullyAvailable() bool { return s != nil && s.Total.AllAnswered() }
 
-// isFullyWritable reports whether all requests on the side succeeded in time and some were writes.
+// isFullyWritable reports whether all requests of this group of clients succeeded in time, and some
+// were writes.
 func (s *SideReport) isFullyWritable() bool {
 	writes, _ := s.successRatio(history.Write)
 	return s.isFullyAvailable() && writes > 0
 }
 
-// interpret sets the row's PACELC label, trade-off and explanations from its figures, and adds its
-// impossible results to r.Bugs.
+// interpret draws the conclusions from one configuration's measurements (row). It sets the PACELC
+// classification, the summary of what the protocol sacrificed, and the explanations. Results that
+// only a bug can cause are added to r.Bugs.
 func (r *Report) interpret(row *RowReport) {
 	row.PACELC, row.Tradeoff = row.classify(), r.describeTradeoff(row)
 	r.explainFigures(row)
 	r.Bugs = append(r.Bugs, r.findBugs(row)...)
 }
 
-// classify derives the row's PACELC classification from its figures.
+// classify derives this configuration's PACELC classification, such as "PA/EL", from its
+// measurements.
 func (r *RowReport) classify() PACELC {
 	p, partitionReason := r.classifyPartition()
 	e, elseReason := r.classifyElse()
 	return PACELC{Label: "P" + p + "/E" + e, Partition: p, Else: e, Reason: i18n.Sentences(partitionReason, elseReason)}
 }
 
-// classifyPartition returns the value of PACELC.Partition for the row, and a sentence that justifies it.
+// classifyPartition returns the first letter of this configuration's PACELC classification, and a
+// sentence that justifies it. The letter says what it kept during a partition: availability ("A"),
+// consistency ("C"), neither ("–"), or unknown ("?").
 func (r *RowReport) classifyPartition() (letter string, reason i18n.Message) {
 	p := r.partitionPhase()
 	if p == nil {
@@ -71,8 +77,10 @@ func (r *RowReport) classifyPartition() (letter string, reason i18n.Message) {
 	return "C", i18n.New("report.pacelc.consistent", "Percent", threshold)
 }
 
-// classifyElse returns the value of PACELC.Else for the row, and a sentence that justifies it. The
-// value is "L" if, without faults, a node responds before any other has replied or a run is not linearizable.
+// classifyElse returns the second letter of this configuration's PACELC classification, and a
+// sentence that justifies it. The letter is "L" (latency) if, without faults, a node responds
+// before any other has replied or a run is not linearizable. Otherwise it is "C" (consistency), or
+// "?" if that was not measured.
 func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
 	if len(r.DelaySensitivity) == 0 {
 		return "?", i18n.New("report.pacelc.no-delays")
@@ -88,8 +96,9 @@ func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
 	return "C", i18n.New("report.pacelc.waits")
 }
 
-// describeTradeoff returns sentences that say what the row gave up: consistency, availability,
-// progress or isolation. If it gave up nothing, or the runs do not show what, the result says so.
+// describeTradeoff returns sentences that say what one configuration (row) sacrificed in its runs:
+// consistency, availability, progress or isolation. If it sacrificed nothing, or the runs do not
+// show what, the result says so.
 func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
 	sentences := row.describeLostConsistency()
 	for _, side := range row.mainPhase().Sides {
@@ -121,8 +130,8 @@ func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
 	return i18n.New("report.tradeoff.nothing")
 }
 
-// describeLostConsistency returns sentences about the row's violations of linearizability and its
-// lost writes. It returns nil if linearizability was not violated.
+// describeLostConsistency returns sentences about this configuration's violations of
+// linearizability and its lost writes. It returns nil if linearizability was not violated.
 func (r *RowReport) describeLostConsistency() []i18n.Message {
 	if r.linearizability().Status != verdict.Violated {
 		return nil
@@ -137,7 +146,7 @@ func (r *RowReport) describeLostConsistency() []i18n.Message {
 }
 
 // describeLostAvailability returns a sentence about the kinds of operation that did not always
-// succeed in time on the side.
+// succeed in time for this group of clients.
 func (s *SideReport) describeLostAvailability() i18n.Message {
 	place := i18n.New("report.custom-place", "Side", s.Side)
 	if _, isStandard := sideStyles[s.Side]; isStandard {
@@ -158,9 +167,9 @@ func (s *SideReport) describeLostAvailability() i18n.Message {
 	return i18n.New("report.tradeoff.availability", "Place", place, "Shares", i18n.And(shares...))
 }
 
-// findBugs describes the results of a row that only a bug can cause: a violated invariant of the
-// protocol, or a model that held although the CAP theorem rules it out, because every request
-// succeeded on both sides of a partition.
+// findBugs describes those results of one configuration (row) that only a bug can cause. One is a
+// violated invariant of the protocol. The other is a consistency model that held although the CAP
+// theorem rules it out, because every request succeeded on both sides of a partition.
 func (r *Report) findBugs(row *RowReport) []i18n.Message {
 	var bugs []i18n.Message
 	p := row.partitionPhase()

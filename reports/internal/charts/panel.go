@@ -31,7 +31,8 @@ type Series struct {
 	IsStepped bool
 }
 
-// Band is a shaded range of the horizontal axis.
+// Band is a range of a chart's horizontal axis that is shaded, for example to mark the time of a
+// fault.
 type Band struct {
 	// From is the start of the range.
 	From float64
@@ -39,8 +40,8 @@ type Band struct {
 	To float64
 }
 
-// Plot implements plot.Plotter. It shades the full height of the part of the band that is within
-// the axis.
+// Plot shades the band's range over the full height of the chart, as far as it lies within the
+// horizontal axis. It implements plot.Plotter.
 func (b Band) Plot(c draw.Canvas, p *plot.Plot) {
 	if from, to := max(b.From, p.X.Min), min(b.To, p.X.Max); to > from {
 		x, _ := p.Transforms(&c)
@@ -49,7 +50,8 @@ func (b Band) Plot(c draw.Canvas, p *plot.Plot) {
 	}
 }
 
-// Panel is one coordinate system with its series.
+// Panel describes one chart: its title, its axes and the series of points that it shows. Several
+// panels can be drawn as a grid.
 type Panel struct {
 	// Title is shown above the panel.
 	Title string
@@ -77,7 +79,7 @@ type Panel struct {
 	HasLegend bool
 }
 
-// palette holds the color of each Series.Style.
+// palette holds the colors of a chart's series. A series' Style selects one.
 var palette = []color.Color{
 	color.RGBA{0x00, 0x72, 0xB2, 255},
 	color.RGBA{0xD5, 0x5E, 0x00, 255},
@@ -90,16 +92,18 @@ var palette = []color.Color{
 	color.RGBA{0x94, 0x67, 0xBD, 255},
 }
 
-// glyphs holds the marker shapes, through which the values of Series.Style cycle.
+// glyphs holds the marker shapes for scatter plots. A series' Style selects one, modulo their
+// number.
 var glyphs = []draw.GlyphDrawer{draw.CircleGlyph{}, draw.CrossGlyph{}, draw.TriangleGlyph{}}
 
-// dashes holds the dash pattern of each Series.Style, as alternating lengths of strokes and gaps.
+// dashes holds the dash patterns for a chart's lines, as alternating lengths of strokes and gaps. A
+// series' Style selects one.
 var dashes = [][]vg.Length{
 	nil, {6, 3}, {2, 2}, {8, 2, 2, 2}, {10, 4}, {1, 3}, {5, 1}, {3, 3, 1, 3}, {12, 2},
 }
 
-// bandColor is the translucent gray of bands and grid lines, on which lines of every color stay
-// visible.
+// bandColor is the translucent gray of a chart's shaded ranges and grid lines, on which lines of
+// every color stay visible.
 var bandColor = color.NRGBA{0x80, 0x80, 0x80, 0x30}
 
 // build converts the panel to a gonum plot.

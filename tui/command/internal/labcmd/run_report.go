@@ -147,8 +147,8 @@ func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 }
 
 // printMeasurements prints the share of requests that were answered in a run, for each group of
-// nodes such as the majority side of a partition. It also prints how long prepared transactions
-// waited for their outcome.
+// clients such as those on the majority side of a partition. It also prints how long prepared
+// transactions waited for their outcome.
 func (l *lab) printMeasurements(result *runner.Result) {
 	if sides := result.Sides(); len(sides) > 0 {
 		period := i18n.New("command.availability.during-faults")
