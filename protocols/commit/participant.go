@@ -12,15 +12,16 @@ type Participant interface {
 	Resource() Resource
 }
 
-// Resource is a read-only view of the data that a Participant owns. A transaction is identified by
-// its number, which is also the Slot of the notes about it.
+// Resource is a read-only view of the data and locks of one participant in atomic commitment. A
+// transaction is identified by the same number as in the trace.
 type Resource interface {
 	// Locked returns the number of locks that the transaction holds at this participant.
 	Locked(transaction uint64) int
 	// Balance returns the sum of all committed values that are integers.
 	Balance() int64
-	// Pending returns the amount by which Balance will change if the transaction commits. It
-	// returns 0 if the transaction is not in progress at this participant.
+	// Pending returns the amount by which the sum of this participant's integer values will change
+	// if the transaction commits. It returns 0 if the transaction is not in progress at this
+	// participant.
 	Pending(transaction uint64) int64
 }
 

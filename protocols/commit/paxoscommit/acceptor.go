@@ -20,8 +20,8 @@ type Promised Phase1a
 // transaction.
 type Accepted Phase2a
 
-// Forgotten is the log record that an acceptor has forgotten a transaction. It is not forced: if it
-// is lost, the acceptor sends AskFinished again.
+// Forgotten is the log record that an acceptor has discarded its state for a finished transaction.
+// It needs no fsync: if it is lost, the acceptor asks again whether the transaction has finished.
 type Forgotten struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -104,8 +104,8 @@ func (n *Node) sendPhase2b(a *Acceptor, out *protocols.Effects) {
 	}
 }
 
-// onPhase1a forces a promise for the leader's ballot and responds with Phase1b. It rejects a ballot
-// below an earlier promise with Nack.
+// onPhase1a force-writes (fsyncs) a promise for the leader's ballot and responds with Phase1b. It
+// rejects a ballot below an earlier promise with Nack.
 func (n *Node) onPhase1a(from protocols.NodeID, m Phase1a, out *protocols.Effects) {
 	a := n.acceptorFor(m.Transaction, m.Managers, out)
 	switch {
@@ -121,8 +121,8 @@ func (n *Node) onPhase1a(from protocols.NodeID, m Phase1a, out *protocols.Effect
 	n.SendWhenDurable(&a.Outbox, from, Phase1b{Transaction: m.Transaction, Ballot: m.Ballot, Accepted: a.Ballot, Values: a.Values}, out)
 }
 
-// onPhase2a forces the leader's proposal as accepted and responds with Phase2b. It rejects a ballot
-// below an earlier promise with Nack.
+// onPhase2a force-writes (fsyncs) the leader's proposal as accepted and responds with Phase2b. It
+// rejects a ballot below an earlier promise with Nack.
 func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effects) {
 	a := n.acceptorFor(m.Transaction, m.Managers, out)
 	switch {
@@ -139,8 +139,8 @@ func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effect
 	n.sendPhase2b(a, out)
 }
 
-// forceAcceptorRecord forces a Promised or Accepted record, and remembers to emit its note when it
-// is durable.
+// forceAcceptorRecord starts to write and fsync an acceptor's promise or acceptance, and remembers
+// to report it in the trace when it is durable. The argument reason says which of the two it is.
 func (n *Node) forceAcceptorRecord(a *Acceptor, record protocols.Record, reason string, out *protocols.Effects) {
 	n.Force(&a.Outbox, a.Transaction, record, reason, out)
 	u := AcceptorWrite{Ballot: a.Promised, Mark: a.Mark}
@@ -150,8 +150,8 @@ func (n *Node) forceAcceptorRecord(a *Acceptor, record protocols.Record, reason 
 	a.Forcing = append(a.Forcing, u)
 }
 
-// onAcceptorRecordForced emits the note for a promise or an acceptance that has become durable, and
-// sends the messages that waited for it.
+// onAcceptorRecordForced reports in the trace that a promise or an acceptance has become durable,
+// and sends the messages that waited for it.
 func (n *Node) onAcceptorRecordForced(a *Acceptor, out *protocols.Effects) {
 	if len(a.Forcing) > 0 && a.Forcing[0].Mark <= n.DurableMark {
 		a.emitNotes(a.Forcing[0].Ballot, a.Forcing[0].Values, out)
@@ -160,8 +160,8 @@ func (n *Node) onAcceptorRecordForced(a *Acceptor, out *protocols.Effects) {
 	n.FlushOutbox(&a.Outbox, out)
 }
 
-// emitNotes emits one note for each instance: that the ballot is promised if values is nil, and
-// that the values are accepted otherwise.
+// emitNotes reports to the trace and the checkers, for each resource manager's instance of Paxos,
+// that ballot is promised (if values is nil) or that the values are accepted in it.
 func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
 		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
@@ -172,8 +172,8 @@ func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effec
 	}
 }
 
-// emitRecoveredNotes emits the notes for a recovered promise and acceptance, because the node may
-// have crashed between writing a record and reporting it.
+// emitRecoveredNotes reports the promise and the acceptance recovered from disk to the trace and
+// the checkers, because the node may have crashed between writing a record and reporting it.
 func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 	if a.Values != nil {
 		a.emitNotes(a.Ballot, a.Values, out)
@@ -196,8 +196,9 @@ func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uin
 	}
 }
 
-// forget logs that the acceptor forgets a transaction, raises its floor and cancels its timer. The
-// caller removes a from Node.Acceptors.
+// forget logs that the acceptor discards its state a for a finished transaction, and cancels the
+// transaction's timer. Only an upper bound on the promised ballot is kept. The caller removes a
+// from Node.Acceptors.
 func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	if a.Promised > 0 || a.Values != nil {
 		n.Journal.Append(Forgotten{Transaction: a.Transaction})
@@ -206,8 +207,9 @@ func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	out.CancelTimer(txnmanager.TimerOf(timerForget, a.Transaction))
 }
 
-// raiseFloor adds the promise of a transaction that is being forgotten to its coordinator's Floor.
-// An old leader's message may still be in flight, and must not get a promise for a lower ballot.
+// raiseFloor is called when an acceptor forgets a transaction. It folds the promised ballot into
+// the upper bound that is kept for all forgotten transactions of the same coordinator. An old
+// leader's message may still be in flight, and must not get a promise for a lower ballot.
 func (n *Node) raiseFloor(a *Acceptor) {
 	if a.minBallot() == 0 {
 		return
@@ -236,14 +238,15 @@ func (n *Node) floorBallot(id resource.ID) Ballot {
 // minBallot returns the lowest ballot that the acceptor may take part in.
 func (a *Acceptor) minBallot() Ballot { return max(a.Promised, a.Floor) }
 
-// nack returns the message that rejects a ballot below minBallot.
+// nack returns the message that rejects a ballot lower than one that the acceptor has, or may have,
+// promised.
 func (a *Acceptor) nack() Nack {
 	return Nack{Transaction: a.Transaction, Ballot: a.minBallot(), IsFloor: a.Floor > a.Promised}
 }
 
-// onForgetTimer asks the resource managers and the coordinator whether a transaction has finished.
-// The timer fires when no watermark has covered the transaction, because the coordinator has
-// crashed or is idle.
+// onForgetTimer makes an acceptor ask the resource managers and the coordinator whether a
+// transaction has finished, so that it can forget it. The timer fires if the coordinator's later
+// messages have not said so, because the coordinator has crashed or is idle.
 func (n *Node) onForgetTimer(id resource.ID, out *protocols.Effects) {
 	a := n.Acceptors.Find(id)
 	if a == nil {

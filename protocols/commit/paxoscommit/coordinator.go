@@ -12,8 +12,9 @@ import (
 // This file holds the coordinator. It asks all resource managers to propose, and learns from the
 // acceptors what was chosen. It logs nothing, because the acceptors hold the decision.
 
-// watermark returns the lowest sequence number among the unfinished transactions that this node has
-// begun since its latest restart, or the next sequence number if there is none.
+// watermark returns the sequence number below which other nodes may forget this coordinator's
+// transactions. It is the lowest among the unfinished transactions begun since the node's latest
+// restart, or the next sequence number if there is none.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
 	for ; at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction); at++ {
@@ -184,9 +185,9 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 	}
 }
 
-// abortWithoutBallot aborts a transaction that can never commit, because a resource manager has
-// refused or none was asked to prepare. Any later ballot would abort too, so the abort is not
-// acknowledged. It is sent to all participants except refuser.
+// abortWithoutBallot aborts a transaction without running Paxos, because it can never commit: a
+// resource manager has refused, or none was asked to prepare. Any later ballot would abort too, so
+// the abort is not acknowledged. It is sent to all participants except refuser.
 func (n *Node) abortWithoutBallot(l *Leader, refuser protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = resource.Abort

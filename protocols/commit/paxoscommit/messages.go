@@ -18,8 +18,8 @@ type Prepare struct {
 	FirstSeq uint64
 	// Managers lists the resource managers, which are the participants that write.
 	Managers []protocols.NodeID
-	// Executed is true if the participant has answered Execute. If it has lost the branch since, it
-	// must vote NO.
+	// Executed is true if the participant has already reported that it executed its commands and
+	// holds their locks. If it has lost them since, it must vote NO.
 	Executed bool
 }
 
@@ -32,7 +32,8 @@ type Vote struct {
 	Vote resource.Vote
 	// Answer holds the results of the commands, or the reason for a NO.
 	Answer txnmanager.Answer
-	// Forced is true if the sender has forced an abort, so that its NO can never become a YES.
+	// Forced is true if the sender has written its abort to disk, so that its NO can never become a
+	// YES.
 	Forced bool
 }
 
@@ -45,9 +46,11 @@ type ProposePrepared struct {
 	Managers []protocols.NodeID
 	// Answer holds the results of the sender's commands.
 	Answer txnmanager.Answer
-	// Watermark is copied from Prepare. It lets the acceptor forget finished transactions.
+	// Watermark is the coordinator's sequence number below which its transactions, from FirstSeq
+	// on, have finished. It lets the acceptor forget them.
 	Watermark uint64
-	// FirstSeq is copied from Prepare.
+	// FirstSeq is the sequence number of the coordinator's first transaction since its latest
+	// restart. The acceptor may forget the transactions from there up to Watermark.
 	FirstSeq uint64
 }
 
@@ -104,8 +107,9 @@ type Nack struct {
 	Transaction resource.ID
 	// Ballot is the lowest ballot that the acceptor would take part in.
 	Ballot Ballot
-	// IsFloor is true if Ballot comes from the acceptor's Floor. No node is leading that ballot, so the
-	// leader can retry at once.
+	// IsFloor is true if Ballot is not a real promise but the acceptor's upper bound on its
+	// promises in transactions that it has forgotten. No node is leading that ballot, so the leader
+	// can retry at once.
 	IsFloor bool
 }
 
@@ -115,11 +119,12 @@ type Decide struct {
 	Transaction resource.ID
 	// Decision is Commit or Abort.
 	Decision resource.Decision
-	// NeedsDone is true if the sender is the coordinator and waits for Done.
+	// NeedsDone is true if the sender is the coordinator and waits for an acknowledgement.
 	NeedsDone bool
 }
 
-// Done is a participant's response to Decide, sent once the decision is durable.
+// Done is a participant's acknowledgement of the decision on a transaction, sent once the decision
+// is durable.
 type Done struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -136,14 +141,15 @@ type AskFinished struct {
 	IsManager bool
 }
 
-// Finished is the response to AskFinished. Its sender will never lead a ballot of the transaction.
+// Finished tells an acceptor, which has asked, that a transaction has finished at the sender. The
+// sender will never lead a ballot of that transaction.
 type Finished struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 }
 
-// CheckDurable requires the sender of a forced NO to have the abort on its disk. It implements
-// protocols.DurableClaim.
+// CheckDurable verifies that a sender that claims to have logged its NO has the abort on its disk.
+// It describes what is missing, or returns the zero Message.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !m.Forced {
 		return i18n.Message{}
@@ -151,16 +157,15 @@ func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
 }
 
-// CheckDurable requires the resource manager to have the prepared record on its disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires the resource manager to have the prepared record on its disk. It describes
+// what is missing, or returns the zero Message.
 func (m ProposePrepared) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
 // CheckDurable requires a resource manager in doubt to have the ballot that it leads on its disk,
-// so
-// that it does not lead the same ballot again after a restart. It implements
-// protocols.DurableClaim.
+// so that it does not lead the same ballot again after a restart. It describes what is missing, or
+// returns the zero Message.
 func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
 	inDoubt := resource.IsPrepared(durable, id) &&
@@ -172,7 +177,7 @@ func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // CheckDurable requires the promise and the reported values to be on the acceptor's disk. It
-// implements protocols.DurableClaim.
+// describes what is missing, or returns the zero Message.
 func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	a, _ := readDurableState(durable, m.Transaction)
 	switch {
@@ -184,8 +189,8 @@ func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable requires the accepted values to be on the acceptor's disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires the accepted values to be on the acceptor's disk. It describes what is
+// missing, or returns the zero Message.
 func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
 	if a, _ := readDurableState(durable, m.Transaction); a.Values == nil || a.Ballot < m.Ballot {
 		return i18n.New("commit.missing.accepted", "Ballot", m.Ballot, "Transaction", m.Transaction)
@@ -194,7 +199,8 @@ func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // CheckDurable requires the acknowledged decision to be on the sender's disk. A participant that
-// never prepared needs no record of an abort. It implements protocols.DurableClaim.
+// never prepared needs no record of an abort. It describes what is missing, or returns the zero
+// Message.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Abort && !resource.IsPrepared(durable, m.Transaction) {
 		return i18n.Message{}

@@ -5,10 +5,11 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantSet gives package mutant access to the mutants of Paxos Commit.
+// mutantSet gives package mutant access to the known bugs that can be planted in Paxos Commit.
 type mutantSet struct{}
 
-// Mutants returns the mutants of Paxos Commit.
+// Mutants returns the known bugs that can be planted in Paxos Commit to test that the checkers find
+// them.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists known bugs of Paxos Commit that can be planted in a node.
@@ -23,8 +24,8 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// ignoreAcceptedValues makes a leader ignore the accepted values that the acceptors report in phase
-// 1, so that it always proposes to abort.
+// ignoreAcceptedValues is a planted bug that makes a leader ignore the accepted values that the
+// acceptors report in phase 1, so that it always proposes to abort.
 func ignoreAcceptedValues(n *Node, s mutant.Step) {
 	s.Event = mutant.ForgeReceived(s.Event, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
 	s.Run()

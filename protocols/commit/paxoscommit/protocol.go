@@ -10,7 +10,8 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The values of the parameter "variant".
+// These are the values of the parameter "variant". Participants learn the decision from the leader
+// (plain), or one message delay sooner from the acceptors (faster).
 const (
 	variantPlain  = "plain"
 	variantFaster = "faster"
@@ -87,7 +88,8 @@ func parameters() []protocols.Parameter {
 	}, txnmanager.Parameters()...)
 }
 
-// maxNodeID is the highest node ID that fits in the slot number of an instance: see instanceSlot.
+// maxNodeID is the highest allowed node ID. The trace identifies each instance of Paxos by one
+// 64-bit number, which has 12 bits for a node ID.
 const maxNodeID = 1<<12 - 1
 
 // newNode returns a node that has not yet recovered from its disk, or an error if the configuration

@@ -37,13 +37,14 @@ type Checkpoint struct {
 	Processes []Process
 	// Acceptors holds the node's promises and accepted values.
 	Acceptors []Acceptor
-	// Floors is a copy of Node.Floors.
+	// Floors holds, for each coordinator, an upper bound on the ballots that this acceptor promised
+	// in transactions that it has since forgotten.
 	Floors []Floor
 }
 
 // startBallot starts a ballot above all that the node knows for the transaction. A prepared
-// resource manager forces the ballot before phase 1. If the node already knows the decision, it
-// announces that instead.
+// resource manager force-writes (fsyncs) the ballot before phase 1. If the node already knows the
+// decision, it announces that instead.
 func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 	p := n.Processes.Find(l.Transaction)
 	decision, _ := n.Store.IsFinished(l.Transaction)
@@ -93,8 +94,8 @@ func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// onNack makes a leader yield to a higher ballot. If that ballot is only an acceptor's floor, which
-// no node leads, the leader starts a still higher one at once.
+// onNack makes a leader yield to a higher ballot. If that ballot is only the acceptor's upper bound
+// for forgotten transactions, no node leads it, so the leader starts a still higher one at once.
 func (n *Node) onNack(m Nack, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
@@ -177,8 +178,9 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 	}
 }
 
-// learnChosen emits a note for the chosen value of each instance in m. It returns Commit if all
-// values are Prepared, and Abort otherwise.
+// learnChosen returns the decision that follows from the values in m, which a quorum has accepted:
+// Commit if all are Prepared, and Abort otherwise. It also reports each resource manager's chosen
+// value in the trace.
 func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{
@@ -260,9 +262,9 @@ func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	}
 }
 
-// dropFinished removes the recovered processes that are not in doubt. It emits the notes about
-// their decisions again, because the node may have crashed between writing a record and reporting
-// it.
+// dropFinished runs during recovery, and drops this participant's state for the transactions that
+// are no longer in doubt. It reports their decisions in the trace again, because the node may have
+// crashed between writing a record and reporting it.
 func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
 		if decision := txnmanager.LoggedDecision(disk.Log, p.Transaction); decision != resource.Undecided {

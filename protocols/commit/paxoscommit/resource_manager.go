@@ -11,7 +11,8 @@ import (
 // instance, after forcing its prepared record, or votes NO, after making sure that it will not
 // prepare even if it restarts.
 
-// participant returns the view of the node that runs the participant's steps up to the vote.
+// participant returns an adapter through which the code shared with three-phase commit runs this
+// node's role as a participant, up to its vote.
 func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
@@ -27,8 +28,9 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	n.participant().Execute(m.Request, out)
 }
 
-// RepeatVote sends a durably prepared resource manager's proposal to all acceptors, because the
-// preferred ones may have failed. It implements txnmanager.Voter.
+// RepeatVote answers a repeated request to prepare. If the resource manager is durably prepared, it
+// sends its proposal to all acceptors, because the F+1 that it tried first may have failed. It
+// implements txnmanager.Voter.
 func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == StatePrepared && p.Mark <= n.DurableMark {
 		n.proposePrepared(p, n.Settings.acceptors(p.Transaction), out)
@@ -40,8 +42,8 @@ func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message {
 	return Vote{Transaction: vote.Transaction, Vote: vote.Vote, Answer: vote.Answer}
 }
 
-// Vote votes read-only, or forces the prepared record so that the resource manager can propose. It
-// implements txnmanager.Voter.
+// Vote votes read-only, or force-writes (fsyncs) the prepared record so that the resource manager
+// can propose. It implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
 	switch l := n.Leaders.Find(p.Transaction); {
 	case answer.Vote == resource.ReadOnly:
@@ -58,8 +60,8 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 	}
 }
 
-// Refuse aborts the transaction at this node and answers NO. If F>0, it forces the abort before it
-// sends a NO vote. It implements txnmanager.Voter.
+// Refuse aborts the transaction at this node and answers NO. Unless the coordinator is the only
+// acceptor, a NO vote is sent only after the abort is on disk. It implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
 	first, votes := n.Processes.Find(id) != nil, task == txnmanager.TaskVote
 	if votes && n.Settings.Faults > 0 {
@@ -94,8 +96,8 @@ func (n *Node) proposePrepared(p *Process, acceptors []protocols.NodeID, out *pr
 	}
 }
 
-// ResetTimeout restarts the time for which a participant waits for the transaction's leader. It
-// implements txnmanager.Voter.
+// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
+// or for a node that has taken over. It implements txnmanager.Voter.
 func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
 	n.ResetLeaderTimeout(&p.ParticipantState, p.Managers, n.Settings.Timing, out)
 }
@@ -120,9 +122,9 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// onDecide handles an announced decision. A prepared resource manager forces it, unless it is an
-// abort that needs no acknowledgement. A coordinator that learns the decision from another leader
-// announces it in turn.
+// onDecide handles an announced decision. A prepared resource manager force-writes (fsyncs) it,
+// unless it is an abort that needs no acknowledgement. A coordinator that learns the decision from
+// another leader announces it in turn.
 func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects) {
 	id := m.Transaction
 	if l := n.Leaders.Find(id); l != nil && n.Coordinates(id) && from != n.Self && l.Decision == resource.Undecided {
@@ -156,7 +158,7 @@ func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects)
 }
 
 // onDecideWithoutProcess acknowledges a decision on a transaction that has finished at this node or
-// never began here. It forces an abort before it acknowledges it.
+// never began here. It writes an abort to disk before it acknowledges it.
 func (n *Node) onDecideWithoutProcess(from protocols.NodeID, m Decide, done Done, out *protocols.Effects) {
 	known, finished := n.Store.IsFinished(m.Transaction)
 	switch {
@@ -191,8 +193,8 @@ func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protoc
 }
 
 // onAskFinished answers an acceptor with Finished, unless the transaction is still in progress at
-// this node. A resource manager that may not have committed first forces an abort, so that a late
-// Prepare cannot start the transaction again.
+// this node. A resource manager that may not have committed first force-writes (fsyncs) an abort,
+// so that a late Prepare cannot start the transaction again.
 func (n *Node) onAskFinished(from protocols.NodeID, m AskFinished, out *protocols.Effects) {
 	id := m.Transaction
 	if n.Processes.Find(id) != nil || n.Leaders.Find(id) != nil {

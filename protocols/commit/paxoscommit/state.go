@@ -29,7 +29,8 @@ type Node struct {
 	Leaders txnmanager.Table[Leader]
 	// Acceptors holds the node's state as an acceptor for each transaction.
 	Acceptors txnmanager.Table[Acceptor]
-	// Floors summarizes the promises in forgotten transactions, with one entry for each coordinator.
+	// Floors holds, for each coordinator, an upper bound on the ballots that this acceptor promised
+	// in transactions that it has since forgotten.
 	Floors []Floor
 }
 
@@ -39,7 +40,8 @@ type Node struct {
 type Floor struct {
 	// Coordinator is the node that began the transactions.
 	Coordinator protocols.NodeID
-	// MaxSeq is the highest sequence number that the floor applies to.
+	// MaxSeq is the highest sequence number among the forgotten transactions. The bound applies to
+	// all of the coordinator's transactions up to it.
 	MaxSeq uint64
 	// Ballot is the highest ballot that was promised in any of the transactions.
 	Ballot Ballot
@@ -94,9 +96,9 @@ const (
 	Aborted  Value = "aborted"
 )
 
-// instanceSlot returns the Slot by which notes identify a resource manager's instance of Paxos in a
-// transaction. It packs the coordinator and the manager into 12 bits each and the sequence number
-// into 40, and panics if one does not fit.
+// instanceSlot returns the number that identifies, in the trace, the instance of Paxos that chooses
+// one resource manager's vote on a transaction. It packs the coordinator and the manager into 12
+// bits each and the sequence number into 40, and panics if one does not fit.
 func instanceSlot(id resource.ID, manager protocols.NodeID) uint64 {
 	if id.Seq() >= 1<<40 || id.Coordinator() >= 1<<12 || manager >= 1<<12 {
 		panic(fmt.Sprintf("paxoscommit: no instance for %v and %d", id, manager))
@@ -105,22 +107,26 @@ func instanceSlot(id resource.ID, manager protocols.NodeID) uint64 {
 }
 
 // StatePrepared is the state of a resource manager whose prepared record is durable or being
-// forced.
+// written to disk.
 const StatePrepared txnmanager.State = "prepared"
 
 // Process is a node's state as a participant in one transaction.
 type Process struct {
-	// ParticipantState holds the state that three-phase commit needs too.
+	// ParticipantState holds the participant's progress, timeouts and waiting messages. Three-phase
+	// commit uses the same type.
 	txnmanager.ParticipantState
 	// Managers lists the transaction's resource managers in increasing order.
 	Managers []protocols.NodeID
 	// Ballot is the highest ballot that the resource manager has led or has been preempted by.
 	Ballot Ballot
-	// Watermark is the coordinator's watermark from Prepare, which is passed on to the acceptors.
+	// Watermark is the coordinator's sequence number below which its transactions have finished. It
+	// is passed on to the acceptors, so that they can forget those transactions.
 	Watermark uint64
-	// FirstSeq is the coordinator's Node.FirstSeq from Prepare, which is passed on to the acceptors.
+	// FirstSeq is the sequence number of the coordinator's first transaction since its latest
+	// restart. It is passed on to the acceptors, because Watermark applies only from there on.
 	FirstSeq uint64
-	// VotingNo is true while the resource manager forces the abort record for its NO vote.
+	// VotingNo is true while the resource manager force-writes (fsyncs) the abort record for its NO
+	// vote.
 	VotingNo bool
 	// AcceptedBy lists the acceptors whose Phase2b for ballot 0 has arrived (Faster Paxos Commit).
 	AcceptedBy []protocols.NodeID
@@ -144,22 +150,23 @@ type Acceptor struct {
 	// Proposals holds the resource managers' proposals for ballot 0. The acceptor accepts and logs
 	// them only when it has one from every resource manager.
 	Proposals []Proposal
-	// FinishedAt lists the nodes that have answered AskFinished.
+	// FinishedAt lists the nodes that have told this acceptor that the transaction has finished
+	// there.
 	FinishedAt []protocols.NodeID
-	// Outbox holds the messages that wait for the acceptor's forced records.
+	// Outbox holds the messages that wait for the acceptor's log records to reach the disk.
 	txnmanager.Outbox
-	// Forcing describes the promises and acceptances that are being forced, oldest first.
+	// Forcing describes the promises and acceptances that are being written to disk, oldest first.
 	Forcing []AcceptorWrite
 }
 
-// AcceptorWrite describes a promise or an acceptance that an acceptor is forcing, so that the
-// acceptor can emit the right note when the record is durable.
+// AcceptorWrite describes a promise or an acceptance that an acceptor is writing to disk, so that
+// it can be reported in the trace when it is durable.
 type AcceptorWrite struct {
 	// Ballot is the ballot that is promised, or in which Values are accepted.
 	Ballot Ballot
 	// Values holds the accepted values. It is nil for a promise.
 	Values []Value
-	// Mark is the mark of the write.
+	// Mark is the sequence number of the disk write.
 	Mark uint64
 }
 
@@ -188,7 +195,7 @@ const (
 	Promising txnmanager.Phase = "promising"
 	// Accepting is phase 2 of a Paxos ballot above 0.
 	Accepting txnmanager.Phase = "accepting"
-	// Waiting means that the leader has been preempted, or is forcing its new ballot to the log.
+	// Waiting means that the leader has been preempted, or is writing its new ballot to disk.
 	Waiting txnmanager.Phase = "waiting"
 	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
 	Announcing = txnmanager.Announcing
@@ -197,7 +204,8 @@ const (
 // Leader is a node's state as the coordinator of one transaction, or as the leader of a ballot
 // above 0.
 type Leader struct {
-	// LeaderState holds the state that three-phase commit needs too.
+	// LeaderState holds the phase, the ballot and the nodes whose answers are awaited. Three-phase
+	// commit uses the same type.
 	txnmanager.LeaderState
 	// Managers lists the transaction's resource managers in increasing order.
 	Managers []protocols.NodeID
@@ -207,7 +215,8 @@ type Leader struct {
 	MaxAccepted Ballot
 	// Values holds the values accepted in MaxAccepted during phase 1, and the proposal during phase 2.
 	Values []Value
-	// MaxPreempting is the highest ballot that an acceptor has named in a Nack.
+	// MaxPreempting is the highest ballot that an acceptor has named when it rejected this leader's
+	// ballot.
 	MaxPreempting Ballot
 }
 
@@ -215,7 +224,8 @@ type Leader struct {
 // timer's key is the transaction.
 const timerForget = "forget"
 
-// The reasons with which records are forced. OnForced uses them to continue the transaction.
+// These tags accompany the log records that are written with an fsync. The node gets the tag back
+// when the record is durable, and so knows how to continue the transaction.
 const (
 	reasonPrepared = "prepared"
 	reasonBallot   = "ballot"
@@ -223,11 +233,14 @@ const (
 	reasonAccepted = "accepted"
 )
 
-// Recovering is the kind of note that a node emits when it starts a ballot above 0. Term is the
-// ballot, and Slot is the transaction.
+// Recovering is the kind of trace note that a node emits when it starts a Paxos ballot above 0 to
+// finish a stalled transaction. The note's Term is the ballot, and its Slot is the transaction's
+// ID.
 const Recovering protocols.NoteKind = "recovering"
 
-// Step handles one event. It implements protocols.Node.
+// Step handles one event, such as a client's request, a message, a timer or a completed disk write,
+// and appends the node's reactions to out. The event loop that all commit protocols share calls
+// back this node's handlers.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }

@@ -12,8 +12,8 @@ import (
 // YES, and only then commits, which takes three round trips.
 
 // watermark returns a sequence number below which all transactions that this node coordinates have
-// finished. That includes transactions that the node forgot in a crash, because no process can have
-// precommitted without the coordinator's durable YES.
+// finished, so that participants may forget them. That includes transactions that the node forgot
+// in a crash, because no participant can have precommitted without the coordinator's durable YES.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
 	if at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction) {
@@ -171,8 +171,9 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	n.decideIfReady(l, out)
 }
 
-// decideIfReady decides once enough processes have moved to the leader's target state: all that
-// were asked in simple termination, and a quorum otherwise.
+// decideIfReady decides the transaction once enough participants have precommitted, or preaborted,
+// as the leader asked. Simple termination needs all that were asked, and the other termination
+// protocols need a quorum.
 func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 	switch {
 	case n.Settings.Termination == terminationSimple && len(l.Unanswered) > 0:
@@ -184,8 +185,8 @@ func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// decide forces the leader's decision to its own log. When the record is durable, announce sends
-// the decision to the other nodes.
+// decide starts to write the leader's decision on a transaction to its own disk. The other nodes
+// are told only when the record is durable.
 func (n *Node) decide(l *Leader, decision resource.Decision, out *protocols.Effects) {
 	id := l.Transaction
 	n.enterPhase(l, Idle, nil, out)
@@ -201,8 +202,8 @@ func (n *Node) decide(l *Leader, decision resource.Decision, out *protocols.Effe
 	}
 }
 
-// forceAbortWithoutVote forces the decision of a coordinator that has not voted YES itself. It
-// panics unless the decision is Abort.
+// forceAbortWithoutVote force-writes (fsyncs) the decision of a coordinator that has not voted YES
+// itself. It panics unless the decision is Abort.
 func (n *Node) forceAbortWithoutVote(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if decision != resource.Abort {
 		panic("threepc: a coordinator commits without having voted YES")
@@ -232,8 +233,9 @@ func (n *Node) announce(id resource.ID, decision resource.Decision, out *protoco
 	}
 }
 
-// stopAnnouncing removes the leader of a decided transaction. The original coordinator also logs
-// End, so that it does not announce the decision again after a restart.
+// stopAnnouncing stops sending the decision on a transaction, and discards this node's state as its
+// leader. The original coordinator also logs an End record, so that it does not announce the
+// decision again after a restart.
 func (n *Node) stopAnnouncing(l *Leader, out *protocols.Effects) {
 	id := l.Transaction
 	if n.Coordinates(id) && len(l.Cohort) > 0 {

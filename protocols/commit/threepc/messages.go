@@ -14,10 +14,10 @@ type CanCommit struct {
 	Request resource.Request
 	// Watermark is a sequence number below which all of the coordinator's transactions have finished.
 	Watermark uint64
-	// Cohort lists the processes that must agree on the decision, in increasing order.
+	// Cohort lists the nodes that must agree on the decision, in increasing order.
 	Cohort []protocols.NodeID
-	// Executed is true if the process has answered Execute. If it has lost the branch since, it must
-	// vote NO.
+	// Executed is true if the process has already reported that it executed its commands and holds
+	// their locks. If it has lost them since, it must vote NO.
 	Executed bool
 }
 
@@ -33,7 +33,7 @@ type PreCommit struct {
 	Transaction resource.ID
 	// Ballot is the sender's ballot.
 	Ballot Ballot
-	// Up lists the members of the cohort that the sender has not seen fail.
+	// Up lists the participants, including the coordinator, that the sender has not seen fail.
 	Up []protocols.NodeID
 }
 
@@ -59,7 +59,8 @@ type Ack struct {
 type DoCommit struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// NeedsDone is true if the sender is the original coordinator, which waits for Done.
+	// NeedsDone is true if the sender is the original coordinator, which waits for an
+	// acknowledgement.
 	NeedsDone bool
 }
 
@@ -79,8 +80,8 @@ type Done struct {
 type Poll struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Ballot is the sender's ballot. A process that answers ignores lower ballots from then on.
-	// Ballot 0 binds no process.
+	// Ballot numbers the sender's attempt to decide the transaction. A process that answers ignores
+	// lower ballots from then on. Ballot 0 only asks for the state, and binds no process.
 	Ballot Ballot
 }
 
@@ -92,11 +93,14 @@ type Report struct {
 	Ballot Ballot
 	// State is the state of the process.
 	State State
-	// LastElected is the highest ballot that the process has joined. It is set only in E3PC.
+	// LastElected is the highest ballot that the process has joined. It is set only in enhanced
+	// three-phase commit (E3PC).
 	LastElected Ballot
 	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0.
 	LastAttempt Ballot
-	// Up is the process's UP set: see Process.Up.
+	// Up lists the participants that the sender did not know to have failed when it last
+	// precommitted (Skeen's UP set). After a total failure, these sets identify the last process to
+	// fail.
 	Up []protocols.NodeID
 	// Recovered is true if the sender has restarted since it voted.
 	Recovered bool
@@ -105,7 +109,8 @@ type Report struct {
 	Forgotten bool
 }
 
-// CheckDurable requires a YES to be on the sender's disk. It implements protocols.DurableClaim.
+// CheckDurable requires a YES to be on the sender's disk. It describes what is missing, or returns
+// the zero Message.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
@@ -113,25 +118,26 @@ func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Waiting)
 }
 
-// CheckDurable requires the acknowledged state to be on the sender's disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires the acknowledged state to be on the sender's disk. It describes what is
+// missing, or returns the zero Message.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, m.State)
 }
 
-// CheckDurable requires the commit to be on the sender's disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires the commit to be on the sender's disk. It describes what is missing, or
+// returns the zero Message.
 func (m DoCommit) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Committed)
 }
 
-// CheckDurable requires the abort to be on the sender's disk. It implements protocols.DurableClaim.
+// CheckDurable requires the abort to be on the sender's disk. It describes what is missing, or
+// returns the zero Message.
 func (m DoAbort) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Aborted)
 }
 
 // CheckDurable requires the acknowledged decision to be on the sender's disk. A process that never
-// voted YES needs no record of an abort. It implements protocols.DurableClaim.
+// voted YES needs no record of an abort. It describes what is missing, or returns the zero Message.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Undecided {
 		return i18n.Message{}
@@ -143,7 +149,7 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // CheckDurable requires the reported state, and in E3PC the reported ballot, to be on the sender's
-// disk. It implements protocols.DurableClaim.
+// disk. It describes what is missing, or returns the zero Message.
 func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Forgotten {
 		return i18n.Message{}

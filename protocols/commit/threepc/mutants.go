@@ -5,10 +5,12 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantSet gives package mutant access to the mutants of three-phase commit.
+// mutantSet gives package mutant access to the known bugs that can be planted in three-phase
+// commit.
 type mutantSet struct{}
 
-// Mutants returns the mutants of three-phase commit.
+// Mutants returns the known bugs that can be planted in three-phase commit to test that the
+// checkers find them.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists known bugs of three-phase commit that can be planted in a node.
@@ -25,7 +27,8 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// obeyDeposed makes a process accept a PreCommit even though it has joined a higher ballot.
+// obeyDeposed is a planted bug that makes a process accept a PreCommit even though it has joined a
+// higher ballot.
 func obeyDeposed(n *Node, s mutant.Step) {
 	order, _ := mutant.ReceivedMessage[PreCommit](s.Event)
 	elected := Ballot(0)

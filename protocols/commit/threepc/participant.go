@@ -13,7 +13,8 @@ import (
 // Precommitted, so no state is adjacent to both decisions (Skeen, "Nonblocking Commit Protocols",
 // 1981).
 
-// participant returns the view of the node that runs the participant's steps up to the vote.
+// participant returns an adapter through which the code shared with Paxos Commit runs this node's
+// role as a participant, up to its vote.
 func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
@@ -32,7 +33,8 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 	n.participant().Execute(m.Request, out)
 }
 
-// RepeatVote sends the YES again if the process is still waiting. It implements txnmanager.Voter.
+// RepeatVote sends this node's YES again if it has voted and has not yet precommitted, preaborted
+// or decided. It implements txnmanager.Voter.
 func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == Waiting {
 		n.SendWhenDurable(&p.Outbox, p.Transaction.Coordinator(), n.yesMessage(p.Transaction), out)
@@ -70,8 +72,9 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}, out)
 }
 
-// voteYes moves a process to Waiting, forces its vote, and sends the YES once that is durable. If
-// noWrites is true, the process has no branch to prepare.
+// voteYes writes this node's YES vote on p's transaction to disk, and sends it once it is durable.
+// The argument noWrites is true for a coordinator that changes no keys itself, and so has no data
+// to prepare.
 func (n *Node) voteYes(p *Process, noWrites bool, out *protocols.Effects) {
 	id := p.Transaction
 	p.State, p.NoWrites, p.LastElected, p.Up = Waiting, noWrites, firstBallot(id), p.Cohort
@@ -90,8 +93,8 @@ func (n *Node) yesMessage(id resource.ID) Vote {
 	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
 }
 
-// ResetTimeout restarts the time for which a process waits for the transaction's leader. It
-// implements txnmanager.Voter.
+// ResetTimeout restarts the time for which a process waits for the transaction's coordinator, or
+// for a node that has taken over. It implements txnmanager.Voter.
 func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
 	n.ResetLeaderTimeout(&p.ParticipantState, p.Cohort, n.Settings.Timing, out)
 }
@@ -106,9 +109,10 @@ func (n *Node) onPreAbort(from protocols.NodeID, m PreAbort, out *protocols.Effe
 	n.predecide(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
-// predecide moves a process to the state target, which is Precommitted or Preaborted, and
-// acknowledges that once it is durable. It ignores a ballot below one that the process has joined,
-// because the states that the sender relied on may have changed.
+// predecide handles a leader's request to precommit or preabort, as given by target, and
+// acknowledges it once the new state is durable. The argument up lists the participants that the
+// leader has not seen fail. A ballot below one that this node has joined is ignored, because the
+// states that the sender relied on may have changed.
 func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
@@ -141,9 +145,10 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	}
 }
 
-// shouldPredecide reports whether a request to move to target changes the durable state of a
-// process. In E3PC a process may change sides. Otherwise it moves only from Waiting, and simple
-// termination also logs a new UP set.
+// shouldPredecide reports whether a request to precommit or preabort, as given by target, changes
+// this participant's durable state. Enhanced three-phase commit (E3PC) lets a participant switch
+// between the two. Otherwise it moves only from Waiting, although simple termination also logs any
+// change in up, the list of nodes not known to have failed.
 func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
 	switch n.Settings.Termination {
 	case terminationE3PC:
@@ -169,8 +174,8 @@ func (n *Node) onDoAbort(from protocols.NodeID, m DoAbort, out *protocols.Effect
 	n.onDecision(from, m.Transaction, resource.Abort, m.NeedsDone, out)
 }
 
-// onDecision adopts an announced decision, unless the process has already decided. If needsDone is
-// true, it responds with Done once its decision is durable.
+// onDecision adopts an announced decision, unless this node has already decided. If needsDone is
+// true, it sends an acknowledgement once its decision is durable.
 func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resource.Decision, needsDone bool, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {

@@ -8,11 +8,12 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// The values of the parameter "termination".
+// These are the values of the parameter "termination", which selects how participants decide a
+// transaction whose coordinator is silent.
 const (
-	terminationSimple = "simple"
-	terminationQuorum = "quorum"
-	terminationE3PC   = "e3pc"
+	terminationSimple = "simple" // The reachable participants decide; unsafe in a partition.
+	terminationQuorum = "quorum" // A commit quorum or an abort quorum decides (Skeen, 1982).
+	terminationE3PC   = "e3pc"   // Any majority decides (Keidar and Dolev, 1998).
 )
 
 // Protocol returns the description of three-phase commit that the simulator, the model checker and

@@ -12,14 +12,15 @@ import (
 // its own state, because the others may have decided without it, so it asks them. After a total
 // failure, the recovered processes wait until the last process to fail is among them.
 
-// Joined is the log record that the node belongs to a transaction's cohort. It is written together
-// with resource.Prepared, or alone if the node has no writes.
+// Joined is the log record that the node is one of those that must agree on a transaction's
+// decision. It is written together with the prepared record, or alone if the node has no writes.
 type Joined struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Cohort lists the processes that must agree on the decision, in increasing order.
+	// Cohort lists the nodes that must agree on the decision, in increasing order.
 	Cohort []protocols.NodeID
-	// NoWrites is true if the node has no branch to prepare. This record is then its YES vote.
+	// NoWrites is true if the node changes no keys, and so writes no prepared record. This record
+	// is then its YES vote.
 	NoWrites bool
 }
 
@@ -27,19 +28,19 @@ type Joined struct {
 type StateChange struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// State is the new value of Process.State.
+	// State is the process's state from this record on: waiting, precommitted or preaborted.
 	State State
-	// LastElected is the new value of Process.LastElected.
+	// LastElected is the highest ballot that the process has joined.
 	LastElected Ballot
-	// LastAttempt is the new value of Process.LastAttempt.
+	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0.
 	LastAttempt Ballot
-	// Up is the new value of Process.Up.
+	// Up lists the participants that were not known to have failed when the process last
+	// precommitted (Skeen's UP set).
 	Up []protocols.NodeID
 }
 
-// End is the coordinator's log record that all nodes have acknowledged a decision. It is not
-// forced:
-// if it is lost, the coordinator announces the decision again.
+// End is the coordinator's log record that all nodes have acknowledged a decision. It needs no
+// fsync: if it is lost, the coordinator announces the decision again.
 type End struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -47,9 +48,11 @@ type End struct {
 
 // Checkpoint is the state of three-phase commit that a snapshot holds in addition to the store.
 type Checkpoint struct {
-	// Processes holds the processes that have voted YES and have no durable decision.
+	// Processes holds the node's state for each transaction on which it has voted YES and has no
+	// durable decision.
 	Processes []Process
-	// Open holds the transactions that the node coordinates and has not yet ended.
+	// Open holds the transactions that the node coordinates and whose decision not all participants
+	// have acknowledged.
 	Open []OpenTransaction
 }
 
@@ -58,12 +61,12 @@ type Checkpoint struct {
 type OpenTransaction struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Cohort lists the processes that must learn the decision.
+	// Cohort lists the nodes that must learn the decision.
 	Cohort []protocols.NodeID
 }
 
-// Recover rebuilds the processes and leaders from the checkpoint and the log, and resumes the
-// unfinished transactions. It implements txnmanager.Protocol.
+// Recover rebuilds the node's state as a participant and as a coordinator from the snapshot and the
+// log, and resumes the unfinished transactions. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects) {
 	checkpoint, _ := found.Checkpoint.(Checkpoint)
 	for _, p := range checkpoint.Processes {
@@ -81,15 +84,17 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	n.resumeTransactions(out)
 }
 
-// restoreProcess adds a process that was read from the disk, replacing any earlier version of it.
+// restoreProcess restores p, this node's state as a participant in one transaction, as read from
+// the disk. It replaces any earlier state for that transaction.
 func (n *Node) restoreProcess(p Process) {
 	n.Processes.Remove(p.Transaction)
 	n.Processes.Add(p)
 	n.restoreCoordinator(p.Transaction, p.Cohort)
 }
 
-// restoreCoordinator adds an idle leader for a transaction, if this node is its coordinator and has
-// no leader for it yet.
+// restoreCoordinator runs during recovery. If this node is the transaction's coordinator, it
+// recreates the state that the node needs to announce the decision to the nodes in cohort, unless
+// that state exists already.
 func (n *Node) restoreCoordinator(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leaders.Find(id) == nil {
 		n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Phase: Idle}, Cohort: cohort})
@@ -113,9 +118,10 @@ func (n *Node) replay(record protocols.Record) {
 	}
 }
 
-// dropFinished removes the recovered processes that are not in doubt, and the leaders that have
-// nothing left to announce. It emits the notes about votes and decisions again, because the node
-// may have crashed between writing a record and reporting it.
+// dropFinished runs during recovery. It drops the node's participant state for transactions that
+// are not in doubt, and its coordinator state for those with nothing left to announce. It reports
+// votes and decisions in the trace again, because the node may have crashed between writing a
+// record and reporting it.
 func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
 		if decision := txnmanager.LoggedDecision(disk.Log, p.Transaction); decision != resource.Undecided {
@@ -139,8 +145,8 @@ func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	})
 }
 
-// resumeTransactions announces the recovered decisions again, and asks the cohort about each
-// transaction in doubt.
+// resumeTransactions announces the recovered decisions again, and asks the other participants about
+// each transaction in doubt.
 func (n *Node) resumeTransactions(out *protocols.Effects) {
 	for i := range n.Leaders {
 		l := &n.Leaders[i]
@@ -158,11 +164,14 @@ func (n *Node) resumeTransactions(out *protocols.Effects) {
 	}
 }
 
-// terminateAfterRecovery evaluates the answers to a recovered process's poll with ballot 0. If some
-// process has not crashed since it voted, the decision is left to that process. After a total
-// failure, the state of the last process to fail determines the decision. That process is in every
-// UP set, so all processes in the intersection of the UP sets must have answered (Skeen,
-// "Determining the last process to fail", 1985). The quorum protocols do not need this rule.
+// terminateAfterRecovery tries to decide a transaction from the states that the others have
+// reported to a restarted participant. If some participant has not crashed since it voted, the
+// decision is left to that one. After a total failure, the state of the last one to fail determines
+// the decision.
+//
+// Each participant logs whom it has not seen fail (its UP set), and the last to fail is in all
+// these sets. So every node in their intersection must have answered (Skeen, "Determining the last
+// process to fail", 1985). The quorum protocols do not need this rule.
 func (n *Node) terminateAfterRecovery(l *Leader, out *protocols.Effects) {
 	if n.Settings.Termination != terminationSimple {
 		n.stopLeading(l, out)

@@ -65,9 +65,10 @@ func firstBallot(id resource.ID) Ballot { return protocols.NewBallot(1, id.Coord
 
 // Process is a node's state as a participant in one transaction.
 type Process struct {
-	// ParticipantState holds the state that Paxos Commit needs too.
+	// ParticipantState holds the participant's progress, timeouts and waiting messages. Paxos
+	// Commit uses the same type.
 	txnmanager.ParticipantState
-	// Cohort lists the processes that must agree on the decision, in increasing order: the coordinator
+	// Cohort lists the nodes that must agree on the decision, in increasing order: the coordinator
 	// and the participants that write.
 	Cohort []protocols.NodeID
 	// LastElected is the highest ballot that the process has joined (Keidar and Dolev's Last_Elected).
@@ -75,8 +76,8 @@ type Process struct {
 	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0 (Keidar and
 	// Dolev's Last_Attempt).
 	LastAttempt Ballot
-	// Up lists the members of the cohort that were not known to have failed when the process last
-	// precommitted (Skeen's UP set).
+	// Up lists the participants, including the coordinator, that were not known to have failed when
+	// the process last precommitted (Skeen's UP set).
 	Up []protocols.NodeID
 	// NoWrites is true if the process is a coordinator that writes none of the transaction's keys.
 	NoWrites bool
@@ -105,11 +106,13 @@ const (
 
 // Leader is a node's state as the coordinator or a backup coordinator of one transaction.
 type Leader struct {
-	// LeaderState holds the state that Paxos Commit needs too.
+	// LeaderState holds the phase, the ballot and the nodes whose answers are awaited. Paxos Commit
+	// uses the same type.
 	txnmanager.LeaderState
-	// Cohort lists the processes that must agree on the decision, in increasing order.
+	// Cohort lists the nodes that must agree on the decision, in increasing order.
 	Cohort []protocols.NodeID
-	// Reports holds the answers to the current poll.
+	// Reports holds the states that the participants have reported to this leader in its current
+	// ballot.
 	Reports []ReceivedReport
 	// Target is the state to which the leader moves the processes: Precommitted or Preaborted.
 	Target State
@@ -127,7 +130,8 @@ type ReceivedReport struct {
 	Report Report
 }
 
-// The reasons with which records are forced. OnForced uses them to continue the transaction.
+// These tags accompany the log records that are written with an fsync. The node gets the tag back
+// when the record is durable, and so knows how to continue the transaction.
 const (
 	reasonVote      = "vote"
 	reasonPrecommit = "precommit"
@@ -135,27 +139,33 @@ const (
 	reasonElected   = "elected"
 )
 
-// The kinds of note that are specific to three-phase commit. Slot is the transaction.
+// These are the kinds of note (an event that a node reports for traces and checkers) that are
+// specific to three-phase commit. The Slot of such a note is the transaction's ID.
 const (
-	// Elected reports that the node has become a backup coordinator. Term is its ballot.
+	// Elected is the kind of trace note that a node emits when it takes over as a transaction's
+	// backup coordinator. The note's Term is its ballot.
 	Elected protocols.NoteKind = "elected"
-	// Precommit reports that the process is durably in the state Precommitted.
+	// Precommit is the kind of trace note that a participant emits when its precommit is on disk.
 	Precommit protocols.NoteKind = "precommit"
-	// Preabort reports that the process is durably in the state Preaborted.
+	// Preabort is the kind of trace note that a participant emits when its preabort is on disk.
 	Preabort protocols.NoteKind = "preabort"
-	// Stuck reports that a leader cannot decide. Text gives the reason.
+	// Stuck is the kind of trace note that a backup coordinator emits when it cannot decide a
+	// transaction. The note's Text gives the reason.
 	Stuck protocols.NoteKind = "stuck"
-	// Split reports that another process has made the opposite decision. Text says which.
+	// Split is the kind of trace note that a node emits when it learns that another node has made
+	// the opposite decision on a transaction. The note's Text says which.
 	Split protocols.NoteKind = "split"
 )
 
-// The reasons that a Stuck note gives in its Text.
+// These texts say in the trace why a backup coordinator cannot decide a transaction.
 const (
 	noQuorum         = "no quorum"
 	lastToFailIsDown = "the last process to fail is still down"
 )
 
-// Step handles one event. It implements protocols.Node.
+// Step handles one event, such as a client's request, a message, a timer or a completed disk write,
+// and appends the node's reactions to out. The event loop that all commit protocols share calls
+// back this node's handlers.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
@@ -237,9 +247,8 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 	}
 }
 
-// noteSplit emits the note that another process has made the decision theirs, which contradicts
-// this
-// node's decision.
+// noteSplit reports in the trace that another node's decision on a transaction contradicts this
+// node's. The argument theirs is the other node's decision.
 func noteSplit(id resource.ID, theirs resource.Decision, out *protocols.Effects) {
 	text := "another process aborted"
 	if theirs == resource.Commit {

@@ -12,8 +12,9 @@ import (
 // backup coordinator: it collects the states of the others, moves them to a common state, and
 // decides. The three variants differ in the rule that they apply to the collected states.
 
-// onLeaderTimeout handles a process's timeout on its leader. A process that has not voted aborts;
-// any other starts the termination protocol.
+// onLeaderTimeout runs when a participant has not heard from a transaction's coordinator in time.
+// If it has not voted, it aborts. Otherwise it starts the termination protocol, to decide without
+// the coordinator.
 func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	if p == nil || p.State.IsDecided() {
@@ -38,8 +39,8 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	n.poll(p, ballot, out)
 }
 
-// poll makes the node a leader of p's transaction in the given ballot, and asks the cohort for
-// their states.
+// poll makes the node a backup coordinator of p's transaction in the given ballot, and asks all
+// nodes that must agree on the decision for their states.
 func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	l := n.Leaders.Find(p.Transaction)
 	if l == nil {
@@ -50,8 +51,9 @@ func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	n.enterPhase(l, Polling, l.Cohort, out)
 }
 
-// onPoll joins the sender's ballot, unless the process has joined a higher one, and reports the
-// process's state. A process that has not voted aborts first.
+// onPoll answers a backup coordinator's request for this participant's state in a transaction. The
+// participant joins the sender's ballot, and ignores the request if it has joined a higher one. If
+// it has not voted, it aborts first.
 func (n *Node) onPoll(from protocols.NodeID, m Poll, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
 	switch {
@@ -80,8 +82,9 @@ func (n *Node) onPoll(from protocols.NodeID, m Poll, out *protocols.Effects) {
 	n.SendWhenDurable(&p.Outbox, from, report, out)
 }
 
-// joinBallot makes a process ignore all ballots below the given one, and stops any lower ballot
-// that this node leads. E3PC forces the new ballot to the log.
+// joinBallot makes this participant ignore all ballots below the given one in p's transaction, and
+// stops any lower ballot that this node leads. Enhanced three-phase commit (E3PC) also writes the
+// new ballot to disk.
 func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, out *protocols.Effects) {
 	p.LastElected = ballot
 	n.ResetTimeout(p, out)
@@ -95,9 +98,9 @@ func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, ou
 	n.stopLeading(l, out)
 }
 
-// reportWithoutProcess answers a poll about a transaction that has finished here, or that this node
-// never voted on. In the second case it first forces an abort, so that a late CanCommit cannot make
-// the node vote YES.
+// reportWithoutProcess answers a request for this node's state in a transaction that has finished
+// here, or that this node never voted on. In the second case it first writes an abort to disk, so
+// that a late request to vote cannot make the node vote YES.
 func (n *Node) reportWithoutProcess(to protocols.NodeID, m Poll, out *protocols.Effects) {
 	id := m.Transaction
 	report := Report{Transaction: id, Ballot: m.Ballot, State: Aborted}
@@ -114,8 +117,9 @@ func (n *Node) reportWithoutProcess(to protocols.NodeID, m Poll, out *protocols.
 	}
 }
 
-// onReport adopts a reported decision at once. It collects any other state, and runs the
-// termination rule when all processes have answered.
+// onReport handles a participant's report of its state to a backup coordinator. A reported decision
+// is adopted at once. Other states are collected, and the termination rule runs when all
+// participants have answered.
 func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects) {
 	if p := n.Processes.Find(m.Transaction); m.State.IsDecided() && p != nil {
 		switch {
@@ -145,8 +149,9 @@ func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 	}
 }
 
-// terminate applies the configured termination rule to the collected reports. None of them carries
-// a decision, because onReport adopts a decision at once.
+// terminate lets a backup coordinator try to decide a transaction, by applying the configured
+// termination rule to the states that the participants have reported. None of those is a decision,
+// because a reported decision is adopted at once.
 func (n *Node) terminate(l *Leader, out *protocols.Effects) {
 	if p := n.Processes.Find(l.Transaction); p == nil || p.State.IsDecided() {
 		n.enterPhase(l, Idle, nil, out) // The decision is already being forced.
@@ -230,8 +235,8 @@ func (n *Node) terminateE3PC(l *Leader, out *protocols.Effects) {
 	n.startPredeciding(l, all, out)
 }
 
-// startPredeciding asks the given processes to move to the leader's target state, and decides at
-// once if enough processes are in that state already.
+// startPredeciding asks the given nodes to precommit or preabort, as l.Target says, and decides at
+// once if enough participants are in that state already.
 func (n *Node) startPredeciding(l *Leader, nodes []protocols.NodeID, out *protocols.Effects) {
 	slices.Sort(nodes)
 	l.Group = nodes
@@ -239,8 +244,9 @@ func (n *Node) startPredeciding(l *Leader, nodes []protocols.NodeID, out *protoc
 	n.decideIfReady(l, out)
 }
 
-// quorum returns the number of processes, in a cohort of the given size, that must be in the state
-// target before the leader may decide.
+// quorum returns how many of a transaction's participants must have precommitted or preaborted, as
+// given by target, before the leader may decide. The argument size is the number of nodes that must
+// agree on the decision.
 func (s *Settings) quorum(target State, size int) int {
 	commit := size/2 + 1
 	if s.CommitQuorum > 0 && s.Termination == terminationQuorum {
@@ -272,8 +278,8 @@ func (n *Node) onPredecideTimeout(l *Leader, out *protocols.Effects) bool {
 	return true
 }
 
-// abandonBallot emits a Stuck note with the given reason and stops leading. The process starts a
-// new ballot at its next timeout.
+// abandonBallot gives up this node's attempt to decide a transaction, and reports the reason why in
+// the trace. The node starts a new ballot at its next timeout.
 func (n *Node) abandonBallot(l *Leader, why string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Stuck, Term: uint64(l.Ballot), Slot: uint64(l.Transaction), Text: why})
 	if p := n.Processes.Find(l.Transaction); p != nil {
@@ -282,8 +288,8 @@ func (n *Node) abandonBallot(l *Leader, why string, out *protocols.Effects) {
 	n.stopLeading(l, out)
 }
 
-// stopLeading ends the node's ballot. The original coordinator keeps an idle leader, because it
-// must still announce the decision.
+// stopLeading ends this node's attempt to decide a transaction. The original coordinator keeps its
+// state for the transaction, because it must still announce the decision.
 func (n *Node) stopLeading(l *Leader, out *protocols.Effects) {
 	if n.Coordinates(l.Transaction) {
 		n.enterPhase(l, Idle, nil, out)

@@ -40,8 +40,8 @@ func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bo
 	return answered
 }
 
-// Begin starts coordinating a transaction. Under presumed commit it first forces the list of
-// participants. It implements txnmanager.Protocol.
+// Begin starts coordinating a transaction. Under presumed commit it first force-writes (fsyncs) the
+// list of participants. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {
 	n.ActiveRequests[request.Client] = ActiveRequest{Number: request.Request, Transaction: id}
 	t := n.Transactions.Add(Transaction{ID: id, Stage: StagePerforming, ClientRequest: request})
@@ -96,8 +96,8 @@ func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
 	return r
 }
 
-// watermark returns the lowest sequence number among this coordinator's transactions that it has
-// not forgotten.
+// watermark returns the lowest sequence number among the transactions that this coordinator still
+// tracks. Participants may forget all of its transactions below that number.
 func (n *Node) watermark() uint64 {
 	if len(n.Transactions) == 0 {
 		return n.IDs.Next
@@ -200,8 +200,8 @@ func (n *Node) onVoteTimeout(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// mustLog reports whether participants must force and acknowledge the given decision. That is true
-// for any decision other than the presumed one.
+// mustLog reports whether participants must force-write (fsync) and acknowledge the given decision.
+// That is true for any decision other than the presumed one.
 func (s *Settings) mustLog(decision resource.Decision) bool {
 	switch s.Presume {
 	case presumeAbort:
@@ -212,9 +212,10 @@ func (s *Settings) mustLog(decision resource.Decision) bool {
 	return true
 }
 
-// decide makes the decision and forces it; announce runs when the record is durable. An abort is
-// announced without a record if it is presumed or no participant needs it. A presumed commit must
-// be forced, because recovery would otherwise find only the Collecting record and abort.
+// decide makes the decision on t and writes it to disk; it is announced when the record is durable.
+// An abort is announced without a record if it is presumed or no participant needs it. A presumed
+// commit must still be written, because recovery would otherwise find only the list of participants
+// and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
 	var recipients []protocols.NodeID

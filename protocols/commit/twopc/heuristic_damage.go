@@ -24,35 +24,40 @@ func heuristicDamageInvariant() protocols.Invariant {
 	}
 }
 
-// DamageWatcher checks the invariant "heuristic-damage". Its state does not depend on the order of
-// the notes, which lets the model checker merge more states.
+// DamageWatcher checks that a participant reports any unilateral (heuristic) decision that
+// contradicts the coordinator's, and that no node reports such damage falsely. Its state does not
+// depend on the order of the events that it sees, which lets the model checker merge more states.
 type DamageWatcher struct {
-	// Transactions holds the notes seen so far, by transaction ID.
+	// Transactions holds what the nodes have reported so far about each transaction, by ID.
 	Transactions map[uint64]TransactionReports
 }
 
-// TransactionReports collects the notes that nodes have emitted about one transaction.
+// TransactionReports collects what the nodes have reported in the trace about the outcome of one
+// transaction.
 type TransactionReports struct {
-	// StartTime is the time of the first note about the transaction.
+	// StartTime is the time at which any node first reported on the transaction.
 	StartTime time.Duration
-	// Decisions holds the notes that a node has applied or announced a decision.
+	// Decisions lists the nodes that have applied or announced a decision, each with that decision.
 	Decisions ReportSet
-	// Heuristics holds the notes that a node has made a heuristic decision.
+	// Heuristics lists the nodes that have decided unilaterally while in doubt, each with its
+	// decision.
 	Heuristics ReportSet
-	// Damage holds the notes that a node has learned of heuristic damage.
+	// Damage lists the nodes that have learned that a unilateral decision was wrong, each with the
+	// real decision.
 	Damage ReportSet
 }
 
-// ReportSet is a set of reports, sorted by node and decision.
+// ReportSet is a set of nodes' reports about the decision on one transaction, sorted by node and
+// decision.
 type ReportSet []Report
 
-// Report is one node's note about the decision on a transaction.
+// Report records that one node has reported, in the trace, a decision on a transaction.
 type Report struct {
 	// Node is the name of the node.
 	Node string
 	// Decision is notes.Commit or notes.Abort.
 	Decision string
-	// Step is the step in which the node first emitted the note.
+	// Step is the number of the simulation step in which the node first made this report.
 	Step uint64
 }
 
@@ -80,8 +85,9 @@ func (f *TransactionReports) globalDecision() string {
 	return ""
 }
 
-// Observe records a note, and returns a violation if the note is a false report of damage. It
-// implements protocols.Watcher.
+// Observe records an event that a node reported about a transaction, and returns a violation if it
+// is a false report of heuristic damage. The result tested is true if the event reports damage, or
+// if a heuristic decision turned out to be right.
 func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	f, known := d.Transactions[note.Slot]
 	if !known {
@@ -103,8 +109,9 @@ func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violatio
 	return slices.ContainsFunc(f.Heuristics, func(s Report) bool { return s.Decision == global }), i18n.Message{}
 }
 
-// checkDamageReport returns a violation if a report of damage names the wrong decision, or if no
-// heuristic decision contradicts that decision. Otherwise it returns the zero Message.
+// checkDamageReport checks s, a node's report that a heuristic decision on transaction id was
+// wrong. It returns a violation if s misstates the real decision, or if no heuristic decision
+// contradicts that decision. Otherwise it returns the zero Message.
 func (f *TransactionReports) checkDamageReport(id uint64, s Report) i18n.Message {
 	if global := f.globalDecision(); global != "" && global != s.Decision {
 		return i18n.New("commit.damage.wrong-decision", "Node", s.Node, "Transaction", resource.ID(id),

@@ -14,18 +14,19 @@ import (
 type Prepare struct {
 	// Request holds the participant's commands.
 	Request resource.Request
-	// Executed is true if the participant has answered Execute. If it has lost the branch since, it
-	// must vote NO.
+	// Executed is true if the participant has already reported that it executed its commands and
+	// holds their locks. If it has lost them since, it must vote NO.
 	Executed bool
-	// Watermark is a sequence number below which the coordinator has forgotten all its transactions.
+	// Watermark is a sequence number below which the coordinator has forgotten all its
+	// transactions, so that the participant can forget them too.
 	Watermark uint64
 }
 
 // Vote is a participant's response to Prepare.
 type Vote txnmanager.Response
 
-// CheckDurable requires the sender of a YES to have the prepared record on its disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires the sender of a YES to have the prepared record on its disk. It describes
+// what is missing, or returns the zero Message.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
@@ -45,8 +46,8 @@ type Decide struct {
 	Logged bool
 }
 
-// CheckDurable requires a logged decision to be on the sender's disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires a logged decision to be on the sender's disk. It describes what is missing,
+// or returns the zero Message.
 func (m Decide) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !m.Logged || hasDecisionRecord(durable, m.Transaction, m.Decision):
@@ -69,8 +70,8 @@ type Ack struct {
 	Global resource.Decision
 }
 
-// CheckDurable requires the acknowledged decision to be on the sender's disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires the acknowledged decision to be on the sender's disk. It describes what is
+// missing, or returns the zero Message.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
@@ -81,8 +82,9 @@ type Inquire struct {
 	Transaction resource.ID
 }
 
-// Collecting is the log record that a coordinator forces before it requests votes under presumed
-// commit. If recovery finds the record without a decision, the coordinator aborts the transaction.
+// Collecting is the log record that a coordinator force-writes (fsyncs) before it requests votes
+// under presumed commit. If recovery finds the record without a decision, the coordinator aborts
+// the transaction.
 type Collecting struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -90,7 +92,8 @@ type Collecting struct {
 	Participants []protocols.NodeID
 }
 
-// Decision is the log record that a coordinator forces before it announces a decision.
+// Decision is the log record that a coordinator force-writes (fsyncs) before it announces a
+// decision.
 type Decision struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -106,7 +109,8 @@ type Decision struct {
 	Result protocols.Result
 }
 
-// End is the unforced log record that all participants have acknowledged a decision.
+// End is the log record, written without an fsync, that all participants have acknowledged a
+// decision.
 type End struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -127,9 +131,11 @@ type Checkpoint struct {
 	Collecting []Collecting
 	// Decisions holds the decisions that some participant has not acknowledged, sorted by ID.
 	Decisions []Decision
-	// Replies holds the entries of Node.Replies, oldest first.
+	// Replies holds the result of each client's last request that this coordinator committed,
+	// oldest first.
 	Replies []kv.Session
-	// Heuristics holds the entries of Node.Heuristics, sorted by ID.
+	// Heuristics holds the decisions that this participant made unilaterally while in doubt and
+	// must still remember, sorted by transaction ID.
 	Heuristics []Heuristic
 }
 

@@ -9,10 +9,11 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantSet gives package mutant access to the mutants of two-phase commit.
+// mutantSet gives package mutant access to the known bugs that can be planted in two-phase commit.
 type mutantSet struct{}
 
-// Mutants returns the mutants of two-phase commit.
+// Mutants returns the known bugs that can be planted in two-phase commit to test that the checkers
+// find them.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists known bugs of two-phase commit that can be planted in a node.
@@ -96,8 +97,8 @@ check: {from: 3s, clients: 2, idle: 0}
 	},
 }
 
-// skipForceOf returns a rule that makes a node treat a write as durable at once, if the write has a
-// record of type R for which matches returns true.
+// skipForceOf returns a planted bug that makes a node treat a write as durable without waiting for
+// the fsync, if the write has a record of type R for which matches returns true.
 func skipForceOf[R any](matches func(R) bool) protocols.MutantRule {
 	return mutant.SkipFsync(func(_ *protocols.MutantNode, writes []protocols.Write) bool {
 		return slices.ContainsFunc(writes, func(w protocols.Write) bool {
@@ -108,8 +109,8 @@ func skipForceOf[R any](matches func(R) bool) protocols.MutantRule {
 	})
 }
 
-// abortInDoubt replaces the timer at which a participant in doubt would inquire with a message that
-// tells it to abort.
+// abortInDoubt is a planted bug that makes a participant that has voted YES abort when it times out
+// waiting for the decision. It replaces the timer event with a forged abort from the coordinator.
 func abortInDoubt(_ protocols.Node, event protocols.Event) protocols.Event {
 	fired, _ := event.(protocols.TimerFired)
 	if fired.Timer.Name != timerDoubt {
@@ -121,8 +122,9 @@ func abortInDoubt(_ protocols.Node, event protocols.Event) protocols.Event {
 	}
 }
 
-// forgetOwnBranch hides from a recovering node the prepared records of transactions that it decided
-// to commit as coordinator, but had not yet applied as participant.
+// forgetOwnBranch is a planted bug that makes a restarting coordinator lose its own part of a
+// committed transaction. It hides the prepared records of transactions that the node decided to
+// commit as coordinator, but had not yet applied as participant.
 func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	recovered, ok := event.(protocols.Recovered)
 	if !ok {
@@ -139,7 +141,8 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	return recovered
 }
 
-// voteBeforeLocks makes a coordinator send Prepare where it should first send Execute.
+// voteBeforeLocks is a planted bug that makes a coordinator request the votes before all
+// participants have taken their locks. A read-only participant then releases its locks too early.
 func voteBeforeLocks(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)

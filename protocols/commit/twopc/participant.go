@@ -30,7 +30,7 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 }
 
 // resume queues the messages of requests whose locks have been released, so that they are handled
-// again at the end of the step.
+// again right after the current event.
 func (n *Node) resume(free []resource.Request) {
 	for i := range free {
 		if waiter, waits := n.LockWaiters[free[i].Transaction]; waits {
@@ -39,8 +39,9 @@ func (n *Node) resume(free []resource.Request) {
 	}
 }
 
-// advanceWatermark discards this participant's state for the transactions that their coordinator
-// has forgotten. A heuristic decision is kept until the real decision is durable.
+// advanceWatermark discards this participant's state for a coordinator's transactions with sequence
+// numbers below watermark, which the coordinator has forgotten. A heuristic decision is kept until
+// the real decision is durable.
 func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	n.Store.AdvanceWatermark(coordinator, watermark)
 	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Seq() < watermark }
@@ -74,8 +75,8 @@ func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *proto
 	n.Send(from, txnmanager.Executed(txnmanager.NewResponse(id, outcome)), out)
 }
 
-// onUnpreparedTimeout aborts a branch that was executed but never asked to prepare. That is safe
-// because the participant has not voted.
+// onUnpreparedTimeout aborts a transaction that this participant executed but was never asked to
+// prepare. That is safe because the participant has not voted.
 func (n *Node) onUnpreparedTimeout(id resource.ID) {
 	if branch, executed := n.Store.Branches[id]; executed && !branch.Prepared {
 		n.Rejected[id] = true
@@ -84,7 +85,8 @@ func (n *Node) onUnpreparedTimeout(id resource.ID) {
 }
 
 // onPrepare executes the participant's part if necessary. It sends a NO or read-only vote at once,
-// and forces the prepared record before a YES. A repeated Prepare gets the same vote.
+// and force-writes (fsyncs) the prepared record before a YES. A repeated Prepare gets the same
+// vote.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advanceWatermark(id.Coordinator(), m.Watermark)
@@ -141,7 +143,7 @@ func (n *Node) onPreparedForced(id resource.ID, out *protocols.Effects) {
 	n.startHeuristicTimer(id, out)
 }
 
-// voteYes sends a YES vote to the coordinator. It emits the note about the vote only the first
+// voteYes sends a YES vote to the coordinator. It reports the vote in the trace only the first
 // time.
 func (n *Node) voteYes(id resource.ID, out *protocols.Effects) {
 	if !n.InDoubt[id].YesSent {
@@ -153,7 +155,7 @@ func (n *Node) voteYes(id resource.ID, out *protocols.Effects) {
 }
 
 // onDecide applies a decision at once, since a decision never changes. Unless the decision is the
-// presumed one, the participant forces it and then acknowledges it.
+// presumed one, the participant force-writes (fsyncs) it and then acknowledges it.
 func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	id := m.Transaction
 	branch, executed := n.Store.Branches[id]
@@ -201,7 +203,8 @@ func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocol
 	n.resume(n.Store.Resolve(id, decision))
 }
 
-// isForcing reports whether a record about the transaction is being forced with the given reason.
+// isForcing reports whether a log record about the transaction is still waiting for its fsync. The
+// argument reason is the tag that selects the kind of record.
 func (n *Node) isForcing(id resource.ID, reason string) bool {
 	return slices.ContainsFunc(n.Journal.Forcing, func(a resource.PendingForce) bool {
 		return a.Transaction == id && a.Reason == reason
@@ -209,8 +212,8 @@ func (n *Node) isForcing(id resource.ID, reason string) bool {
 }
 
 // onResolvedForced acknowledges a decision that has become durable, and passes it to the
-// participants that have inquired. It sends nothing if the watermark has passed the transaction
-// meanwhile, because then no node is in doubt.
+// participants that have inquired. It sends nothing if the coordinator has meanwhile said that the
+// transaction may be forgotten, because then no node is in doubt.
 func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 	decision, _ := n.Store.IsFinished(id)
 	inquirers := n.Inquirers[id]
@@ -256,7 +259,7 @@ func (n *Node) onPerformed(m txnmanager.Performed, out *protocols.Effects) {
 }
 
 // onPerform executes a transaction that has no other participant. If the transaction writes,
-// onPerform forces its commit or refusal before responding.
+// onPerform force-writes (fsyncs) its commit or refusal before responding.
 func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advanceWatermark(id.Coordinator(), m.Watermark)

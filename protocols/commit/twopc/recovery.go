@@ -202,17 +202,18 @@ type Heuristic struct {
 // isDamaged reports whether the coordinator's decision is known and differs from the participant's.
 func (h *Heuristic) isDamaged() bool { return h.Global != resource.Undecided && h.Global != h.Local }
 
-// startHeuristicTimer starts the timeout for a heuristic decision, if those are enabled. A
-// coordinator never decides its own branch heuristically, because that branch waits for no other
-// node.
+// startHeuristicTimer starts the timeout after which a participant in doubt decides unilaterally,
+// if that is enabled. A coordinator never does so for its own part of a transaction, because that
+// part waits for no other node.
 func (n *Node) startHeuristicTimer(id resource.ID, out *protocols.Effects) {
 	if n.Settings.Heuristic != resource.Undecided && !n.Coordinates(id) {
 		n.setTimer(timerHeuristic, id, n.Settings.HeuristicAfter, out)
 	}
 }
 
-// onHeuristicTimeout forces a heuristic decision on a transaction that has been in doubt for too
-// long. The participant stays in doubt, and keeps its locks, until the record is durable.
+// onHeuristicTimeout force-writes (fsyncs) a heuristic decision on a transaction that has been in
+// doubt for too long. The participant stays in doubt, and keeps its locks, until the record is
+// durable.
 func (n *Node) onHeuristicTimeout(id resource.ID, out *protocols.Effects) {
 	if _, inDoubt := n.InDoubt[id]; !inDoubt {
 		return
@@ -231,8 +232,9 @@ func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
 }
 
-// learnGlobalDecision forces the coordinator's decision on a transaction that the participant
-// decided heuristically. If that decision is already durable, it repeats the acknowledgement.
+// learnGlobalDecision force-writes (fsyncs) the coordinator's decision on a transaction that the
+// participant decided heuristically. If that decision is already durable, it repeats the
+// acknowledgement.
 func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out *protocols.Effects) {
 	id := h.Transaction
 	if h.Global != resource.Undecided {
@@ -265,8 +267,9 @@ func (n *Node) ackHeuristic(h *Heuristic, out *protocols.Effects) {
 	}
 }
 
-// recoverHeuristics restores the heuristic decisions from the checkpoint and the log. It emits
-// their notes again, because the node may have crashed between writing a record and reporting it.
+// recoverHeuristics restores the participant's unilateral (heuristic) decisions from the snapshot
+// and the log. It reports them in the trace again, because the node may have crashed between
+// writing a record and reporting it.
 func (n *Node) recoverHeuristics(found resource.Recovered, checkpoint Checkpoint, out *protocols.Effects) {
 	for _, h := range checkpoint.Heuristics {
 		n.Heuristics[h.Transaction] = h

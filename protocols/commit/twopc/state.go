@@ -35,7 +35,7 @@ type Node struct {
 	// LockWaiters holds the messages whose requests wait for locks. They are handled again when the
 	// locks are released.
 	LockWaiters map[resource.ID]protocols.Received
-	// OnePhase holds the records of one-phase transactions while they are being forced.
+	// OnePhase holds the records of one-phase transactions while they are being written to disk.
 	OnePhase map[resource.ID]resource.OnePhase
 	// Inquirers holds the participants to notify of an abort once the abort is durable.
 	Inquirers map[resource.ID][]protocols.NodeID
@@ -44,7 +44,8 @@ type Node struct {
 // Settings holds the parameters of two-phase commit. A timer fires after one to two times its
 // duration.
 type Settings struct {
-	// Presume is the presumed decision: "abort", "commit" or "nothing".
+	// Presume is the answer that a coordinator gives about a transaction that it does not know,
+	// which saves logging that outcome: "abort", "commit", or "nothing" for basic two-phase commit.
 	Presume string
 	// Cooperative is true if a participant in doubt asks the other participants too.
 	Cooperative bool
@@ -76,13 +77,14 @@ type Stage string
 const (
 	// StagePerforming means that the only participant has been asked to execute and commit.
 	StagePerforming Stage = "performing"
-	// StageCollecting means that the list of participants is being forced (presumed commit only).
+	// StageCollecting means that the list of participants is being written to disk (presumed commit
+	// only).
 	StageCollecting Stage = "collecting"
 	// StageExecuting means that the participants have been asked to execute, but not yet to vote.
 	StageExecuting Stage = "executing"
 	// StageVoting means that the participants have been asked to prepare.
 	StageVoting Stage = "voting"
-	// StageDeciding means that the decision is being forced, and has not been announced.
+	// StageDeciding means that the decision is being written to disk, and has not been announced.
 	StageDeciding Stage = "deciding"
 	// StageAnnouncing means that the decision is sent until all participants have acknowledged it.
 	StageAnnouncing Stage = "announcing"
@@ -135,11 +137,14 @@ const (
 	timerDoubt = "doubt"
 	// timerHeuristic makes a participant in doubt decide unilaterally.
 	timerHeuristic = "heuristic"
-	// timerUnprepared makes a participant abort a branch that it was never asked to prepare.
+	// timerUnprepared makes a participant abort a transaction that it executed but was never asked
+	// to prepare.
 	timerUnprepared = "unprepared"
 )
 
-// Step handles one event. It implements protocols.Node.
+// Step handles one event, such as a client's request, a message, a timer or a completed disk write,
+// and appends the node's reactions to out. The event loop that all commit protocols share calls
+// back this node's handlers.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
@@ -185,7 +190,8 @@ func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// The reasons with which records are forced. OnForced uses them to continue the transaction.
+// These tags accompany the log records that are written with an fsync. The node gets the tag back
+// when the record is durable, and so knows how to continue the transaction.
 const (
 	reasonCollecting        = "collecting"
 	reasonDecision          = "decision"

@@ -6,31 +6,35 @@ import (
 	"quorumlab/protocols"
 )
 
-// Journal writes a node's log. A record that must be durable before a message is sent is forced.
-// Any other record is buffered until the next force, so it costs no disk write of its own and may
-// be lost in a crash (Gray, "Notes on Data Base Operating Systems", 1978).
+// Journal writes a node's log. A record that must be durable before a message is sent is forced,
+// that is, written and fsynced at once. Any other record is buffered until the next forced one, so
+// it costs no disk write of its own and may be lost in a crash (Gray, "Notes on Data Base Operating
+// Systems", 1978).
 type Journal struct {
 	// Next is the index that the next record will have, counting the records in Unforced.
 	Next uint64
-	// Mark is the mark of the latest Persist effect.
+	// Mark is the sequence number of the latest disk write that was started.
 	Mark uint64
-	// Unforced holds the records that will be written with the next force.
+	// Unforced holds the buffered records, which will go to disk together with the next record that
+	// must be fsynced.
 	Unforced []protocols.Record
-	// Forcing describes the forced records that are not yet durable, oldest first.
+	// Forcing describes the records whose write and fsync have been started but are not complete,
+	// oldest first.
 	Forcing []PendingForce
 	// FirstIndex is the index of the first record after the latest snapshot.
 	FirstIndex uint64
 }
 
-// PendingForce describes a forced record whose write has not completed yet.
+// PendingForce describes a log record whose write and fsync have been started but are not complete.
 type PendingForce struct {
-	// Mark is the mark of the Persist effect that writes the record.
+	// Mark is the sequence number of the disk write that holds the record.
 	Mark uint64
 	// Index is the record's index in the log.
 	Index uint64
 	// Transaction is the transaction that the record is about, or 0.
 	Transaction ID
-	// Reason is the label that the caller of Force chose. It tells the caller how to continue.
+	// Reason is a tag chosen by the code that wrote the record, such as "prepared". It tells that
+	// code how to continue once the record is durable.
 	Reason string
 }
 
@@ -39,14 +43,16 @@ func (j *Journal) Init(disk protocols.Disk) {
 	*j = Journal{Next: disk.NextIndex(), FirstIndex: max(disk.First, 1)}
 }
 
-// Append adds a record without forcing it. The record is written with the next force.
+// Append adds a record to the log's buffer. It goes to disk only with the next record that must be
+// fsynced, and may be lost in a crash until then.
 func (j *Journal) Append(record protocols.Record) {
 	j.Unforced = append(j.Unforced, record)
 	j.Next++
 }
 
-// Force appends a record and starts writing it, together with all unforced records. When the write
-// completes, Persisted returns the transaction and the reason.
+// Force appends a record and starts to write and fsync it, together with all buffered records. The
+// arguments transaction and reason are handed back when the write completes, so that the caller
+// knows how to continue.
 func (j *Journal) Force(record protocols.Record, transaction ID, reason string, out *protocols.Effects) {
 	index := j.Next
 	j.Append(record)
@@ -54,7 +60,7 @@ func (j *Journal) Force(record protocols.Record, transaction ID, reason string, 
 	j.Forcing = append(j.Forcing, PendingForce{Mark: j.Mark, Index: index, Transaction: transaction, Reason: reason})
 }
 
-// flush emits one Persist effect with all unforced records, followed by the given writes.
+// flush starts one disk write with all buffered records, followed by the writes in more.
 func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
 	writes := make([]protocols.Write, 0, len(j.Unforced)+len(more))
 	for _, record := range j.Unforced {
@@ -65,8 +71,9 @@ func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
 	j.Unforced = nil
 }
 
-// Persisted removes and returns the forces that are complete now that the write with the given mark
-// is durable, oldest first.
+// Persisted is called when the disk write with the sequence number mark has completed. It returns
+// the records that were waiting for an fsync and are now durable, oldest first, and stops tracking
+// them.
 func (j *Journal) Persisted(mark uint64) []PendingForce {
 	done := 0
 	for done < len(j.Forcing) && j.Forcing[done].Mark <= mark {
@@ -77,9 +84,10 @@ func (j *Journal) Persisted(mark uint64) []PendingForce {
 	return ready
 }
 
-// SnapshotDue returns the last index that a snapshot could replace now, and reports whether that
-// covers at least every records. If every is 0, a snapshot is never due. A record that is still
-// being forced has not taken effect in memory, so it and all later records stay in the log.
+// SnapshotDue returns the last log index that a snapshot could replace now, and whether a snapshot
+// is due. The argument every is the number of records between snapshots, or 0 for never. A record
+// whose fsync is still pending has not taken effect in memory, so it and all later records stay in
+// the log.
 func (j *Journal) SnapshotDue(every uint64) (through uint64, due bool) {
 	through = j.Next - 1
 	if len(j.Forcing) > 0 {
@@ -88,14 +96,15 @@ func (j *Journal) SnapshotDue(every uint64) (through uint64, due bool) {
 	return through, every > 0 && through+1 >= j.FirstIndex+every
 }
 
-// Compact replaces the log up to snapshot.Through with the snapshot. It must be called at the end
-// of a step, after all forces that Persisted returned have been handled.
+// Compact replaces the log up to snapshot.Through with the snapshot. It must be called after an
+// event has been handled completely, so that every durable record has taken effect in memory.
 func (j *Journal) Compact(snapshot Snapshot, out *protocols.Effects) {
 	j.FirstIndex = snapshot.Through + 1
 	j.flush(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: j.FirstIndex, Redundant: true})
 }
 
-// reservationSize is the number of sequence numbers that one Reservation record reserves.
+// reservationSize is how many transaction sequence numbers a coordinator reserves with one log
+// record.
 const reservationSize = 1 << 12
 
 // IDAllocator assigns IDs to a coordinator's transactions. It issues only sequence numbers that are
@@ -110,8 +119,8 @@ type IDAllocator struct {
 	Requested uint64
 }
 
-// Init resets the allocator after a restart. All sequence numbers below reserved may have been
-// issued before.
+// Init resets the allocator after a restart. The argument reserved is the limit found on disk: any
+// lower sequence number may have been issued before.
 func (n *IDAllocator) Init(reserved uint64) {
 	n.Next = max(reserved, 1)
 	n.Reserved, n.Requested = n.Next, n.Next
@@ -127,8 +136,9 @@ func (n *IDAllocator) Allocate(self protocols.NodeID) (ID, bool) {
 	return NewID(self, n.Next-1), true
 }
 
-// Reserve returns a Reservation to force, and true, if at most half a block of sequence numbers is
-// left and no reservation is pending.
+// Reserve returns a log record that reserves the next block of transaction IDs, which the caller
+// must write to disk. It returns false if none is needed, because more than half a block is left or
+// a reservation is already being written.
 func (n *IDAllocator) Reserve() (Reservation, bool) {
 	if n.Requested > n.Reserved || n.Reserved-n.Next > reservationSize/2 {
 		return Reservation{}, false
@@ -137,5 +147,6 @@ func (n *IDAllocator) Reserve() (Reservation, bool) {
 	return Reservation{UpTo: n.Requested}, true
 }
 
-// ConfirmReservation records that the pending reservation is durable.
+// ConfirmReservation records that the log record reserving the next block of transaction IDs is on
+// disk, so that those IDs may be issued.
 func (n *IDAllocator) ConfirmReservation() { n.Reserved = n.Requested }

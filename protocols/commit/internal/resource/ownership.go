@@ -22,7 +22,8 @@ type Ownership struct {
 // RangesHash is the value of the parameter "ranges" that assigns keys to nodes by their hash.
 const RangesHash = "hash"
 
-// RangesParameter describes the parameter "ranges", which ReadOwnership reads.
+// RangesParameter describes the protocol parameter "ranges", which says how keys are assigned to
+// nodes.
 func RangesParameter() protocols.Parameter {
 	return protocols.Parameter{
 		Name: "ranges", Default: RangesHash, Fixed: true,
@@ -30,7 +31,8 @@ func RangesParameter() protocols.Parameter {
 	}
 }
 
-// ReadOwnership parses the parameter "ranges". It reports an invalid value through r.
+// ReadOwnership returns the assignment of keys to nodes that the parameter "ranges" specifies. It
+// reports an invalid value through r.
 func ReadOwnership(r *protocols.ParameterReader) Ownership {
 	o, ranges := Ownership{Nodes: slices.Clone(r.Nodes)}, r.Parameters["ranges"]
 	if ranges == RangesHash {
@@ -79,8 +81,9 @@ type Part struct {
 func (p *Part) IsReadOnly() bool { return isReadOnly(p.Commands) }
 
 // Split divides a client's command into one part for each node that owns some of its keys, in
-// increasing order of node. The result conditional is true for a kv.Transaction. Split returns an
-// error for an empty transaction or an unknown type of command.
+// increasing order of node. The result conditional is true for a kv.Transaction, which aborts as a
+// whole if one of its conditions fails. Split returns an error for an empty transaction or an
+// unknown type of command.
 func (o Ownership) Split(command protocols.Command) (parts []Part, conditional bool, err error) {
 	var commands []kv.Command
 	switch c := command.(type) {
@@ -106,7 +109,8 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 	return parts, conditional, nil
 }
 
-// Nodes returns the node of each part.
+// Nodes returns the participants of a transaction, given the parts into which its commands were
+// split.
 func Nodes(parts []Part) []protocols.NodeID {
 	nodes := make([]protocols.NodeID, len(parts))
 	for i := range parts {
@@ -115,7 +119,8 @@ func Nodes(parts []Part) []protocols.NodeID {
 	return nodes
 }
 
-// Writers returns the nodes of the parts that are not read-only.
+// Writers returns the participants that may write, given the parts into which a transaction's
+// commands were split.
 func Writers(parts []Part) []protocols.NodeID {
 	var writers []protocols.NodeID
 	for i := range parts {
@@ -126,8 +131,9 @@ func Writers(parts []Part) []protocols.NodeID {
 	return writers
 }
 
-// Join is the inverse of Split: it combines the results of the parts, where results[i] belongs to
-// parts[i], into the result for the client.
+// Join combines the participants' results into the result for the client; results[i] belongs to
+// parts[i]. The argument conditional is true if the client sent a transaction, and false if it sent
+// a single command.
 func Join(parts []Part, conditional bool, results [][]kv.Result) protocols.Result {
 	if !conditional {
 		return results[0][0]
@@ -145,7 +151,7 @@ func Join(parts []Part, conditional bool, results [][]kv.Result) protocols.Resul
 	return kv.TransactionResult{Results: joined}
 }
 
-// ErrorResult returns the client's result for a command that Split rejected with err.
+// ErrorResult returns the client's result for a command that is invalid for the reason err.
 func ErrorResult(command protocols.Command, err error) protocols.Result {
 	if _, transaction := command.(kv.Transaction); transaction {
 		return kv.TransactionResult{Aborted: true, Error: err.Error()}

@@ -8,9 +8,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovered holds the data that Store.Recover found on disk and that does not belong in the store.
+// Recovered holds the data that recovery found on disk and that the commit protocol, rather than
+// the key-value store, has to handle.
 type Recovered struct {
-	// Reserved is the first sequence number that the node had not reserved: see IDAllocator.
+	// Reserved is the first transaction sequence number that the node had not reserved on disk.
+	// Lower ones may have been used before the restart.
 	Reserved uint64
 	// Checkpoint is the commit protocol's own part of the snapshot, or nil if there is no snapshot.
 	Checkpoint protocols.Record
@@ -21,8 +23,8 @@ type Recovered struct {
 	Records []protocols.Record
 }
 
-// Recover rebuilds a new store from a disk, and takes the locks of all prepared branches again. It
-// returns an error if the disk is damaged or was replaced. The node must then halt, because no
+// Recover rebuilds a new store from a disk, and takes the locks of all prepared transactions again.
+// It returns an error if the disk is damaged or was replaced. The node must then halt, because no
 // other node has the lost data.
 func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	if damage := disk.DescribeDamage(); damage != "" {
@@ -77,9 +79,9 @@ func (s *Store) replay(record protocols.Record, found *Recovered) {
 	}
 }
 
-// Snapshot returns a snapshot that replaces the log up to the index through, which comes from
-// Journal.SnapshotDue. It includes the reserved sequence numbers and the commit protocol's
-// checkpoint.
+// Snapshot returns a snapshot of the store that replaces the log up to the index given by through.
+// The snapshot also holds reserved, the first transaction sequence number not yet reserved, and
+// checkpoint, the commit protocol's own state.
 func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) Snapshot {
 	return Snapshot{
 		Through: through, Values: maps.Clone(s.Committed.Values), Sessions: maps.Clone(s.Sessions),
@@ -99,7 +101,8 @@ func IsPrepared(disk protocols.Disk, id ID) bool {
 }
 
 // IsResolved reports whether the disk shows that the transaction has the given decision. A
-// transaction below the snapshot's watermark matches either decision.
+// transaction that finished so long ago that the snapshot has dropped its decision matches either
+// one.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	return saved && (snapshot.Finished[id] == decision || id.Seq() < snapshot.Watermarks[id.Coordinator()]) ||

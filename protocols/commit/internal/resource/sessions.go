@@ -32,8 +32,9 @@ func (s *Store) checkDuplicate(r *Request) (ExecResult, bool) {
 	return ExecResult{Vote: No, Duplicate: true, Results: session.Results, Refusal: session.Refusal}, true
 }
 
-// checkExpired is checkDuplicate for a client that has no open session. It refuses a request that
-// may have been executed in a session that has expired.
+// checkExpired reports whether a request from a client without an open session must not be
+// executed, and if so returns the answer. That is the case if the request may have been executed in
+// a session that has expired.
 func (s *Store) checkExpired(r *Request) (ExecResult, bool) {
 	at, known := kv.FindEnded(s.ExpiredSessions, r.Client)
 	switch {
@@ -45,8 +46,9 @@ func (s *Store) checkExpired(r *Request) (ExecResult, bool) {
 	return ExecResult{}, false
 }
 
-// updateSession stores the answer to the branch's client request in the client's session, unless
-// the client has made a later request.
+// updateSession stores the outcome of a transaction in its client's session, so that a retry gets
+// the same answer. The outcome is the results in branch, this node's part of the transaction, or
+// else the given refusal. Nothing is stored if the client has made a later request.
 func (s *Store) updateSession(branch *Branch, refusal string) {
 	session, open := s.Sessions[branch.Client]
 	if branch.Client == 0 || branch.RequestNumber < session.RequestNumber {

@@ -17,7 +17,8 @@ type Store struct {
 	Committed kv.KV
 	// Locks holds the lock of each key that is locked.
 	Locks map[string]Lock
-	// Branches holds the transactions that have been executed here and are not yet decided.
+	// Branches holds this node's part of each transaction that it has executed and that is not yet
+	// decided.
 	Branches map[ID]Branch
 	// Waiting holds the requests that wait for locks, in order of arrival.
 	Waiting []Request
@@ -27,13 +28,15 @@ type Store struct {
 	// ExpiredSessions holds the last request number of each client whose session has expired,
 	// sorted by client.
 	ExpiredSessions []kv.EndedSession
-	// MaxForgottenClient is the highest client that has been dropped from ExpiredSessions.
+	// MaxForgottenClient is the highest client ID whose expired session has been forgotten
+	// completely. Writes from unknown clients up to this ID are refused, because they may be
+	// retries.
 	MaxForgottenClient protocols.ClientID
-	// Finished holds the decision on each transaction that has finished here and is not below its
-	// coordinator's watermark. The decision is Undecided if the node only read.
+	// Finished holds the decision on each transaction that has finished here, until its coordinator
+	// reports that it may be forgotten. The decision is Undecided if the node only read.
 	Finished map[ID]Decision
-	// Watermarks holds a sequence number for each coordinator. All transactions of the coordinator
-	// with lower numbers count as finished, unless they still have a branch here.
+	// Watermarks holds a sequence number for each coordinator. All transactions of that coordinator
+	// with lower numbers count as finished, unless they are still in progress here.
 	Watermarks map[protocols.NodeID]uint64
 }
 
@@ -64,7 +67,8 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 	return s, nil
 }
 
-// ExecResult is the result of Store.Execute.
+// ExecResult is the outcome of trying to lock and tentatively execute a participant's part of a
+// transaction.
 type ExecResult struct {
 	// Wait is true if the request waits for locks. Resolve or Release returns the request when the
 	// locks may be free, and the caller then executes it again.
@@ -85,8 +89,8 @@ type ExecResult struct {
 }
 
 // Execute locks the keys of a request and executes its commands tentatively. If the vote is Yes or
-// ReadOnly, the store now has a branch that holds its locks until it is resolved or released.
-// Repeating an executed or waiting request gives the same result.
+// ReadOnly, the transaction keeps its locks until it is committed, aborted or released. Repeating
+// an executed or waiting request gives the same result.
 func (s *Store) Execute(r Request) ExecResult {
 	if branch, executed := s.Branches[r.Transaction]; executed {
 		return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
@@ -118,9 +122,9 @@ func (s *Store) Execute(r Request) ExecResult {
 	return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
 }
 
-// voteOf returns ReadOnly if the branch has no exclusive lock, and Yes otherwise. A branch that
-// could have changed a key but did not also votes Yes, because its results must be logged to answer
-// a retry.
+// voteOf returns the vote for b, this node's executed part of a transaction: ReadOnly if it has no
+// write lock, and Yes otherwise. A part that could have changed a key but did not also votes Yes,
+// because its results must be logged to answer a retry.
 func (s *Store) voteOf(b *Branch) Vote {
 	if len(b.Exclusive) == 0 {
 		return ReadOnly
@@ -128,9 +132,9 @@ func (s *Store) voteOf(b *Branch) Vote {
 	return Yes
 }
 
-// applyTentatively applies the request's commands to a copy of their keys, and stores the results
-// and the undo and redo images in the branch. It returns false if a failed condition aborts the
-// transaction.
+// applyTentatively applies the request's commands to a copy of their keys. It stores the results,
+// and the old and new values of the changed keys, in branch, the record of this node's part of the
+// transaction. It returns false if a failed condition aborts the transaction.
 func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 	scratch := kv.KV{Values: map[string]string{}}
 	for _, c := range r.Commands {
@@ -160,8 +164,8 @@ func valueIn(values map[string]string, key string) Value {
 	return Value{Text: text, Present: present}
 }
 
-// Prepare marks a branch as prepared, and returns the record that must be forced before the
-// participant votes YES. It panics if the transaction has not been executed.
+// Prepare marks a transaction as prepared at this node, and returns the log record that must be on
+// disk before the participant votes YES. It panics if the transaction has not been executed here.
 func (s *Store) Prepare(id ID) Prepared {
 	branch, executed := s.Branches[id]
 	if !executed {
@@ -173,13 +177,14 @@ func (s *Store) Prepare(id ID) Prepared {
 }
 
 // PrepareOnePhase returns the record that commits a transaction with a single participant. The
-// caller forces the record and then passes it to ApplyOnePhase.
+// caller force-writes (fsyncs) the record and then passes it to ApplyOnePhase.
 func (s *Store) PrepareOnePhase(id ID) OnePhase {
 	return OnePhase{Branch: s.Prepare(id).Branch}
 }
 
 // RefuseOnePhase returns the record that aborts a transaction with a single participant. The record
-// must be forced before the client is refused, so that a retry gets the same answer.
+// must be force-written (fsynced) before the client is refused, so that a retry gets the same
+// answer.
 func RefuseOnePhase(r *Request, refusal string) OnePhase {
 	return OnePhase{Refusal: refusal, Branch: Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber, Participants: r.Participants, Prepared: true,
@@ -187,8 +192,8 @@ func RefuseOnePhase(r *Request, refusal string) OnePhase {
 }
 
 // Resolve commits or aborts a transaction and releases its locks. It returns the waiting requests
-// that should be executed again, in order of arrival. The decision is remembered even if there is
-// no branch, so that a late request cannot create one.
+// that should be executed again, in order of arrival. The decision is remembered even if the
+// transaction never ran here, so that a late request cannot start it.
 func (s *Store) Resolve(id ID, decision Decision) []Request {
 	if decision != Commit && decision != Abort {
 		panic(fmt.Sprintf("resource: transaction %v is resolved to %q", id, decision))
@@ -199,8 +204,8 @@ func (s *Store) Resolve(id ID, decision Decision) []Request {
 	return s.finish(id, decision)
 }
 
-// commitBranch makes the branch's after images the committed values, and stores its results in the
-// client's session.
+// commitBranch commits this node's part of a transaction. It makes the new values the committed
+// ones, and stores the results in the client's session.
 func (s *Store) commitBranch(branch *Branch) {
 	for _, image := range branch.Images {
 		if image.After.Present {
@@ -214,8 +219,8 @@ func (s *Store) commitBranch(branch *Branch) {
 	}
 }
 
-// ApplyOnePhase commits or aborts a transaction as its durable OnePhase record says. It returns the
-// waiting requests that should be executed again.
+// ApplyOnePhase commits or aborts a transaction that has no other participant, as its durable log
+// record says. It returns the requests that waited for its locks and should be executed again.
 func (s *Store) ApplyOnePhase(record OnePhase) []Request {
 	id := record.Branch.Transaction
 	if record.Refusal != "" {
@@ -226,8 +231,8 @@ func (s *Store) ApplyOnePhase(record OnePhase) []Request {
 	return s.Resolve(id, Commit)
 }
 
-// Release removes a branch and its locks without recording a decision. It returns the waiting
-// requests that should be executed again.
+// Release discards this node's part of a transaction and frees its locks, without recording a
+// decision. It returns the waiting requests that should be executed again.
 func (s *Store) Release(id ID) []Request {
 	branch, executed := s.Branches[id]
 	if !executed {
@@ -247,8 +252,9 @@ func (s *Store) Release(id ID) []Request {
 	return free
 }
 
-// ReleaseReadOnly is like Release, but also marks the transaction as finished with an unknown
-// decision. A participant calls it when it votes read-only.
+// ReleaseReadOnly frees the locks of a transaction on which this participant votes read-only, and
+// marks it as finished with an unknown decision. It returns the waiting requests that should be
+// executed again.
 func (s *Store) ReleaseReadOnly(id ID) []Request { return s.finish(id, Undecided) }
 
 // finish marks a transaction as finished with the given decision and releases its locks. It returns
@@ -272,8 +278,8 @@ func (s *Store) IsFinished(id ID) (Decision, bool) {
 }
 
 // AdvanceWatermark records that all transactions of a coordinator with sequence numbers below
-// watermark have finished, and forgets their decisions. Branches that are still in progress here
-// are not affected.
+// watermark have finished, and forgets their decisions. Transactions that are still in progress
+// here are not affected.
 func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	if watermark <= s.Watermarks[coordinator] {
 		return
@@ -284,7 +290,8 @@ func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark uint64)
 	})
 }
 
-// PreparedBranches returns the branches that are prepared and not yet resolved, sorted by ID.
+// PreparedBranches returns this node's part of each transaction that is prepared but not yet
+// committed or aborted, sorted by ID.
 func (s *Store) PreparedBranches() []Branch {
 	var prepared []Branch
 	for _, id := range slices.Sorted(maps.Keys(s.Branches)) {
@@ -322,8 +329,8 @@ func (s *Store) Balance() int64 {
 	return sum
 }
 
-// Pending returns the amount by which Balance will change if the transaction commits. It implements
-// commit.Resource.
+// Pending returns the amount by which the sum of this node's integer values will change if the
+// transaction commits. Checkers use it to verify that transfers conserve that sum.
 func (s *Store) Pending(transaction uint64) int64 {
 	sum := int64(0)
 	for _, image := range s.Branches[ID(transaction)].Images {
@@ -386,7 +393,8 @@ func (s *Store) findConflicts(r *Request, shared, exclusive []string) (mayWait, 
 	return mayWait, blocked, blocker
 }
 
-// lock enters a branch's locks in the lock table. The caller has checked that they do not conflict.
+// lock enters the locks of b, this node's part of a transaction, in the lock table. The caller has
+// checked that they do not conflict.
 func (s *Store) lock(b *Branch) {
 	for _, key := range b.Exclusive {
 		s.Locks[key] = Lock{Exclusive: b.Transaction}
@@ -398,7 +406,7 @@ func (s *Store) lock(b *Branch) {
 	}
 }
 
-// unlock removes a branch's locks from the lock table.
+// unlock removes the locks of b, this node's part of a transaction, from the lock table.
 func (s *Store) unlock(b *Branch) {
 	for _, key := range b.Exclusive {
 		delete(s.Locks, key)

@@ -12,7 +12,8 @@ import (
 )
 
 // ID identifies a transaction. The upper 16 bits hold the coordinator and the lower 48 a sequence
-// number; 0 means no transaction. An ID is used as the Slot of notes and as the Key of timers.
+// number; 0 means no transaction. The same number identifies the transaction in the trace and in
+// its timers.
 type ID uint64
 
 // seqBits is the width of the sequence number in an ID.
@@ -61,8 +62,8 @@ const (
 type Request struct {
 	// Transaction identifies the transaction.
 	Transaction ID
-	// StartTime is the coordinator's clock reading when the transaction began. Wait-die uses it as
-	// the transaction's age.
+	// StartTime is the coordinator's clock reading when the transaction began. In a lock conflict
+	// only an older transaction may wait, which prevents deadlock (wait-die).
 	StartTime time.Duration
 	// Client is the client that requested the transaction.
 	Client protocols.ClientID
@@ -91,7 +92,8 @@ func isReadOnly(commands []kv.Command) bool {
 	return !slices.ContainsFunc(commands, func(c kv.Command) bool { return c.Op != kv.Get })
 }
 
-// Branch is the part of a transaction that one participant has executed and not yet resolved.
+// Branch is the part of a transaction that one participant has executed and not yet committed or
+// aborted. The term comes from X/Open XA.
 type Branch struct {
 	// Transaction identifies the transaction.
 	Transaction ID
@@ -103,23 +105,25 @@ type Branch struct {
 	RequestNumber uint64
 	// Participants lists all nodes that own keys of the transaction, in increasing order.
 	Participants []protocols.NodeID
-	// Writers lists the participants that are not read-only, as in Request.
+	// Writers lists the participants that are not read-only. A participant in doubt can ask them
+	// for the decision.
 	Writers []protocols.NodeID
-	// Shared lists the keys on which the branch holds read locks.
+	// Shared lists the keys on which the transaction holds read locks at this participant.
 	Shared []string
-	// Exclusive lists the keys on which the branch holds write locks.
+	// Exclusive lists the keys on which the transaction holds write locks at this participant.
 	Exclusive []string
-	// Images holds the undo and redo images of the keys that the branch changes.
+	// Images holds the old and the new value of each key that the transaction changes at this
+	// participant.
 	Images []Image
-	// Results holds the result of each of the branch's commands.
+	// Results holds the result of each command that this participant executed.
 	Results []kv.Result
 	// Prepared is true once the participant may no longer abort unilaterally. It is always true in a
 	// log record.
 	Prepared bool
 }
 
-// isOlder reports whether transaction x, which began at time a, is older than transaction y, which
-// began at time b. The IDs break ties.
+// isOlder reports whether transaction x, whose start time is a, is older than transaction y, whose
+// start time is b. The IDs break ties.
 func isOlder(a time.Duration, x ID, b time.Duration, y ID) bool {
 	return cmp.Or(cmp.Compare(a, b), cmp.Compare(x.Seq(), y.Seq()), cmp.Compare(x, y)) < 0
 }
@@ -156,13 +160,14 @@ type Session struct {
 	Refusal string
 }
 
-// Prepared is the log record that a participant forces before it votes YES.
+// Prepared is the log record that a participant force-writes (fsyncs) before it votes YES.
 type Prepared struct {
-	// Branch holds everything needed to commit or abort after a crash, and the nodes to ask.
+	// Branch is the participant's part of the transaction. It holds everything needed to commit or
+	// abort after a crash, and the nodes to ask for the decision.
 	Branch Branch
 }
 
-// Resolved is the log record that a branch was committed or aborted.
+// Resolved is the log record that a participant has committed or aborted its part of a transaction.
 type Resolved struct {
 	// Transaction identifies the transaction.
 	Transaction ID
@@ -193,26 +198,32 @@ type Snapshot struct {
 	Through uint64
 	// Values holds the committed value of each key.
 	Values map[string]string
-	// Sessions is a copy of Store.Sessions.
+	// Sessions holds the answer to each client's last request.
 	Sessions map[protocols.ClientID]Session
-	// ExpiredSessions is a copy of Store.ExpiredSessions.
+	// ExpiredSessions holds the last request number of each client whose session has expired,
+	// sorted by client.
 	ExpiredSessions []kv.EndedSession
-	// MaxForgottenClient is a copy of Store.MaxForgottenClient.
+	// MaxForgottenClient is the highest client ID whose expired session has been forgotten
+	// completely.
 	MaxForgottenClient protocols.ClientID
-	// Branches holds the prepared branches, sorted by ID.
+	// Branches holds the node's part of each transaction that is prepared but undecided, sorted by
+	// ID.
 	Branches []Branch
-	// Finished is a copy of Store.Finished.
+	// Finished holds the decisions on the finished transactions that the node still has to
+	// remember.
 	Finished map[ID]Decision
-	// Watermarks is a copy of Store.Watermarks.
+	// Watermarks holds, for each coordinator, the sequence number below which all its transactions
+	// have finished.
 	Watermarks map[protocols.NodeID]uint64
-	// Reserved is the first sequence number that the node has not reserved.
+	// Reserved is the first transaction sequence number that the node has not reserved for its own
+	// use.
 	Reserved uint64
 	// Checkpoint holds the commit protocol's own durable state.
 	Checkpoint protocols.Record
 }
 
-// Types returns the stable names of the log records of this package, and of the commands, results
-// and note values that the commit protocols use.
+// Types returns the log records of this package, and the commands, results and trace values that
+// the commit protocols use, by their names on the wire and on disk.
 func Types() protocols.Types {
 	return kv.Types().With(protocols.Types{
 		"resource.Prepared":    Prepared{},

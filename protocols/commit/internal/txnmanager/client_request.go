@@ -24,7 +24,8 @@ type ClientRequest struct {
 	Parts []resource.Part
 	// Conditional is true if a failed condition aborts the transaction.
 	Conditional bool
-	// Results holds the results of each part, or nil for a part that has not answered.
+	// Results holds each participant's results in the order of Parts, or nil for one that has not
+	// answered.
 	Results [][]kv.Result
 	// Duplicates counts the participants that had already executed the request in another transaction.
 	Duplicates int
@@ -73,7 +74,8 @@ func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resour
 	return r
 }
 
-// RecordAnswer stores a participant's answer for the reply to the client.
+// RecordAnswer stores a participant's results or refusal, from which the reply to the client is
+// built later.
 func (c *ClientRequest) RecordAnswer(from protocols.NodeID, answer Answer) {
 	if c.Results == nil {
 		c.Results = make([][]kv.Result, len(c.Parts))
@@ -103,7 +105,7 @@ func (c *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects
 }
 
 // Result returns the client's result for the case that the transaction commits. It returns nil
-// while the results of any part are unknown.
+// while any participant's results are unknown.
 func (c *ClientRequest) Result() protocols.Result {
 	if !c.hasAllResults() {
 		return nil
@@ -111,13 +113,13 @@ func (c *ClientRequest) Result() protocols.Result {
 	return resource.Join(c.Parts, c.Conditional, c.Results)
 }
 
-// hasAllResults reports whether the results of all parts are known.
+// hasAllResults reports whether the results of all participants are known.
 func (c *ClientRequest) hasAllResults() bool {
 	return len(c.Parts) > 0 && len(c.Results) == len(c.Parts) && !slices.ContainsFunc(c.Results, func(r []kv.Result) bool { return r == nil })
 }
 
 // ReplyOnePhase passes the answer of the transaction's only participant on to the client, unless
-// the request is superseded.
+// the client has since made a later request.
 func (c *ClientRequest) ReplyOnePhase(answer Answer, out *protocols.Effects) {
 	switch {
 	case answer.Superseded:

@@ -15,14 +15,17 @@ import (
 // Perform asks a transaction's only participant to execute and commit in one phase.
 type Perform ExecuteRequest
 
-// Execute asks a participant to execute its part and keep the locks, without voting yet. It is sent
-// only if ClientRequest.NeedsExecuteRound is true.
+// Execute asks a participant to execute its part of a transaction and keep the locks, without
+// voting yet. It is sent only if one of several participants is read-only: that one releases its
+// locks when it votes, so all locks must be taken first.
 type Execute ExecuteRequest
 
-// Executed is a participant's response to Execute.
+// Executed tells the coordinator that a participant has executed its part of a transaction and
+// holds its locks, or why it could not. It answers Execute, and is not yet a vote.
 type Executed Response
 
-// Performed is the response of a transaction's only participant to Perform.
+// Performed tells the coordinator the outcome of a transaction that its only participant has
+// committed or aborted in one phase. It answers Perform.
 type Performed struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -33,8 +36,8 @@ type Performed struct {
 	Logged bool
 }
 
-// CheckDurable requires a logged commit or refusal to be on the sender's disk. It implements
-// protocols.DurableClaim.
+// CheckDurable requires a logged commit or refusal to be on the sender's disk. It describes what is
+// missing, or returns the zero Message.
 func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !m.Logged:
@@ -45,7 +48,8 @@ func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	return CheckResolved(durable, m.Transaction, resource.Commit)
 }
 
-// Types returns the stable names of the messages and log records that all three protocols use.
+// Types returns the messages and log records that all three commit protocols use, by their names on
+// the wire and on disk.
 func Types() protocols.Types {
 	return resource.Types().With(protocols.Types{
 		"txnmanager.Perform":   Perform{},
@@ -61,14 +65,16 @@ func NewResponse(id resource.ID, r resource.ExecResult) Response {
 	return Response{Transaction: id, Vote: r.Vote, Answer: answer}
 }
 
-// NoteStarted emits the note that a coordinator has begun a transaction for a client's request.
+// NoteStarted reports to the trace and the checkers that a coordinator has begun a transaction for
+// a client's request.
 func NoteStarted(id resource.ID, request *ClientRequest, out *protocols.Effects) {
 	info := notes.TxnInfo{Client: request.Client, Request: request.Request, Participants: resource.Nodes(request.Parts)}
 	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
 }
 
-// ExecutePhase returns the phase, Performing or Executing, with which the coordinator must begin
-// the transaction. It returns false if the coordinator can request the votes at once.
+// ExecutePhase returns the phase with which the coordinator must begin the transaction: Performing
+// (one-phase commit) if there is a single participant, or Executing (locking before the vote) if
+// one of several is read-only. It returns false if the coordinator can request the votes at once.
 func (l *LeaderState) ExecutePhase() (Phase, bool) {
 	switch {
 	case len(l.ClientRequest.Parts) == 1:
@@ -79,8 +85,9 @@ func (l *LeaderState) ExecutePhase() (Phase, bool) {
 	return "", false
 }
 
-// ExecuteMessage returns the message for a participant in the current phase: Perform in the phase
-// Performing, and Execute otherwise.
+// ExecuteMessage returns the message that asks a participant to execute its commands: Perform for a
+// one-phase commit, and Execute otherwise. The argument watermark is the sequence number below
+// which all of this coordinator's transactions have finished.
 func (l *LeaderState) ExecuteMessage(to protocols.NodeID, watermark uint64) protocols.Message {
 	m := ExecuteRequest{Request: l.ClientRequest.RequestFor(l.Transaction, to), Watermark: watermark}
 	if l.Phase == Performing {
@@ -112,8 +119,9 @@ const (
 	AllSucceeded
 )
 
-// RecordExecuted records a participant's response to Execute, and returns how the coordinator must
-// go on. It ignores a message that the coordinator is not waiting for.
+// RecordExecuted records a participant's report that it has executed its commands or could not, and
+// returns how the coordinator must go on. It ignores a message that the coordinator is not waiting
+// for.
 func (l *LeaderState) RecordExecuted(from protocols.NodeID, m Executed) Progress {
 	if l.Phase != Executing || !l.MarkAnswered(from) {
 		return KeepWaiting

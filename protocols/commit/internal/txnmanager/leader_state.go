@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 )
 
-// Phase says which answers a transaction's leader is waiting for. Each protocol defines further
-// phases between Executing and Announcing.
+// Phase says which answers a transaction's coordinator, or a node that has taken over from it, is
+// waiting for. Each protocol defines further phases between Executing and Announcing.
 type Phase string
 
 // The phases that three-phase commit and Paxos Commit have in common.
@@ -30,13 +30,14 @@ type LeaderState struct {
 	Transaction resource.ID
 	// Phase says which answers the leader is waiting for.
 	Phase Phase
-	// Ballot is the ballot that the node leads.
+	// Ballot numbers this node's current attempt to decide the transaction, as in Paxos.
 	Ballot protocols.Ballot
 	// Unanswered lists the nodes that have not answered in this phase.
 	Unanswered []protocols.NodeID
 	// Retries counts how often the retry timer has fired in this phase.
 	Retries int
-	// Backoff lengthens the timeout after the node has abandoned ballots too early.
+	// Backoff lengthens the timeout if answers to earlier attempts arrived only after the node had
+	// given up on them.
 	Backoff Backoff
 	// Decision is the decision on the transaction, once the leader knows it.
 	Decision resource.Decision
@@ -95,8 +96,8 @@ func SettleTicks(parameters map[string]string) int {
 	return 10 * ticks
 }
 
-// Backoff doubles a leader's timeout whenever an answer arrives for a ballot that the leader
-// abandoned because of a timeout.
+// Backoff adapts the timeout of a node that is trying to decide a transaction. It doubles the
+// timeout whenever an answer arrives for a ballot that the node has already abandoned as timed out.
 type Backoff struct {
 	// Doublings is the number of times that the timeout has doubled, at most maxDoublings.
 	Doublings int

@@ -12,7 +12,7 @@ import (
 // A Participant is a temporary view of a node and is not part of the node's state. P must be a
 // struct that embeds ParticipantState.
 type Participant[P Keyed] struct {
-	// Site is the node's protocol-independent state.
+	// Site is the state that the node has under every commit protocol: its keys, locks and log.
 	*Site
 	// Processes points to the node's state for each transaction in which it participates.
 	Processes *Table[P]
@@ -20,27 +20,30 @@ type Participant[P Keyed] struct {
 	Voter Voter[P]
 }
 
-// Voter holds the steps of a Participant that differ between the protocols. P is the protocol's
-// state for one transaction at a participant.
+// Voter holds the participant's actions that differ between three-phase commit and Paxos Commit. P
+// is the protocol's state for one transaction at a participant.
 type Voter[P any] interface {
 	// VoteMessage returns the message that carries a NO or read-only vote to the coordinator.
 	VoteMessage(vote Response) protocols.Message
-	// ResetTimeout restarts the time for which p waits to hear from the transaction's leader.
+	// ResetTimeout restarts the time for which the participant waits to hear from the coordinator
+	// of p's transaction, or from a node that has taken over.
 	ResetTimeout(p *P, out *protocols.Effects)
-	// Vote casts a YES or read-only vote after p has executed its commands successfully.
+	// Vote casts the participant's YES or read-only vote on p's transaction, after it has executed
+	// its commands successfully.
 	Vote(p *P, answer Response, out *protocols.Effects)
-	// RepeatVote answers a repeated request for the vote of p.
+	// RepeatVote answers a repeated request for the participant's vote on p's transaction.
 	RepeatVote(p *P, out *protocols.Effects)
 	// Refuse aborts the transaction at this participant and answers NO.
 	Refuse(task Task, id resource.ID, why Answer, out *protocols.Effects)
 }
 
-// The reasons with which this package forces records. Protocol.OnForced receives them.
+// These tags accompany the log records that this package writes with an fsync. The protocol gets
+// the tag back when the record is durable, and so knows how to continue.
 const (
-	// ReasonResolved marks a resource.Resolved record.
+	// ReasonResolved tags the disk write of a participant's commit or abort record.
 	ReasonResolved = "resolved"
-	// ReasonOnePhase marks a resource.OnePhase record. The protocol must then call
-	// Participant.FinishOnePhase.
+	// ReasonOnePhase tags the disk write that commits or aborts a transaction with a single
+	// participant. When the write completes, the protocol must call Participant.FinishOnePhase.
 	ReasonOnePhase = "one-phase"
 )
 
@@ -49,7 +52,8 @@ func stateOf[P any](p *P) *ParticipantState {
 	return any(p).(interface{ participantState() *ParticipantState }).participantState()
 }
 
-// add adds a process with the given state to the node's table, and returns it.
+// add starts to track a transaction in which this node participates. It adds an entry with the
+// given state to the node's table, and returns the entry.
 func (n Participant[P]) add(state ParticipantState) *P {
 	var p P
 	*stateOf(&p) = state
@@ -70,9 +74,10 @@ func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protoco
 	}
 }
 
-// Join returns the node's process for the transaction of a coordinator's request, and creates it if
-// necessary. The argument executed says that the coordinator has already seen this node execute. If
-// there is nothing left to execute, Join repeats the earlier answer, if any, and returns nil.
+// Join returns this participant's state for the transaction in the coordinator's request m, and
+// creates it if necessary. The argument task says what the coordinator asks for, and executed is
+// true if the coordinator has already seen this node execute its commands. If there is nothing left
+// to execute, Join repeats the earlier answer, if any, and returns nil.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
 	n.Store.AdvanceWatermark(from, m.Watermark)
 	id := m.Request.Transaction
@@ -99,8 +104,9 @@ func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest,
 	return nil
 }
 
-// Respond sends a response to the transaction's coordinator, in the message that answers the task.
-// It must not be used for a YES vote, which has to wait for the prepared record.
+// Respond sends r to the transaction's coordinator. The type of message depends on task, which says
+// what the coordinator asked for: a one-phase commit, execution only, or a vote. Respond must not
+// be used for a YES vote, which has to wait until the prepared record is on disk.
 func (n Participant[P]) Respond(task Task, r Response, out *protocols.Effects) {
 	coordinator := r.Transaction.Coordinator()
 	switch task {
@@ -127,8 +133,8 @@ func (n Participant[P]) onePhaseResponse(r *resource.Request, decision resource.
 	return done
 }
 
-// Execute executes a request, for the first time or after it has waited for locks. It then commits
-// in one phase, reports the result or votes, depending on the task.
+// Execute executes a request, for the first time or after it has waited for locks. Depending on
+// what the coordinator asked for, it then commits in one phase, reports the result, or votes.
 func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	id := r.Transaction
 	p := n.Processes.Find(id)
@@ -200,9 +206,10 @@ func (n Participant[P]) AbortUnprepared(id resource.ID, out *protocols.Effects) 
 	n.Resume(n.Store.Resolve(id, resource.Abort), out)
 }
 
-// AbortDurably is like AbortUnprepared, but forces the abort and then sends message. After that, no
-// late request can make the node vote YES, even after a crash. It returns the placeholder process
-// that exists until the record is durable.
+// AbortDurably aborts a transaction for which this node has not voted YES, writes the abort to
+// disk, and only then sends message. After that, no late request can make the node vote YES, even
+// after a crash. It returns the transaction's entry in the node's table, which exists until the
+// record is durable.
 func (n Participant[P]) AbortDurably(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
 	n.AbortUnprepared(id, out)
 	p := n.add(ParticipantState{Transaction: id})

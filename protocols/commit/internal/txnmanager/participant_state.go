@@ -16,22 +16,26 @@ type ParticipantState struct {
 	Transaction resource.ID
 	// State says how far the participant has got.
 	State State
-	// Task is the coordinator's latest request.
+	// Task says what the coordinator last asked for: a one-phase commit, execution only, or a vote.
 	Task Task
-	// Timeouts counts how often the participant has timed out waiting for a leader.
+	// Timeouts counts how often the participant has timed out waiting for the coordinator, or for a
+	// node that took over.
 	Timeouts int
-	// Backoff lengthens the timeouts after the node has abandoned ballots too early.
+	// Backoff lengthens the timeouts if answers to this node's attempts to decide arrived only
+	// after it had given up on them.
 	Backoff Backoff
-	// Outbox holds the messages that wait for the transaction's forced records.
+	// Outbox holds the messages that wait for the transaction's log records to reach the disk.
 	Outbox
-	// OnePhase is the record that is being forced if this is the transaction's only participant.
+	// OnePhase is the record that is being written to disk if this is the transaction's only
+	// participant.
 	OnePhase resource.OnePhase
 }
 
 // TransactionID returns the ID of the transaction. It implements Keyed.
 func (s ParticipantState) TransactionID() resource.ID { return s.Transaction }
 
-// participantState gives generic code access to the state that a protocol's Process embeds.
+// participantState returns s. It lets generic code reach the ParticipantState that is embedded in a
+// protocol's own per-transaction struct.
 func (s *ParticipantState) participantState() *ParticipantState { return s }
 
 // WithoutVolatile returns a copy of s without the fields that do not belong in a snapshot.
@@ -40,16 +44,18 @@ func (s ParticipantState) WithoutVolatile() ParticipantState {
 	return s
 }
 
-// TimerTimeout names the timer that fires when a participant has not heard from a transaction's
-// leader for too long. The timer's key is the transaction.
+// TimerTimeout names the timer that fires when a participant has not heard for too long from a
+// transaction's coordinator, or from a node that has taken over. The timer's key is the
+// transaction.
 const TimerTimeout = "timeout"
 
 // maxTimeoutExtensions is the number of timeouts after which a participant's timeout stops growing.
 const maxTimeoutExtensions = 2
 
-// ResetLeaderTimeout restarts the time for which a participant waits for the transaction's leader.
-// The time grows with the node's position among the candidates that could take over, and with the
-// number of earlier timeouts, so that two nodes seldom take over at once.
+// ResetLeaderTimeout restarts the time for which a participant waits for a transaction's
+// coordinator before it takes over. The time grows with the node's index in candidates, the nodes
+// that could take over, and with the number of earlier timeouts, so that two nodes seldom take over
+// at once.
 func (s *Site) ResetLeaderTimeout(state *ParticipantState, candidates []protocols.NodeID, timing Timing, out *protocols.Effects) {
 	rank := max(slices.Index(candidates, s.Self), 0)
 	half := timing.WithBackoff(state.Backoff).Timeout() / 2
@@ -58,7 +64,7 @@ func (s *Site) ResetLeaderTimeout(state *ParticipantState, candidates []protocol
 }
 
 // LoggedDecision returns the decision on a transaction according to a log, or Undecided. Recovery
-// needs it because the store forgets the decisions below a coordinator's watermark.
+// needs it because the in-memory store forgets the decisions on old transactions.
 func LoggedDecision(log []protocols.Record, id resource.ID) resource.Decision {
 	for _, record := range log {
 		if r, ok := record.(resource.Resolved); ok && r.Transaction == id {
@@ -124,8 +130,8 @@ const (
 type ExecuteRequest struct {
 	// Request holds the participant's commands.
 	Request resource.Request
-	// Watermark is a sequence number below which all of the coordinator's transactions have finished:
-	// see resource.Store.AdvanceWatermark.
+	// Watermark is a sequence number below which all of the coordinator's transactions have
+	// finished, so that the participant can forget their decisions.
 	Watermark uint64
 }
 
@@ -139,18 +145,19 @@ type Response struct {
 	Answer Answer
 }
 
-// Outbox holds the messages about one transaction that may be sent only after the records that were
-// forced before them are durable.
+// Outbox holds the messages about one transaction that may be sent only after the log records
+// written before them are on disk.
 type Outbox struct {
-	// Mark is the mark of the transaction's latest force.
+	// Mark is the sequence number of the latest disk write that the transaction's messages must
+	// wait for.
 	Mark uint64
 	// Messages holds the waiting messages, oldest first.
 	Messages []DeferredMessage
 }
 
-// DeferredMessage is a message that waits in an Outbox.
+// DeferredMessage is a message that may be sent only after a disk write has completed.
 type DeferredMessage struct {
-	// Mark is the mark of the write that must complete first.
+	// Mark is the sequence number of the disk write that must complete first.
 	Mark uint64
 	// To is the destination.
 	To protocols.NodeID
@@ -158,15 +165,16 @@ type DeferredMessage struct {
 	Message protocols.Message
 }
 
-// Force forces a record about a transaction, and makes later messages in the outbox wait for it.
-// Protocol.OnForced receives the reason when the record is durable.
+// Force starts to write and fsync a log record about a transaction, and makes later messages in the
+// outbox wait for it. The argument reason is a tag that the protocol gets back when the record is
+// durable.
 func (s *Site) Force(outbox *Outbox, id resource.ID, record protocols.Record, reason string, out *protocols.Effects) {
 	s.Journal.Force(record, id, reason, out)
 	outbox.Mark = s.Journal.Mark
 }
 
-// Decide moves a participant to the final state for a decision, and forces the decision with
-// ReasonResolved. It panics if the participant has not voted.
+// Decide moves a participant to the final state for a decision, and starts to write and fsync the
+// decision. It panics if the participant has not voted.
 func (s *Site) Decide(state *ParticipantState, decision resource.Decision, out *protocols.Effects) {
 	if state.State == Working {
 		panic("txnmanager: a participant decides before it has voted")
@@ -175,8 +183,8 @@ func (s *Site) Decide(state *ParticipantState, decision resource.Decision, out *
 	s.Force(&state.Outbox, state.Transaction, resource.Resolved{Transaction: state.Transaction, Decision: decision}, ReasonResolved, out)
 }
 
-// SendWhenDurable sends a message as soon as all records that were forced through the outbox are
-// durable, which may be at once.
+// SendWhenDurable sends a message as soon as the log records written so far for the outbox's
+// transaction are on disk, which may be at once.
 func (s *Site) SendWhenDurable(outbox *Outbox, to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if outbox.Mark <= s.DurableMark {
 		s.Send(to, message, out)
@@ -195,7 +203,8 @@ func (s *Site) FlushOutbox(outbox *Outbox, out *protocols.Effects) {
 	outbox.Messages = slices.Delete(outbox.Messages, 0, done)
 }
 
-// Keyed is implemented by the entries of a Table.
+// Keyed is a value that belongs to one transaction, and so can be stored in a Table under the
+// transaction's ID.
 type Keyed interface {
 	// TransactionID returns the transaction that the entry belongs to.
 	TransactionID() resource.ID

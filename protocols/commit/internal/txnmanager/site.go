@@ -20,7 +20,7 @@ type Site struct {
 	// SnapshotEvery is the number of log records after which a snapshot is taken, or 0 for never.
 	SnapshotEvery uint64
 
-	// Store holds the node's keys, locks and branches.
+	// Store holds the node's keys, its locks, and its parts of the transactions in progress.
 	Store resource.Store
 	// Journal writes the node's log.
 	Journal resource.Journal
@@ -28,10 +28,10 @@ type Site struct {
 	IDs resource.IDAllocator
 	// Deferred holds the client requests that wait for transaction IDs to be reserved.
 	Deferred []protocols.Requested
-	// DurableMark is the mark of the latest Persist effect that has completed.
+	// DurableMark is the sequence number of the latest disk write that has completed.
 	DurableMark uint64
-	// Inbox holds messages to handle before the current step ends: the node's messages to itself, and
-	// messages that waited for locks. It is empty between steps.
+	// Inbox holds messages to handle before the node finishes its current event: its messages to
+	// itself, and messages that waited for locks. It is empty between events.
 	Inbox []protocols.Received
 	// Halted is true if the disk is damaged or was replaced. The node then ignores all events.
 	Halted bool
@@ -41,7 +41,7 @@ type Site struct {
 // methods.
 type Protocol interface {
 	// Recover restores the protocol's state after the store has been recovered from the disk. It
-	// must call Site.ReserveIDs.
+	// must call Site.ReserveIDs, or the node cannot begin transactions.
 	Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects)
 	// HandleDuplicate reports whether a client's request is already in progress or has been
 	// answered, so that no transaction should begin. It may reply to the client.
@@ -50,8 +50,8 @@ type Protocol interface {
 	Begin(id resource.ID, request ClientRequest, out *protocols.Effects)
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
-	// OnForced continues a transaction after one of its forced records has become durable. The
-	// reason is the one that was passed to Force.
+	// OnForced continues a transaction after one of its log records has been fsynced. The argument
+	// what is the tag that the protocol gave when it wrote the record.
 	OnForced(id resource.ID, what string, out *protocols.Effects)
 	// OnTimer handles a timer that has fired.
 	OnTimer(timer protocols.Timer, out *protocols.Effects)
@@ -59,7 +59,8 @@ type Protocol interface {
 	Checkpoint() protocols.Record
 }
 
-// Parameters describes the parameters that NewSite reads.
+// Parameters describes the parameters that all commit protocols share: the assignment of keys to
+// nodes, and the interval between snapshots.
 func Parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		resource.RangesParameter(),
@@ -67,8 +68,8 @@ func Parameters() []protocols.Parameter {
 	}
 }
 
-// Milestones returns the notes about votes, decisions and blocked requests that a thorough test of
-// a commit protocol should produce.
+// Milestones returns the trace events about votes, decisions and blocked requests that a thorough
+// test of a commit protocol should reach, as a measure of coverage.
 func Milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(notes.TxnStarted),
@@ -77,8 +78,8 @@ func Milestones() []protocols.Milestone {
 	)
 }
 
-// NewSite returns the site of a node that has not yet recovered from its disk. It reports an
-// invalid configuration through r.
+// NewSite returns the protocol-independent state of a node that has not yet recovered from its
+// disk. It reports an invalid configuration through r.
 func NewSite(r *protocols.ParameterReader) Site {
 	r.Require(slices.Equal(r.Voters(), r.Nodes), "the members are %v, but must be all nodes, because each node owns keys", r.Members)
 	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0), Ownership: resource.ReadOwnership(r)}
@@ -97,9 +98,9 @@ func (s *Site) Resource() commit.Resource {
 	return &s.Store
 }
 
-// Step handles one event by calling p, then delivers the node's messages to itself, and takes a
-// snapshot if one is due. The clock reading now only determines the age of transactions for
-// wait-die.
+// Step handles one event by calling the commit protocol p, then delivers the node's messages to
+// itself, and takes a snapshot if one is due. The argument now is used only as the start time of
+// new transactions, which decides who may wait in a lock conflict.
 func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if s.Halted {
 		return
@@ -142,17 +143,19 @@ func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effec
 	p.Recover(found, disk, out)
 }
 
-// reasonReserved is the reason with which a resource.Reservation is forced.
+// reasonReserved tags the disk write that reserves a block of transaction IDs, so that its
+// completion can be recognized.
 const reasonReserved = "reserved"
 
-// ReserveIDs forces a reservation of more transaction IDs if the reserved ones are running out.
+// ReserveIDs force-writes (fsyncs) a reservation of more transaction IDs if the reserved ones are
+// running out.
 func (s *Site) ReserveIDs(out *protocols.Effects) {
 	if reservation, needed := s.IDs.Reserve(); needed {
 		s.Journal.Force(reservation, 0, reasonReserved, out)
 	}
 }
 
-// onPersisted continues the work that waited for the write with the given mark.
+// onPersisted continues the work that waited for the disk write with the sequence number mark.
 func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
 	s.DurableMark = mark
 	for _, force := range s.Journal.Persisted(mark) {
@@ -191,8 +194,8 @@ func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested,
 	}, out)
 }
 
-// Send sends a message to a node. A message to the node itself is handled at the end of the current
-// step.
+// Send sends a message to a node. A message to the node itself is handled right after the current
+// event.
 func (s *Site) Send(to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if to == s.Self {
 		s.Inbox = append(s.Inbox, protocols.Received{From: to, Message: message})
@@ -221,23 +224,24 @@ func TimerOf(name string, id resource.ID) protocols.Timer {
 	return protocols.Timer{Name: name, Key: uint64(id)}
 }
 
-// Note emits a note about a transaction.
+// Note reports an event of the given kind about a transaction, for the trace and the checkers.
 func Note(kind protocols.NoteKind, id resource.ID, text string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: kind, Slot: uint64(id), Text: text})
 }
 
-// NoteVote emits the note that this node has voted on a transaction.
+// NoteVote reports to the trace and the checkers that this node has voted on a transaction.
 func NoteVote(id resource.ID, vote resource.Vote, out *protocols.Effects) {
 	Note(notes.Voted, id, string(vote), out)
 }
 
-// NoteDecision emits the note that this node knows the decision on a transaction.
+// NoteDecision reports to the trace and the checkers that this node knows the decision on a
+// transaction.
 func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	Note(notes.Decided, id, string(decision), out)
 }
 
-// NoteBlocked emits a note if executing r ran into the lock of a transaction in doubt. The note
-// says whether r waits or was refused.
+// NoteBlocked reports in the trace if executing r ran into a lock of a prepared but undecided
+// transaction. The report says whether r waits or was refused.
 func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocols.Effects) {
 	if outcome.Blocker == 0 {
 		return
