@@ -187,13 +187,18 @@ func (s *Simulator) callStop(stop func() bool) bool {
 	return stopped
 }
 
-// Failure is an error of a node itself: it panicked, or is not deterministic.
+// Failure reports a bug in a node that ends the run: the node panicked, or it is not deterministic.
 type Failure struct {
-	Step          uint64
-	Time          time.Duration
-	Node          string
-	Deterministic bool   // false: two runs of one step differ
-	What          string // the panic, or the difference
+	// Step is the number of the step in which the node failed.
+	Step uint64
+	// Time is the simulated time of that step.
+	Time time.Duration
+	// Node is the name of the node.
+	Node string
+	// Deterministic is true for a panic, and false if two executions of the step gave different results.
+	Deterministic bool
+	// What is the value of the panic, or the difference between the two executions.
+	What string
 	// Stack holds the calls that led to a panic, innermost first. It is not part of a trace.
 	Stack []StackFrame
 }
