@@ -8,10 +8,12 @@ import (
 	"quorumlab/protocols/external"
 )
 
-// Applications maps the name of a recipe (see package recipes) to the names of the nodes that run
-// it. These nodes use the protocol's nodes as a service.
+// Applications maps each kind of application in a scenario, such as "lock" or "bank", to the names
+// of the nodes that run it. These nodes are clients of the nodes that run the protocol.
 type Applications map[string][]string
 
+// decode reads the scenario's section `applications` from the YAML node t. Each kind of application
+// is given a node name, a list of names or a number of nodes.
 func (a *Applications) decode(d *decoder, t *tree) {
 	*a = Applications{}
 	if !d.requireMapping(t) {
@@ -37,8 +39,8 @@ func (a *Applications) decode(d *decoder, t *tree) {
 	}
 }
 
-// names returns the names of all application nodes in order of node ID, which sorts them by recipe
-// name.
+// names returns the names of all application nodes in order of node ID, which sorts them by kind of
+// application.
 func (a Applications) names() (all []string) {
 	for _, recipe := range slices.Sorted(maps.Keys(a)) {
 		all = append(all, a[recipe]...)
@@ -50,7 +52,7 @@ func (a Applications) names() (all []string) {
 const NoProtocol = "none"
 
 // Protocol returns the protocol that a run's nodes execute, combined with the run's applications if
-// it has any. known is false if the vocabulary lacks the run's protocol.
+// it has any. The result known is false if no protocol has the name that the run gives.
 func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool) {
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
@@ -73,8 +75,8 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	return v.WithApplications(protocol, counts), true
 }
 
-// peerGroup returns the range of nodes that run the same code as the given node ID, either the
-// servers or the nodes of one recipe. The range is Cluster.Nodes[first:first+count].
+// peerGroup returns the range of nodes that run the same code as the given node ID: either all
+// servers, or all applications of one kind. The range is Cluster.Nodes[first:first+count].
 func (r *Run) peerGroup(node int) (first, count int) {
 	if first = len(r.Servers()); node <= first {
 		return 0, first

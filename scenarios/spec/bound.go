@@ -43,16 +43,17 @@ func (b Bound) IsMetBy(measured int64) bool {
 	panic("spec: the bound has no relation")
 }
 
-// boundDescriptions describes the syntax of a bound for error messages, by the unit in the tag
-// `as`.
+// boundDescriptions holds the phrase with which an error message explains how to write a numeric
+// bound, for each unit: a percentage, a duration or a whole number.
 var boundDescriptions = map[string]string{
 	"share":    `a bound such as 100%, ">= 99%" or "97% ± 0.5%"`,
 	"duration": `a bound such as ">= 4s", "< 100ms" or "1s ± 200ms"`,
 	"whole":    `a number, or a bound such as ">= 2" or "100 ± 5"`,
 }
 
-// bound decodes a number in the given unit, with either an optional relation before it (default:
-// equal) or a tolerance after ± or +-.
+// bound decodes a constraint on a number in the given unit from the YAML node t. It is a number
+// with either an optional comparison before it, as in ">= 99%", or a tolerance after it, as in "97%
+// ± 0.5%" or "97% +- 0.5%".
 func (d *decoder) bound(t *tree, unit string) Bound {
 	b, rest := Bound{Relation: Equal}, tree{kind: t.kind, text: t.text}
 	for _, relation := range []Relation{AtLeast, AtMost, Above, Below, Equal} {
@@ -77,6 +78,7 @@ func (d *decoder) bound(t *tree, unit string) Bound {
 	return b
 }
 
+// encode returns the bound as a YAML string in the given unit, such as ">=4s" or "1s ± 200ms".
 func (b Bound) encode(unit string) *tree {
 	relation := strings.TrimPrefix(string(b.Relation), string(Equal))
 	text := relation + numberSyntaxes[unit].write(b.Value).text

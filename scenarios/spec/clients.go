@@ -74,8 +74,9 @@ func (d *decoder) clients(t *tree) []Client {
 	return clients
 }
 
-// completeClient fills in the client's name, nodes and side. number counts from 1 among the clients
-// that one item with `count` creates.
+// completeClient fills in a decoded client's default name, the nodes that it tries, and the group
+// under which its availability is reported. If one item of `clients` creates several clients with
+// `count`, number says which of them this is, from 1.
 func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int) {
 	switch {
 	case c.Name == "":
@@ -119,9 +120,11 @@ func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int
 	}
 }
 
-// outside is the value of `at` for a client that has no home node.
+// outside is the value of a client's key `at` that places the client at no node, so that no
+// partition affects it.
 const outside = "outside"
 
+// encode returns the client as an item of the scenario's section `clients`.
 func (c *Client) encode(e encoder) *tree {
 	form := clientForm{At: outside, Retry: []string{}}
 	for _, node := range c.Nodes {
@@ -133,7 +136,8 @@ func (c *Client) encode(e encoder) *tree {
 	return e.encodeStructs(c, &form)
 }
 
-// client decodes a client name and returns the client's ID, or 0 if the name is unknown.
+// client decodes a client's name from the YAML node t and returns the client's ID, or 0 if the name
+// is unknown.
 func (d *decoder) client(t *tree) protocols.ClientID {
 	name := d.text(t, asName)
 	i := slices.IndexFunc(d.run.Clients, func(c Client) bool { return c.Name == name })
@@ -143,7 +147,8 @@ func (d *decoder) client(t *tree) protocols.ClientID {
 	return protocols.ClientID(i + 1)
 }
 
-// validateSide reports a problem unless at least one client has the given side.
+// validateSide reports an error unless at least one client belongs to the given side. A side is a
+// named group of clients whose availability is measured together.
 func (d *decoder) validateSide(side string, where position) {
 	var known []string
 	for _, client := range d.run.Clients {

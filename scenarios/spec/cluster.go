@@ -57,6 +57,8 @@ const (
 	maxTick         = time.Hour // keeps multiples of a tick below maxDuration
 )
 
+// decode reads the scenario's section `cluster` from the YAML node t, fills in defaults and adds
+// the application nodes. It also checks that the protocol accepts this cluster.
 func (c *Cluster) decode(d *decoder, t *tree) {
 	*c = Cluster{
 		Nodes: nodesNamed(numberedNames("n", 3)), Tick: 200 * time.Millisecond,
@@ -83,7 +85,8 @@ func (c *Cluster) decode(d *decoder, t *tree) {
 	d.validateProtocolConfig()
 }
 
-// encode implements encodable. It omits the application nodes, because decode adds them again.
+// encode returns the scenario's section `cluster` as a YAML node. It omits the application nodes,
+// because decoding adds them again.
 func (c *Cluster) encode(e encoder) *tree {
 	written := *c
 	if written.Nodes = e.run.Servers(); len(written.Nodes) == 0 {
@@ -138,6 +141,7 @@ func nodesNamed(names []string) []Node {
 	return nodes
 }
 
+// encode returns the node's name as a YAML string.
 func (n *Node) encode(encoder) *tree { return newText(n.Name) }
 
 // nodes decodes a node count or a list of node names. For an invalid count it reports a problem and
@@ -195,8 +199,8 @@ func (d *decoder) node(t *tree) protocols.NodeID {
 	return d.nodeNamed(t.position, d.text(t, asName))
 }
 
-// nodeNamed returns the ID of the named node. For an unknown name it returns 0, and in the second
-// pass also reports a problem.
+// nodeNamed returns the ID of the named node, or 0 for an unknown name. It reports that name as an
+// error, unless the decoder is only checking syntax.
 func (d *decoder) nodeNamed(where position, name string) protocols.NodeID {
 	nodes := d.run.Cluster.Nodes
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == name })
@@ -234,7 +238,8 @@ func (d *decoder) members(t *tree) []protocols.NodeID {
 	return members
 }
 
-// reservedNames returns the words that cannot be node names because they denote roles or groups.
+// reservedNames returns the words that cannot be node names, because scenarios use them to select
+// nodes, such as "leader" and "all".
 func reservedNames() []string {
 	return append(toStrings(Leader, Follower, AnyNode, Spare, Rest), "all", outside)
 }
@@ -279,8 +284,9 @@ func (d *decoder) reportConfigError(err error) {
 	d.fail(where, "the parameter "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, d.parameterHelp(wrong.Name))
 }
 
-// clusterPosition returns the position of `cluster.members`, or else of `cluster.nodes`, or else
-// of `protocol`. Configuration errors that no parameter in the document causes are reported there.
+// clusterPosition returns the place in the scenario file at which to report a configuration error
+// that no given parameter causes: the key `cluster.members`, or else `cluster.nodes`, or else
+// `protocol`.
 func (d *decoder) clusterPosition() position {
 	if cluster := child(d.document, "cluster"); cluster != nil {
 		for _, key := range []string{"members", "nodes"} {

@@ -10,8 +10,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// decodable is implemented by types that have their own defaults, validation or syntax. The method
-// decode fills the value from t and reports problems to d.
+// decodable is implemented by the types of a scenario that have their own defaults, validation or
+// YAML syntax. The method decode fills the value from the YAML node t and reports errors to d.
 type decodable interface {
 	decode(d *decoder, t *tree)
 }
@@ -61,16 +61,17 @@ func (d *decoder) failUnknown(where position, what, name string, known []string)
 	d.fail(where, "the unknown "+what+" "+quote(name), "one of "+joinNames(known), didYouMean(name, known))
 }
 
-// failIfResolving is like fail but does nothing in the first pass, when names are not yet resolved.
+// failIfResolving records an error of the form "found …, expected …", unless the decoder is in its
+// first pass, which checks only syntax and knows no names yet.
 func (d *decoder) failIfResolving(where position, found, expected, hint string) {
 	if d.resolving {
 		d.fail(where, found, expected, hint)
 	}
 }
 
-// decodeStructs fills the structs that parts point to from the mapping t, and reports missing and
-// unknown keys. It returns true if the caller should go on to validate the values, that is, if t is
-// a mapping and this is the second pass.
+// decodeStructs fills the structs that parts point to from the YAML mapping t, and reports missing
+// and unknown keys. It returns true if the caller should go on to validate the values: t must be a
+// mapping, and the decoder must be past its first pass, which checks only syntax.
 func (d *decoder) decodeStructs(t *tree, parts ...any) bool {
 	if t.kind != kindMapping {
 		d.fail(t.position, t.describe(), "a mapping with "+joinNames(d.keys(parts...)), "")
@@ -97,7 +98,8 @@ func (d *decoder) decodeStructs(t *tree, parts ...any) bool {
 	return d.resolving
 }
 
-// decodeField fills the struct field v from t and applies the checks that the field's tags ask for.
+// decodeField fills the struct field v from the YAML node t, and applies the checks that the
+// field's struct tags ask for.
 func (d *decoder) decodeField(t *tree, v reflect.Value, f field) {
 	if f.syntax == asEach {
 		return // decodeEntries expands the list into one timeline entry per item.
@@ -114,12 +116,13 @@ func (d *decoder) decodeField(t *tree, v reflect.Value, f field) {
 	}
 }
 
-// decodeInto fills the value that target points to from t.
+// decodeInto fills the Go value that target points to from the YAML node t.
 func (d *decoder) decodeInto(t *tree, target any) {
 	d.decodeValue(t, reflect.ValueOf(target).Elem(), "")
 }
 
-// decodeValue fills the addressable value v from t. syntax is the value of the field's tag `as`.
+// decodeValue fills the addressable value v from the YAML node t. The argument syntax comes from
+// the field's struct tag `as`, and says how the value is written, such as "name" or "duration".
 func (d *decoder) decodeValue(t *tree, v reflect.Value, syntax string) {
 	if d.decodeCustom(t, v.Addr().Interface(), syntax) {
 		return
@@ -146,8 +149,8 @@ func (d *decoder) decodeValue(t *tree, v reflect.Value, syntax string) {
 	}
 }
 
-// decodeCustom fills the value that target points to if its type has a syntax of its own, and
-// reports whether it did.
+// decodeCustom fills the value that target points to from the YAML node t, if its type needs
+// special decoding, as node names and delay distributions do. It reports whether it did.
 func (d *decoder) decodeCustom(t *tree, target any, syntax string) bool {
 	if syntax == asProtocol && t.kind == kindMapping {
 		d.decodeStructs(t, &Program{}) // This checks only the syntax. decodeProgram stores the values.
@@ -184,8 +187,8 @@ func (d *decoder) decodeCustom(t *tree, target any, syntax string) bool {
 	return true
 }
 
-// items returns the items of the list t. If t is not a list, items returns t alone if several is
-// true, and otherwise reports a problem.
+// items returns the items of the YAML list t. If t is not a list, it reports an error, unless the
+// last argument is true: then t itself counts as the only item.
 func (d *decoder) items(t *tree, several bool) []*tree {
 	switch {
 	case t.kind == kindSequence:
@@ -220,8 +223,9 @@ func (d *decoder) decodeMap(t *tree, v reflect.Value) {
 	}
 }
 
-// validateKeys is like rejectUnknownKeys but acts only in the second pass. It is for keys such as
-// node names, which depend on the rest of the run.
+// validateKeys reports each key of the YAML mapping t that is not in known; the argument what says
+// in the error what such a key is, such as "node". It does nothing in the decoder's first,
+// syntax-only pass, because the valid keys depend on the rest of the scenario.
 func (d *decoder) validateKeys(t *tree, what string, known []string) {
 	if d.resolving {
 		d.rejectUnknownKeys(t, what, known)
@@ -238,8 +242,9 @@ func (d *decoder) rejectUnknownKeys(t *tree, what string, known []string) {
 	}
 }
 
-// chooseForm returns the first of forms whose key occurs in the mapping t. If there is none, it
-// reports a problem and returns false.
+// chooseForm determines which variant a YAML mapping is, for example which kind of fault a timeline
+// entry describes. It returns the first of the given variants whose identifying key occurs in t. If
+// there is none, it reports an error and returns false.
 func (d *decoder) chooseForm(t *tree, forms []form) (form, bool) {
 	for _, f := range forms {
 		if t.kind == kindMapping && t.entry(f.key) != nil {
@@ -261,8 +266,9 @@ func (d *decoder) chooseForm(t *tree, forms []form) (form, bool) {
 	return form{}, false
 }
 
-// decodeVariant fills the struct that target points to from a mapping with the struct's own keys
-// and the keys of one of forms. It returns the key of that form, or "" if no form matches.
+// decodeVariant fills the struct that target points to from a YAML mapping that can take several
+// shapes, such as a read or a write operation. The argument forms lists the shapes, each identified
+// by a key. It returns the key of the matching shape, or "" if none matches.
 func (d *decoder) decodeVariant(t *tree, forms []form, target any) string {
 	f, ok := d.chooseForm(t, forms)
 	if !ok {

@@ -14,8 +14,9 @@ import (
 )
 
 // Render encodes a scenario as a JSON document on one line, with all defaults written out. Use it
-// instead of Canonical for a scenario that code has built or changed, for example by shrinking.
-// Parse turns the result back into an equal scenario, except for Text and Canonical.
+// for a scenario that code has built or changed, for example by shrinking, because the scenario's
+// stored texts are then out of date. Parse turns the result back into an equal scenario, except for
+// those texts.
 func Render(s *Scenario) string {
 	root := encoder{fieldCache: fieldCache{}}.encodeStructs(&s.Heading)
 	runs, expect := newMapping(), newMapping()
@@ -39,13 +40,13 @@ func (e *Entry) Notation(run *Run) string {
 	return notationReplacer.Replace(encoder{fieldCache{}, run}.encodeStructs(formOf(e.Action)).render())
 }
 
-// newMapping returns an empty mapping.
+// newMapping returns an empty YAML mapping.
 func newMapping() *tree { return &tree{kind: kindMapping} }
 
-// newText returns a scalar that holds the string s.
+// newText returns a YAML scalar that holds the string s.
 func newText(s string) *tree { return &tree{kind: kindText, text: s} }
 
-// sequenceOf returns a list with the tree that item returns for each value.
+// sequenceOf returns a YAML list with one node for each value, as converted by the given function.
 func sequenceOf[T any](values []T, item func(T) *tree) *tree {
 	t := &tree{kind: kindSequence, items: make([]*tree, len(values))}
 	for i, v := range values {
@@ -59,14 +60,14 @@ func (t *tree) put(key string, value *tree) {
 	t.entries = append(t.entries, &entry{key: key, value: value})
 }
 
-// encodable is implemented by types that have their own syntax. The method encode is the inverse of
-// decodable's decode.
+// encodable is implemented by the types of a scenario that have their own YAML syntax. The method
+// encode returns the value as a YAML node.
 type encodable interface {
 	encode(e encoder) *tree
 }
 
-// keyFilter is implemented by structs that have keys which are valid only in some cases. The
-// encoder omits a key for which writesKey returns false.
+// keyFilter is implemented by structs with YAML keys that are valid only in some cases. When the
+// struct is encoded, a key for which writesKey returns false is omitted.
 type keyFilter interface {
 	writesKey(key string) bool
 }
@@ -77,7 +78,8 @@ type encoder struct {
 	run *Run
 }
 
-// encodeStructs returns one mapping with the tagged fields of all structs that parts point to.
+// encodeStructs returns one YAML mapping with the fields of all structs that parts point to. Only
+// fields with a `yaml` tag are included.
 func (e encoder) encodeStructs(parts ...any) *tree {
 	t := newMapping()
 	for _, part := range parts {
@@ -94,8 +96,8 @@ func (e encoder) encodeStructs(parts ...any) *tree {
 	return t
 }
 
-// encodeValue returns the tree for the addressable value v. syntax is the value of the field's tag
-// `as`.
+// encodeValue returns the addressable value v as a YAML node. The argument syntax comes from the
+// field's struct tag `as`, and says how the value is written, such as "duration".
 func (e encoder) encodeValue(v reflect.Value, syntax string) *tree {
 	if syntax == asProtocol && e.run.Program != nil {
 		return e.encodeStructs(e.run.Program)
@@ -144,7 +146,8 @@ func (e encoder) encodeMap(v reflect.Value) *tree {
 	return t
 }
 
-// encodeScalar returns the tree for a string, bool or integer.
+// encodeScalar returns a string, bool or integer as a YAML node. The argument syntax says how it is
+// written, for example as a duration or a percentage.
 func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 	switch {
 	case v.Kind() == reflect.String:
@@ -163,8 +166,9 @@ func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 	return numberSyntaxes[cmp.Or(syntax, defaultSyntax(v.Type()))].write(int64(v.Uint()))
 }
 
-// encodeVariant returns a mapping with the keys of the struct that target points to and those of
-// the form with the given key.
+// encodeVariant returns the struct that target points to as a YAML mapping in one of several
+// shapes, such as a read or a write operation. The argument forms lists the shapes, and key selects
+// one.
 func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
 	written := forms[slices.IndexFunc(forms, func(f form) bool { return f.key == key })].new()
 	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) })

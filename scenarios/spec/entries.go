@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// actionForm is implemented by forms whose struct differs from the Action that they describe.
+// actionForm is implemented by helper structs that hold the YAML keys of a timeline action whose
+// own type has a different layout. The method action converts the helper to that Action.
 type actionForm interface{ action() Action }
 
 // healForm holds the YAML key of a Heal.
@@ -24,12 +25,17 @@ type reconfigureForm struct {
 	Reconfigure Reconfigure `yaml:"reconfigure" jsonschema:"required"`
 }
 
-func (f *flap) action() Action            { return Partition(*f) }
-func (f *healForm) action() Action        { return f.Heal }
+// action returns the flapping partition that the decoded YAML keys describe.
+func (f *flap) action() Action { return Partition(*f) }
+
+// action returns the healing of links that the decoded YAML key describes.
+func (f *healForm) action() Action { return f.Heal }
+
+// action returns the membership change that the decoded YAML key describes.
 func (f *reconfigureForm) action() Action { return f.Reconfigure }
 
-// formOf returns a pointer to the form struct that encodes an action. It is the inverse of
-// actionOf.
+// formOf returns a pointer to a struct whose tagged fields are the YAML keys of a timeline action,
+// ready for encoding. For most actions that is a copy of the action itself.
 func formOf(action Action) any {
 	switch a := action.(type) {
 	case Partition:
@@ -63,8 +69,8 @@ type crashEntry struct {
 	Action Action
 }
 
-// validatable is implemented by forms with constraints that involve several fields. The decoder calls
-// validate in its second pass.
+// validatable is implemented by timeline actions with constraints that involve several of their
+// keys. The decoder calls validate, with the entry's YAML node, once names have been resolved.
 type validatable interface {
 	validate(d *decoder, t *tree)
 }
@@ -103,9 +109,11 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 	return entries
 }
 
+// encode returns the timeline entry, with its time and its action, as a YAML mapping.
 func (e *Entry) encode(en encoder) *tree { return en.encodeStructs(e, formOf(e.Action)) }
 
-// actionOf returns the Action that a pointer to a decoded form struct describes.
+// actionOf returns the timeline action that a decoded struct describes, given a pointer to that
+// struct.
 func actionOf(written any) Action {
 	if f, is := written.(actionForm); is {
 		return f.action()
@@ -113,6 +121,8 @@ func actionOf(written any) Action {
 	return reflect.ValueOf(written).Elem().Interface().(Action)
 }
 
+// validate checks the `crash` entry in the YAML node t: it needs a time or an fsync to wait for,
+// and `when` is allowed only with the latter.
 func (c *Crash) validate(d *decoder, t *tree) {
 	switch onFsync := t.entry("on-fsync"); {
 	case onFsync == nil && t.entry("at") == nil:
@@ -124,12 +134,15 @@ func (c *Crash) validate(d *decoder, t *tree) {
 	}
 }
 
+// validate checks that the `clock` entry in the YAML node t has exactly one of `jump` and `drift`.
 func (f *ClockFault) validate(d *decoder, t *tree) {
 	if (f.Jump == nil) == (f.Drift == nil) {
 		d.report(t.position, "`clock` needs exactly one of `jump` and `drift`", "")
 	}
 }
 
+// validate checks that the `disk` entry in the YAML node t describes exactly one fault, and has
+// only options that fit that fault.
 func (f *DiskFault) validate(d *decoder, t *tree) {
 	faults := 0
 	for _, given := range []bool{f.Slow != nil, f.Hung, f.Full, f.FailFsync, f.Lost, f.Older > 0, f.Exchanged != Target{}, f.CorruptsData()} {
@@ -148,8 +161,12 @@ func (f *DiskFault) validate(d *decoder, t *tree) {
 	}
 }
 
+// validate checks that the `edit` entry in the YAML node t sets only parameters that the protocol
+// has, to allowed values.
 func (*Edit) validate(d *decoder, t *tree) { d.validateParameters(child(t, "parameters")) }
 
+// validate checks that the `links` entry in the YAML node t changes at least one network condition,
+// and only conditions that the kind of link can have.
 func (c *LinksChange) validate(d *decoder, t *tree) {
 	if c.Change == (ConditionsChange{}) {
 		d.fail(t.position, "no conditions", "one of "+joinNames(d.keys(&c.Change)), "")
@@ -157,11 +174,14 @@ func (c *LinksChange) validate(d *decoder, t *tree) {
 	c.Change.validate(d, child(t, "links"))
 }
 
+// decode reads from the YAML node t how many unsynced writes survive a crash: a number, all, none
+// or random.
 func (k *Keep) decode(d *decoder, t *tree) {
 	number, word := d.numberOrWord(t, 0, "a number of writes, all, none or random", []string{"all", "none", "random"})
 	*k = map[string]Keep{"": Keep(number), "none": KeepNone, "all": KeepAll, "random": KeepRandom}[word]
 }
 
+// encode returns how many unsynced writes survive a crash as a YAML node: a number, all or random.
 func (k *Keep) encode(encoder) *tree {
 	switch *k {
 	case KeepAll:
@@ -172,11 +192,15 @@ func (k *Keep) encode(encoder) *tree {
 	return newInteger(int64(*k))
 }
 
+// decode reads from the YAML node t which data bit rot damages: a number of log records, meta or
+// snapshot.
 func (r *Rot) decode(d *decoder, t *tree) {
 	number, word := d.numberOrWord(t, 1, "a number of records from 1, meta or snapshot", toStrings(RotMeta, RotSnapshot))
 	*r = Rot{int(number), word}
 }
 
+// encode returns the data that bit rot damages as a YAML node: a number of log records, meta or
+// snapshot.
 func (r *Rot) encode(encoder) *tree {
 	if r.Part == "" {
 		return newInteger(int64(r.Records))
@@ -184,8 +208,9 @@ func (r *Rot) encode(encoder) *tree {
 	return newText(r.Part)
 }
 
-// numberOrWord decodes either an integer of at least the given minimum or one of words. The result
-// that does not apply is zero. expected describes both in error messages.
+// numberOrWord decodes the YAML node t as either an integer of at least the given minimum or one of
+// the given words. It returns that integer or word, and the zero value for the other. The argument
+// expected describes the allowed values in the error message.
 func (d *decoder) numberOrWord(t *tree, minimum int64, expected string, words []string) (int64, string) {
 	if t.kind == kindText && slices.Contains(words, t.text) {
 		return 0, t.text

@@ -20,6 +20,7 @@ const (
 	Any      Verdict = "any" // checked and shown, but either result is accepted
 )
 
+// choices returns the verdicts that a scenario file may expect for a property.
 func (v Verdict) choices() []string { return toStrings(Holds, Violated, Any) }
 
 // Expectation holds the expected results of a run. The protocol's invariants are expected to hold
@@ -41,8 +42,9 @@ type Expectation struct {
 	Happens []Condition `yaml:"happens"`
 }
 
-// HasMeasurements reports whether the expectation bounds availability, waits, in-doubt costs or
-// event counts.
+// HasMeasurements reports whether the scenario expects anything besides verdicts on properties: a
+// bound on availability, on latency, on the cost of in-doubt transactions, or on how often an event
+// occurs.
 func (e *Expectation) HasMeasurements() bool {
 	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{}
 }
@@ -123,7 +125,8 @@ type Condition struct {
 	Count Bound
 }
 
-// conditionForms lists the YAML keys of each kind of Condition.
+// conditionForms lists the kinds of event that a scenario can require to happen, each with its YAML
+// keys: an event that a node reports, a client operation, a fault, or a lost write.
 var conditionForms = []form{{"note", noteForm{}}, {"operation", outcomeForm{}}, {"fault", faultForm{}}, {"lost", lostForm{}}}
 
 // conditionBase holds the YAML keys that all kinds of Condition except `lost` share.
@@ -183,7 +186,8 @@ type lostForm struct {
 // Phase is a period of a run, defined by the faults in effect.
 type Phase string
 
-// These are the phases. A phase for one kind of fault has the same name as that FaultKind.
+// These are the periods of a run to which an expected event can be restricted. A period during
+// which one kind of fault is in effect is named after that kind.
 const (
 	Always          Phase = ""
 	BeforeFaults    Phase = "before"    // before the first fault
@@ -194,10 +198,14 @@ const (
 	DuringPause     Phase = "pause"     // while some node is paused
 )
 
+// choices returns the names by which a scenario file can refer to periods of a run, such as
+// "before" or "partition".
 func (p Phase) choices() []string {
 	return toStrings(BeforeFaults, DuringFaults, AfterFaults, DuringPartition, DuringCrash, DuringPause)
 }
 
+// decode reads one run's expected results from the YAML mapping t, whose keys are names of
+// properties, with their expected verdicts, and kinds of measurement, with their bounds.
 func (e *Expectation) decode(d *decoder, t *tree) {
 	if t.kind != kindMapping {
 		d.fail(t.position, t.describe(), "a mapping such as {linearizable: holds}", "")
@@ -223,14 +231,16 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns a run's expected verdicts and bounds as one YAML mapping.
 func (e *Expectation) encode(en encoder) *tree {
 	t := en.encodeValue(reflect.ValueOf(&e.Properties).Elem(), "")
 	t.entries = append(t.entries, en.encodeStructs(e).entries...)
 	return t
 }
 
-// merge applies another section of `expect` to e. Its verdicts and its availability and in-doubt
-// bounds replace those of e, and its waits and conditions are added.
+// merge combines e with the expectations of another section of `expect`. The other section's
+// verdicts, and its bounds on availability and in-doubt transactions, replace those of e. Its
+// latency bounds and required events are added.
 func (e *Expectation) merge(over Expectation) {
 	if e.Properties == nil {
 		e.Properties = over.Properties
@@ -248,10 +258,13 @@ func (e *Expectation) merge(over Expectation) {
 	e.Happens = append(e.Happens, over.Happens...)
 }
 
-// availabilityBounds is the value of the key `availability`. For each side, a file gives one bound
-// for all operations or one bound per kind.
+// availabilityBounds holds a scenario's expected shares of successful operations, from the key
+// `availability`. For each group of clients, a file gives one bound for all operations or one bound
+// per kind of operation.
 type availabilityBounds []AvailabilityExpectation
 
+// decode reads the expected availability from the YAML mapping t. Each key names a group of
+// clients, and its value is one bound, or one bound per kind of operation.
 func (a *availabilityBounds) decode(d *decoder, t *tree) {
 	if !d.requireMapping(t) {
 		return
@@ -271,6 +284,8 @@ func (a *availabilityBounds) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns the expected availability as a YAML mapping from each group of clients to its
+// bound, or to its bounds by kind of operation.
 func (a *availabilityBounds) encode(encoder) *tree {
 	t := newMapping()
 	for _, e := range *a {
@@ -286,6 +301,8 @@ func (a *availabilityBounds) encode(encoder) *tree {
 	return t
 }
 
+// decode reads an expected bound on latency from the YAML node t, and checks that the clients and
+// the kinds of event that it names exist.
 func (w *WaitExpectation) decode(d *decoder, t *tree) {
 	if !d.decodeStructs(t, w) {
 		return
@@ -303,8 +320,8 @@ func (w *WaitExpectation) decode(d *decoder, t *tree) {
 	d.validateNoteKind(t, "until", w.Until)
 }
 
-// validateNoteKind reports a problem at the given key if the protocol never emits notes of this
-// kind.
+// validateNoteKind reports an error at the given key of the YAML mapping t if the protocol's nodes
+// never report events of this kind.
 func (d *decoder) validateNoteKind(t *tree, key string, kind protocols.NoteKind) {
 	if known := d.protocol.Notes(); kind != "" && d.protocol.Name != "" && !slices.Contains(known, kind) {
 		d.failUnknown(t.at(key), "note", string(kind), toStrings(known...))
@@ -322,6 +339,8 @@ func (d *InDoubtExpectation) All() iter.Seq2[string, Bound] {
 	}
 }
 
+// decode reads an event that the scenario requires to happen from the YAML node t. By default the
+// event must occur at least once.
 func (c *Condition) decode(d *decoder, t *tree) {
 	c.Count = Bound{Relation: AtLeast, Value: 1}
 	c.Lost = d.decodeVariant(t, conditionForms, c) == "lost"
@@ -334,6 +353,7 @@ func (c *Condition) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns an event that the scenario requires to happen as a YAML mapping.
 func (c *Condition) encode(e encoder) *tree {
 	key := "lost"
 	switch {

@@ -57,6 +57,8 @@ func (l Links) ConditionsOf(from, to protocols.NodeID) network.Conditions {
 	return l.Default
 }
 
+// decode reads the scenario's section `links`, which describes the network, from the YAML node t.
+// It fills in defaults, and rejects a link that is listed twice or leads from a node to itself.
 func (l *Links) decode(d *decoder, t *tree) {
 	*l = Links{
 		Kind: d.protocol.Links, StreamTimeout: 5 * d.run.Cluster.Tick, DialTimeout: d.run.Cluster.Tick,
@@ -89,6 +91,7 @@ func (l *Links) decode(d *decoder, t *tree) {
 	slices.SortFunc(l.Between, func(a, b LinkConditions) int { return comparePairs(a.Pair, b.Pair) })
 }
 
+// encode returns the scenario's section `links`, which describes the network, as a YAML mapping.
 func (l *Links) encode(e encoder) *tree {
 	change := changePointingTo(&l.Default)
 	if l.Default.MTU == 0 {
@@ -97,6 +100,8 @@ func (l *Links) encode(e encoder) *tree {
 	return e.encodeStructs(l, &change)
 }
 
+// decode reads the delay, loss and other conditions of one one-way link from the YAML node t.
+// Conditions that it omits are those of the network's default.
 func (l *LinkConditions) decode(d *decoder, t *tree) {
 	l.Conditions = d.run.Links.Default
 	var pair pairForm
@@ -107,6 +112,7 @@ func (l *LinkConditions) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns one link's sender, receiver and network conditions as a YAML mapping.
 func (l *LinkConditions) encode(e encoder) *tree {
 	pair, change := pairForm(l.Pair), changePointingTo(&l.Conditions)
 	if l.Conditions.MTU == 0 && e.run.Links.Default.MTU == 0 {
@@ -146,6 +152,8 @@ type Reordering struct {
 	Delay *network.Distribution `yaml:"delay,omitempty"`
 }
 
+// decode reads how datagrams are reordered from the YAML node t: either a probability, or a mapping
+// with the keys chance and delay.
 func (r *Reordering) decode(d *decoder, t *tree) {
 	if t.kind == kindMapping {
 		d.decodeStructs(t, r)
@@ -228,7 +236,8 @@ type spikesForm struct {
 	Delay Span `yaml:"delay" jsonschema:"required"`
 }
 
-// distribution decodes a distribution of delays: a single duration or a distributionForm.
+// distribution decodes a distribution of delays from the YAML node t: a single duration, or a
+// mapping that describes a constant, uniform or log-normal distribution, with optional spikes.
 func (d *decoder) distribution(t *tree) network.Distribution {
 	if t.kind != kindMapping {
 		return network.ConstantDelay(time.Duration(d.number(t, "duration")))
@@ -255,7 +264,7 @@ func (d *decoder) distribution(t *tree) network.Distribution {
 	return all[0]
 }
 
-// distribution encodes a distribution of delays as a distributionForm.
+// distribution returns a distribution of delays as a YAML mapping, such as {uniform: [1ms, 5ms]}.
 func (e encoder) distribution(d network.Distribution) *tree {
 	var form distributionForm
 	switch d.Kind {
@@ -281,6 +290,8 @@ type Span struct {
 	Max time.Duration
 }
 
+// decode reads a range of durations from the YAML node t: a single duration, or [shortest,
+// longest].
 func (s *Span) decode(d *decoder, t *tree) {
 	ends := d.items(t, true)
 	if len(ends) < 1 || len(ends) > 2 {
@@ -294,6 +305,7 @@ func (s *Span) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns the range of durations as the YAML list [shortest, longest].
 func (s *Span) encode(encoder) *tree {
 	return sequenceOf([]int64{int64(s.Min), int64(s.Max)}, newDuration)
 }

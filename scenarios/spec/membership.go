@@ -28,6 +28,8 @@ type Handover struct {
 	To Target `yaml:"lead" jsonschema:"required" as:"each"`
 }
 
+// validate reports an error at the timeline entry t if the protocol does not support leadership
+// transfers.
 func (*Handover) validate(d *decoder, t *tree) {
 	d.requireReconfigure(t.position, "leadership transfers")
 }
@@ -48,7 +50,8 @@ type Core struct {
 	Keep Keep `yaml:"keep"`
 }
 
-// writesKey implements keyFilter. It omits `keep` unless the nodes outside the core crash.
+// writesKey reports whether a YAML key is written when the action is encoded. The key `keep`, which
+// says how many unsynced writes survive, is omitted unless the action crashes nodes.
 func (c *Core) writesKey(key string) bool { return key != "keep" || c.Crash }
 
 // requireReconfigure reports a problem if the protocol supports neither membership changes nor
@@ -70,6 +73,8 @@ func (d *decoder) requireReconfigure(where position, what string) {
 	d.report(where, d.protocol.Name+" does not support "+what, hint)
 }
 
+// decode reads a membership change from the YAML node t. It checks that the protocol supports such
+// changes, and that either the new members or the nodes to add and remove are given, but not both.
 func (r *Reconfigure) decode(d *decoder, t *tree) {
 	if !d.decodeStructs(t, r) {
 		return
@@ -87,9 +92,12 @@ func (r *Reconfigure) decode(d *decoder, t *tree) {
 	}
 }
 
-// joiningNodes is the value of `reconfigure.add`: node names or the role Spare.
+// joiningNodes lists the nodes that a membership change adds. Each is given by name, or as
+// `a-spare`, which stands for any running node that is not a member.
 type joiningNodes []Target
 
+// decode reads the nodes that a membership change adds from the YAML node t. Each is a node's name,
+// or `a-spare` for any running node that is not a member.
 func (s *joiningNodes) decode(d *decoder, t *tree) {
 	*s = joiningNodes{}
 	for _, item := range d.items(t, true) {
@@ -103,6 +111,9 @@ func (s *joiningNodes) decode(d *decoder, t *tree) {
 	}
 }
 
+// validate checks the timeline entry t, which keeps a majority of nodes healthy and cuts off or
+// crashes the others. The entry must rank all nodes and have a valid size, and may use `keep` only
+// if the others crash.
 func (c *Core) validate(d *decoder, t *tree) {
 	if t.entry("keep") != nil && !c.Crash {
 		d.report(t.at("keep"), "`keep` requires `outside: crash`", "")

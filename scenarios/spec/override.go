@@ -58,8 +58,9 @@ func (t *tree) clone() *tree {
 	return &c
 }
 
-// apply sets the override's value in the document. An override of a top-level key or of expect.all
-// applies to every run, so apply also changes the runs that set the same key themselves.
+// apply sets the value of a `--set path=value` argument in the scenario's YAML document. An
+// override of a top-level key or of expect.all applies to every run, so apply also changes the runs
+// that set the same key themselves.
 func (o override) apply(root *tree) *Problem {
 	var runs []*entry // the sections that take precedence over the path
 	path := o.path    // the path relative to each of those sections
@@ -113,8 +114,8 @@ func child(t *tree, key string) *tree {
 	return nil
 }
 
-// overrides reports whether the run section t takes precedence over the top level at the given
-// path.
+// overrides reports whether t, the YAML section of one run, sets its own value for the given path
+// of keys, so that the scenario's top-level value does not apply to that run.
 func (t *tree) overrides(path []string) bool {
 	section := child(t, path[0])
 	if section == nil {
@@ -123,8 +124,8 @@ func (t *tree) overrides(path []string) bool {
 	return section.kind != kindMapping || len(path) == 1 || section.entry(path[1]) != nil
 }
 
-// set stores a copy of the override's value at a path below t, and creates missing keys. The
-// decoder later reports unknown keys at the override's position.
+// set stores a copy of a `--set` argument's value at a path of keys below the YAML node t, and
+// creates missing keys. The decoder later reports unknown keys as errors in that argument.
 func (o override) set(t *tree, path []string) *Problem {
 	for i, step := range path {
 		last := i == len(path)-1
@@ -144,8 +145,8 @@ func (o override) set(t *tree, path []string) *Problem {
 	return nil
 }
 
-// noFieldsProblem returns the problem of a path that continues with step below the scalar at
-// parent.
+// noFieldsProblem returns the error for a `--set` path that goes on below a scalar value. The
+// arguments are the path to that scalar and the key that follows it.
 func (o override) noFieldsProblem(parent []string, step string) *Problem {
 	hint := ""
 	if slices.Equal(parent, []string{"protocol"}) {
@@ -154,8 +155,9 @@ func (o override) noFieldsProblem(parent []string, step string) *Problem {
 	return o.position.newProblem(quote(strings.Join(parent, "."))+" has no fields", hint)
 }
 
-// slot returns a pointer to the child of t that step selects, which is an index if t is a list and
-// otherwise a key. It turns a null into a mapping and creates a missing key.
+// slot returns a pointer to the child of the YAML node t that one element of a `--set` path
+// selects. The element is an index if t is a list, and otherwise a key. It turns a null into a
+// mapping and creates a missing key.
 func (o override) slot(t *tree, step string) (**tree, *Problem) {
 	if t.kind == kindSequence {
 		n, err := strconv.Atoi(step)
@@ -177,9 +179,10 @@ func (o override) slot(t *tree, step string) (**tree, *Problem) {
 // by runs.
 func scenarioKeys() []string { return []string{"name", "title", "about", "source", "runs", "expect"} }
 
-// merge returns base overridden by over. If top is true, a section that is a mapping in both is
-// merged key by key. Deeper values are always replaced whole, because half of a distribution or
-// partition would be meaningless.
+// merge returns the YAML mapping base with the keys of the second mapping replacing or adding to
+// its own. If top is true, they are a scenario's top level and a run's section, and a value that is
+// a mapping in both is merged key by key. Deeper values are always replaced whole, because half of
+// a distribution or partition would be meaningless.
 func merge(base, over *tree, top bool) *tree {
 	merged := &tree{kind: kindMapping, position: over.position}
 	replaced := make(map[string]bool, len(over.entries))

@@ -13,7 +13,8 @@ import (
 )
 
 // MaxFileSize is the maximum size of a scenario in bytes. Handwritten scenarios take a few
-// kilobytes, but a scenario that a sweep generates may list up to maxOperations operations.
+// kilobytes, but one that randomized testing generates may list hundreds of thousands of
+// operations.
 const MaxFileSize = 64 << 20
 
 // Vocabulary lists the names that a scenario may use but that the language does not define.
@@ -43,7 +44,8 @@ func Load(file string, r io.Reader, vocabulary Vocabulary, sets ...string) (*Sce
 	return Parse(file, data, vocabulary, sets...)
 }
 
-// Parse is like Load for a scenario in memory. Its error is always Problems.
+// Parse parses and validates a scenario in memory. The argument file is the name to use in error
+// messages, and each of sets is an override `path=value`. Any error has the type Problems.
 func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Scenario, error) {
 	if len(data) > MaxFileSize {
 		where := position{source: &source{name: file}, line: 1, column: 1}
@@ -155,14 +157,15 @@ func validateRunNames(d *decoder, runs, expect []*entry) {
 	}
 }
 
-// These are the defaults of Run.Until and Run.Deadline.
+// These are the defaults for how long a run lasts, and for the latency above which an operation
+// counts as unavailable.
 const (
 	defaultUntil    = 30 * time.Second
 	defaultDeadline = time.Second
 )
 
-// decodeRun decodes one run. document is the top level merged with the run's section, and expect
-// holds the entries of the section `expect`.
+// decodeRun decodes one run of a scenario. The argument document is the file's top level merged
+// with the run's own section, and expect holds the entries of the section `expect`.
 func (d *decoder) decodeRun(name string, document *tree, expect []*entry) Run {
 	run := Run{
 		Name: name, Until: defaultUntil, Deadline: defaultDeadline,
@@ -225,8 +228,8 @@ func (d *decoder) resolveProtocol() {
 	d.validateParameters(child(d.document, "parameters"))
 }
 
-// validateParameters reports parameters that the protocol does not have, and values that are not
-// among a parameter's choices. given may be nil.
+// validateParameters reports the keys of a YAML mapping that are not parameters of the protocol,
+// and the values that a parameter does not allow. The mapping may be nil.
 func (d *decoder) validateParameters(given *tree) {
 	if given == nil {
 		return

@@ -28,14 +28,17 @@ type Partition struct {
 	After string `yaml:"after,omitempty"`
 }
 
+// validate checks that the message type named by the partition's key `after`, if any, exists in the
+// protocol.
 func (p *Partition) validate(d *decoder, t *tree) {
 	if names := MessageNames(d.protocol); p.After != "" && !slices.Contains(names, p.After) {
 		d.fail(child(t, "after").position, quote(p.After), "a message type of "+d.protocol.Name, didYouMean(p.After, names))
 	}
 }
 
-// MessageNames returns the valid values of Partition.After for a protocol: the stable names of its
-// struct types (see protocols.Types) without their prefix, such as "NewLeader" for "zab.NewLeader".
+// MessageNames returns the names of a protocol's message types, and of its other struct types,
+// without their package prefix: "NewLeader" for "zab.NewLeader". A scenario can start a partition
+// after a message with such a name.
 func MessageNames(protocol protocols.Protocol) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(protocol.Types)) {
 		if reflect.TypeOf(protocol.Types[name]).Kind() == reflect.Struct {
@@ -45,8 +48,8 @@ func MessageNames(protocol protocols.Protocol) (names []string) {
 	return names
 }
 
-// IsTriggeredBy reports whether After names the type of a message. types holds the stable names of
-// the protocol's types.
+// IsTriggeredBy reports whether the partition is set to begin after a message of this type. The
+// argument types maps the names of the protocol's types to their zero values.
 func (p Partition) IsTriggeredBy(message protocols.Message, types protocols.Types) bool {
 	for name, value := range types {
 		if withoutPrefix(name) == p.After && reflect.TypeOf(value) == reflect.TypeOf(message) {
@@ -56,7 +59,7 @@ func (p Partition) IsTriggeredBy(message protocols.Message, types protocols.Type
 	return false
 }
 
-// withoutPrefix returns the part of a stable type name after the last dot.
+// withoutPrefix returns a type's name without its package prefix: "NewLeader" for "zab.NewLeader".
 func withoutPrefix(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
 // flap holds the YAML keys of a Partition whose Every is set.
@@ -134,6 +137,8 @@ type oneWayForm struct {
 	To []Target `yaml:"to" jsonschema:"required" as:"several"`
 }
 
+// decode reads which links a partition cuts from the YAML node t: groups of nodes, the word ring,
+// or a mapping with one key such as isolate or bridge.
 func (p *Cut) decode(d *decoder, t *tree) {
 	var form cutForm
 	switch {
@@ -170,6 +175,8 @@ func (p *Cut) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns the links that a partition cuts as a YAML node, in the syntax of the scenario
+// language.
 func (p *Cut) encode(e encoder) *tree {
 	var form cutForm
 	switch p.Shape {
@@ -190,7 +197,8 @@ func (p *Cut) encode(e encoder) *tree {
 	return e.encodeStructs(&form)
 }
 
-// pairs returns the links from every sender to every receiver, except from a fixed node to itself.
+// pairs returns the links that a one-way partition cuts: from every sender to every receiver,
+// except from a named node to itself.
 func (o *oneWayForm) pairs() []TargetPair {
 	var pairs []TargetPair
 	for _, from := range o.From {
@@ -203,10 +211,13 @@ func (o *oneWayForm) pairs() []TargetPair {
 	return pairs
 }
 
-// nodeGroups holds the groups of a partition. The decoder checks that every node is in exactly one
-// group, unless roles or `rest` make that unknown before the run.
+// nodeGroups holds the groups of nodes into which a partition splits the cluster. The decoder
+// checks that every node is in exactly one group, unless words such as `leader` or `rest` make that
+// unknown before the run.
 type nodeGroups [][]Target
 
+// decode reads the groups of a partition from the YAML node t, a list of lists of nodes. There must
+// be at least two groups, and every node must be in exactly one.
 func (g *nodeGroups) decode(d *decoder, t *tree) {
 	named := map[Target]bool{}
 	roles := false
@@ -239,7 +250,8 @@ func (g *nodeGroups) decode(d *decoder, t *tree) {
 	}
 }
 
-// decode implements decodable. It accepts `all`, a list of nodes or a list of links.
+// decode reads which links to restore after a partition from the YAML node t: `all`, a list of
+// nodes or a list of links.
 func (h *Heal) decode(d *decoder, t *tree) {
 	items := d.items(t, true)
 	if len(items) == 1 && items[0].text == "all" {
@@ -261,6 +273,8 @@ func (h *Heal) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns the links to restore after a partition as a YAML node: `all`, or a list of nodes
+// and links.
 func (h *Heal) encode(e encoder) *tree {
 	if h.All {
 		return newText("all")
@@ -271,8 +285,8 @@ func (h *Heal) encode(e encoder) *tree {
 }
 
 // Cuts returns the sorted links that the partition cuts in a network with the given number of
-// nodes. resolve returns the node for a target, or 0 to ignore the target. Cuts calls it once for
-// each target other than Rest, in order.
+// nodes. The function resolve turns a node's name or a role such as `leader` into a node ID, or
+// into 0 to ignore it. Cuts calls it once for each such reference other than `rest`, in order.
 func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pair {
 	switch p.Shape {
 	case ShapeRing:
@@ -296,8 +310,9 @@ func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pa
 	panic("spec: unknown partition shape " + string(p.Shape))
 }
 
-// resolveGroups returns the node IDs of each group. A node that several targets select belongs to
-// the first group that selects it.
+// resolveGroups returns the node IDs in each group of a partition, using resolve to turn names and
+// roles such as `leader` into IDs. A node that is selected more than once belongs to the first
+// group that selects it.
 func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][]protocols.NodeID {
 	taken := make([]bool, nodes+1)
 	taken[0] = true
@@ -323,8 +338,9 @@ func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][
 	return groups
 }
 
-// ResolvePairs returns the sorted, distinct links for pairs of targets. It skips a pair if resolve
-// returns 0 for either target, or the same node for both.
+// ResolvePairs turns links whose ends are node names or roles, such as `leader`, into sorted,
+// distinct pairs of node IDs. It skips a link if the function resolve returns 0 for either end, or
+// the same node for both.
 func ResolvePairs(pairs []TargetPair, resolve func(Target) protocols.NodeID) []network.Pair {
 	out := make([]network.Pair, 0, len(pairs))
 	for _, p := range pairs {

@@ -67,6 +67,7 @@ type source struct {
 	lines []string
 }
 
+// newSource splits a named text into lines, so that error messages can quote from it.
 func newSource(name, text string) *source {
 	lines := strings.Split(text, "\n")
 	for i := range lines {

@@ -34,11 +34,13 @@ type Program struct {
 // external program.
 const FinalRequestLead = time.Second
 
-// asProtocol is the value of the tag `as` for a key that takes a protocol name or a Program.
+// asProtocol is the value of the struct tag `as` for the YAML key that takes either a protocol's
+// name or a mapping that describes an external program.
 const asProtocol = "protocol"
 
-// decodeProgram decodes the run's Program. If the document has no workload, it adds a random one at
-// 10 operations per second.
+// decodeProgram decodes, from the YAML node t, the description of the external program that the
+// run's nodes execute. If the scenario has no workload, it adds a random one at 10 operations per
+// second.
 func (d *decoder) decodeProgram(t *tree) {
 	p := &Program{Workload: workloads.Registers, Topology: "grid", Settle: 10 * time.Second}
 	d.decodeStructs(t, p)
@@ -72,8 +74,9 @@ func (d *decoder) defaultWorkloadEnd() time.Duration {
 	return d.run.Until
 }
 
-// validateProgramWorkload reports operations and clients that do not fit the run's external
-// program, and raw requests in a run without one. It must be called before the script is sorted.
+// validateProgramWorkload reports operations and clients that the run's external program cannot
+// serve, and Maelstrom requests in a run without such a program. It must be called before the
+// scripted operations are sorted by time, so that errors point to the right lines.
 func (d *decoder) validateProgramWorkload() {
 	p := d.run.Program
 	registers := p != nil && p.Workload == workloads.Registers
@@ -115,6 +118,8 @@ func (d *decoder) validateProgramWorkload() {
 // as compact JSON, so that a re-encoded scenario sends the same bytes.
 type Body string
 
+// decode reads the body of a request to an external program from the YAML mapping t, and stores it
+// as compact JSON. The body must have a `type` and no `msg_id`.
 func (b *Body) decode(d *decoder, t *tree) {
 	if !d.requireMapping(t) {
 		return
@@ -127,6 +132,7 @@ func (b *Body) decode(d *decoder, t *tree) {
 	*b = Body(compact.String())
 }
 
+// encode returns a YAML node that is rendered as exactly the body's JSON text.
 func (b *Body) encode(encoder) *tree {
 	return &tree{kind: kindNumber, text: string(*b)} // A number's text is rendered without quotes.
 }

@@ -28,7 +28,8 @@ type numberSyntax struct {
 	hint func(t *tree) string
 }
 
-// numberSyntaxes maps each value of the tag `as` that denotes a number to its syntax.
+// numberSyntaxes says how each kind of number in a scenario, such as a duration or a percentage, is
+// parsed, limited and written. A field selects its kind with the struct tag `as`.
 var numberSyntaxes = map[string]numberSyntax{
 	"whole":    {"a whole number", parseInteger, 0, math.MaxInt32, newInteger, hintRemoveQuotes},
 	"duration": {durationExpected, parseDuration, 0, maxDuration, newDuration, hintAddUnit("ms", "s")},
@@ -44,7 +45,8 @@ var numberSyntaxes = map[string]numberSyntax{
 // durationExpected describes the syntax of a duration in error messages.
 const durationExpected = "a duration such as 5ms, 2s or 1m30s, from 0 to 24h"
 
-// read parses a scalar and reports whether it is a number of this syntax within the limits.
+// read parses the YAML scalar t as this kind of number, such as a duration or a percentage. It
+// reports whether the text is valid and the number is within the limits.
 func (s numberSyntax) read(t *tree) (int64, bool) {
 	if t.kind >= kindSequence {
 		return 0, false
@@ -53,7 +55,8 @@ func (s numberSyntax) read(t *tree) (int64, bool) {
 	return n, ok && n >= s.lowest && n <= s.highest
 }
 
-// defaultSyntax returns the key in numberSyntaxes for a field of type t that has no tag `as`.
+// defaultSyntax returns how a numeric field of type t is written in a scenario unless its struct
+// tag says otherwise: as a "duration", a "share" (a percentage) or a "whole" number.
 func defaultSyntax(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[time.Duration]():
@@ -86,7 +89,8 @@ func hintAddUnit(units ...string) func(*tree) string {
 // from overflowing.
 const maxDuration = int64(24 * time.Hour)
 
-// namePattern matches valid names of nodes, clients and note kinds.
+// namePattern matches the valid names of nodes, of clients, and of the kinds of event that nodes
+// report.
 var namePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
 
 // parseInteger parses an unquoted decimal integer.
@@ -95,7 +99,7 @@ func parseInteger(t *tree) (int64, bool) {
 	return n, err == nil && t.kind == kindNumber
 }
 
-// newInteger returns a scalar that holds n.
+// newInteger returns a YAML scalar that holds n.
 func newInteger(n int64) *tree { return &tree{kind: kindNumber, text: strconv.FormatInt(n, 10)} }
 
 // parseDuration parses a duration such as 5ms and returns nanoseconds. Only 0 may lack a unit.
@@ -107,13 +111,13 @@ func parseDuration(t *tree) (int64, bool) {
 	return int64(d), err == nil
 }
 
-// newDuration returns a scalar for a duration of n nanoseconds.
+// newDuration returns a YAML scalar for a duration of n nanoseconds.
 func newDuration(n int64) *tree { return newText(time.Duration(n).String()) }
 
 // parseThousandths parses a decimal number and returns it multiplied by 1000.
 func parseThousandths(t *tree) (int64, bool) { return parseDecimal(t.text, 1000) }
 
-// newThousandths returns a scalar for the decimal number n/1000.
+// newThousandths returns a YAML scalar for the decimal number n/1000.
 func newThousandths(n int64) *tree {
 	return &tree{kind: kindNumber, text: strconv.FormatFloat(float64(n)/1000, 'f', 3, 64)}
 }
@@ -134,7 +138,7 @@ func parseMillionths(t *tree) (int64, bool) {
 	return 0, t.text == "0"
 }
 
-// newMillionths returns a scalar for n parts per million.
+// newMillionths returns a YAML scalar for n parts per million.
 func newMillionths(n int64) *tree { return newText(strconv.FormatInt(n, 10) + "ppm") }
 
 // parseDecimal parses a decimal number and returns it multiplied by unit, which is a power of ten.
@@ -176,7 +180,8 @@ func parseRate(t *tree) (int64, bool) {
 	return int64(gap), err == nil && int64(unit) <= maxDuration
 }
 
-// newRate returns a scalar for the rate of one event every gap nanoseconds.
+// newRate returns a YAML scalar, such as "1/50ms", for a rate given as the number of nanoseconds
+// between two events.
 func newRate(gap int64) *tree { return newText("1/" + time.Duration(gap).String()) }
 
 // parseBandwidth parses a bandwidth such as 10MB/s and returns bytes per second. 0 means no limit.
@@ -192,7 +197,7 @@ func parseBandwidth(t *tree) (int64, bool) {
 	return n * unit, err == nil && unit > 0 && n > 0 && n <= math.MaxInt64/unit
 }
 
-// newBandwidth returns a scalar for a bandwidth in bytes per second.
+// newBandwidth returns a YAML scalar for a bandwidth in bytes per second.
 func newBandwidth(bytes int64) *tree {
 	if bytes == 0 {
 		return newInteger(bytes)
@@ -203,8 +208,9 @@ func newBandwidth(bytes int64) *tree {
 // enumeration is implemented by string types that allow only a fixed set of values.
 type enumeration interface{ choices() []string }
 
-// allowedWords returns the words that a file may use for the value that target points to, or nil if
-// the value is not an enumeration. For a bool, the first word means false and the second true.
+// allowedWords returns the words that a scenario may use for the value that target points to, or
+// nil if there is no fixed set. They come from the value's type, or from syntax, a struct tag such
+// as "before|after". For a bool, the first word means false and the second true.
 func allowedWords(target any, syntax string) []string {
 	if c, ok := target.(enumeration); ok {
 		return c.choices()
@@ -224,7 +230,8 @@ func toStrings[T ~string](values ...T) []string {
 	return out
 }
 
-// decodeScalar fills the string, bool or integer v from t.
+// decodeScalar fills the string, bool or integer v from the YAML node t. The argument syntax says
+// how the value is written, for example as a duration or as one of several words.
 func (d *decoder) decodeScalar(t *tree, v reflect.Value, syntax string) {
 	words := allowedWords(v.Addr().Interface(), syntax)
 	switch {
@@ -246,7 +253,8 @@ func (d *decoder) decodeScalar(t *tree, v reflect.Value, syntax string) {
 	}
 }
 
-// text decodes a string. If syntax is asName, the string must match namePattern.
+// text decodes a string from the YAML node t. If syntax is "name", the string must be a valid name:
+// a letter followed by letters, digits, hyphens and underscores.
 func (d *decoder) text(t *tree, syntax string) string {
 	expected, ok := "a text", t.kind < kindSequence && t.kind != kindNull
 	if syntax == asName {
@@ -264,7 +272,8 @@ func (d *decoder) text(t *tree, syntax string) string {
 	return ""
 }
 
-// word decodes a string that must be one of known. It returns "" after reporting any other value.
+// word decodes a string from the YAML node t that must be one of the known words. For any other
+// value it reports an error and returns "".
 func (d *decoder) word(t *tree, known []string) string {
 	if t.kind != kindText || !slices.Contains(known, t.text) {
 		d.fail(t.position, t.describe(), "one of "+joinNames(known), didYouMean(t.text, known))
@@ -273,7 +282,8 @@ func (d *decoder) word(t *tree, known []string) string {
 	return t.text
 }
 
-// number decodes a number. as is the key of its syntax in numberSyntaxes.
+// number decodes a number from the YAML node t, or reports an error and returns 0. The second
+// argument names the kind of number, such as "duration" or "whole".
 func (d *decoder) number(t *tree, as string) int64 {
 	s := numberSyntaxes[as]
 	if n, ok := s.read(t); ok {

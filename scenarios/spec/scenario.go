@@ -23,7 +23,8 @@ type Scenario struct {
 	Canonical string
 }
 
-// HasSwarm reports whether a sweep may add random faults to at least one run.
+// HasSwarm reports whether at least one of the scenario's runs allows random faults to be added
+// when it is repeated with many seeds (swarm testing).
 func (s *Scenario) HasSwarm() bool {
 	return slices.ContainsFunc(s.Runs, func(r Run) bool { return r.HasSwarm() })
 }
@@ -130,10 +131,12 @@ type Unchecked struct {
 	Reason i18n.Message `json:"reason"`
 }
 
-// writesKey implements keyFilter. It omits `swarm` if no faults may be added.
+// writesKey reports whether a YAML key is written when the run is encoded. The section `swarm` is
+// omitted if the run allows no random faults.
 func (r *Run) writesKey(key string) bool { return key != "swarm" || r.HasSwarm() }
 
-// HasSwarm reports whether a sweep may add random faults to the run.
+// HasSwarm reports whether random faults may be added to the run when it is repeated with many
+// seeds (swarm testing).
 func (r *Run) HasSwarm() bool { return len(r.Swarm.Faults) > 0 }
 
 // Recovery is the liveness requirement that applies after the last fault has ended.
@@ -146,11 +149,12 @@ type Recovery struct {
 // OneMillion is 100% in parts per million, the unit of shares and clock drifts.
 const OneMillion = 1_000_000
 
-// Topics maps names from TopicNames to one sentence on what a run teaches about that topic.
+// Topics maps the name of a topic in the built-in course on distributed systems, such as "2PC", to
+// one sentence on what a run teaches about that topic.
 type Topics map[string]string
 
-// TopicNames returns the systems and claims that the course covers, in the order in which it
-// presents them.
+// TopicNames returns the topics of the built-in course on distributed systems, in the order in
+// which the course presents them.
 func TopicNames() []string {
 	return []string{
 		"from one application to distributed services",
@@ -167,6 +171,8 @@ func TopicNames() []string {
 	}
 }
 
+// decode reads from the YAML mapping t what a run teaches about each topic of the built-in course,
+// and rejects unknown topics.
 func (l *Topics) decode(d *decoder, t *tree) {
 	if d.decodeInto(t, (*map[string]string)(l)); t.kind == kindMapping {
 		d.validateKeys(t, "topic", TopicNames())

@@ -40,14 +40,18 @@ type Swarm struct {
 // GrayFailure names a fault that leaves a node running and reachable.
 type GrayFailure string
 
-// The gray failures.
+// These are the gray failures that random testing can inject: a disk whose fsyncs never return, and
+// links that lose messages above their MTU.
 const (
 	GrayHungDisk GrayFailure = "hung-disk"
 	GrayMTU      GrayFailure = "mtu"
 )
 
+// choices returns the names of the gray failures that a scenario file may list.
 func (GrayFailure) choices() []string { return toStrings(GrayHungDisk, GrayMTU) }
 
+// decode reads the scenario's section `swarm`, which says which random faults may be added to a
+// run, from the YAML node t. It fills in defaults and validates the limits.
 func (s *Swarm) decode(d *decoder, t *tree) {
 	nodes := len(d.run.Cluster.Nodes)
 	span := Span{200 * time.Millisecond, 3 * time.Second}
@@ -83,7 +87,7 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 	}
 }
 
-// validate reports a span whose minimum is below one millisecond.
+// validate reports an error if the range of durations starts below one millisecond.
 func (s Span) validate(d *decoder, where position) {
 	if s.Min < time.Millisecond {
 		d.fail(where, s.Min.String(), "at least 1ms", "")

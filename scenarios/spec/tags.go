@@ -19,9 +19,10 @@ import (
 // Where the keys of the document differ from the fields of the Go type, a separate struct, called
 // a form, declares the keys. See form and forEachFormField.
 
-// These are values of the tag `as`. The tag may also hold a key of numberSyntaxes, or the allowed
-// words joined by |. Without the tag, a string is any scalar, a bool is true or false, and a number
-// follows defaultSyntax.
+// These are values of the struct tag `as`, which says how a field is written in a scenario file.
+// The tag may also name a kind of number, such as "duration", or list the allowed words joined by
+// |. Without the tag, a string is any scalar, a bool is true or false, and a number is written
+// according to its Go type.
 const (
 	asName    = "name"    // a string that matches namePattern
 	asInstant = "instant" // a time no later than the end of the run
@@ -39,10 +40,10 @@ type field struct {
 	optional bool // omitempty
 }
 
-// fieldCache holds the tagged fields of each struct type, in declaration order.
+// fieldCache holds, for each struct type, the fields that have a `yaml` tag, in declaration order.
 type fieldCache map[reflect.Type][]field
 
-// fields returns the tagged fields of the struct type t.
+// fields returns the fields of the struct type t that have a `yaml` tag, and caches the result.
 func (n fieldCache) fields(t reflect.Type) []field {
 	fields, known := n[t]
 	if !known {
@@ -52,8 +53,9 @@ func (n fieldCache) fields(t reflect.Type) []field {
 	return fields
 }
 
-// appendFields appends the tagged fields of the struct type t, whose index path is within. It
-// includes the fields of untagged embedded structs, except those whose key is already present.
+// appendFields appends the fields of the struct type t that have a `yaml` tag. It includes the
+// fields of untagged embedded structs, except those whose key is already present. The last argument
+// is the reflect index path of t within the outermost struct.
 func appendFields(fields []field, t reflect.Type, within []int) []field {
 	for i := range t.NumField() {
 		f, index := t.Field(i), append(slices.Clone(within), i)
@@ -89,7 +91,8 @@ type form struct {
 	fields any // a struct value that declares the variant's keys and holds their defaults
 }
 
-// new returns a pointer to a fresh copy of the form's struct, with its defaults.
+// new returns a pointer to a fresh struct, with its default values, into which this variant of a
+// YAML mapping can be decoded.
 func (f form) new() any { return pointerTo(f.fields) }
 
 // pointerTo returns a pointer to a copy of value.
@@ -99,8 +102,9 @@ func pointerTo(value any) any {
 	return pointer.Interface()
 }
 
-// forEachFormField calls do with each field of a form and the field of the same name in target.
-// Both formStruct and target are pointers to structs.
+// forEachFormField calls the given function with each field of formStruct, a helper struct that
+// declares YAML keys, and the field of the same name in target. Callers use it to copy values
+// between the two. Both are pointers to structs.
 func forEachFormField(formStruct, target any, do func(inForm, inTarget reflect.Value)) {
 	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), do)
 }

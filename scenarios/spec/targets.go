@@ -18,7 +18,7 @@ type Target struct {
 // Role selects a node by its state at the time when a timeline entry is due.
 type Role string
 
-// The roles of a Target.
+// These are the roles by which a scenario can select nodes during a run, instead of naming them.
 const (
 	// Leader is the node that most recently reported leadership in the highest term. If there is no
 	// leader, the entry is delayed until there is one.
@@ -27,9 +27,11 @@ const (
 	Follower Role = "a-follower"
 	// AnyNode is a random running node.
 	AnyNode Role = "any"
-	// Spare is a random running non-member. It is valid only in Reconfigure.Add.
+	// Spare is a random running node that is not a member. It is valid only among the nodes that a
+	// membership change adds.
 	Spare Role = "a-spare"
-	// Rest stands for all nodes that no other target names. It is valid only in Cut.Groups.
+	// Rest stands for all nodes that are in no other group of a partition. It is valid only in such
+	// a group.
 	Rest Role = "rest"
 )
 
@@ -41,11 +43,12 @@ type TargetPair struct {
 	To Target
 }
 
-// target decodes a node name or a role.
+// target decodes a reference to a node from the YAML node t: the node's name, or a role such as
+// `leader` that is resolved during the run.
 func (d *decoder) target(t *tree) Target { return d.targetNamed(t.position, d.text(t, asName)) }
 
-// targetNamed returns the target for a node name or a role, and reports roles that are not valid
-// here.
+// targetNamed turns a node's name, or a role such as `leader`, into a reference to a node. It
+// reports an error for an unknown name, for `rest`, and for `leader` in a protocol without one.
 func (d *decoder) targetNamed(where position, name string) Target {
 	if slices.Contains(toStrings(Leader, Follower, AnyNode), name) {
 		if name == string(Leader) && d.protocol.Name != "" && !d.protocol.HasLeader() {
@@ -60,8 +63,9 @@ func (d *decoder) targetNamed(where position, name string) Target {
 	return Target{Node: d.nodeNamed(where, name)}
 }
 
-// targets decodes a list of node names, or `all`. If several is true, a single name may replace the
-// list. If roles is true, the list may contain roles.
+// targets decodes a list of node names, or `all`, from the YAML node t. If the argument several is
+// true, a single name may stand in place of the list. If roles is true, the list may contain roles
+// such as `leader`.
 func (d *decoder) targets(t *tree, several, roles bool) []Target {
 	items := d.items(t, several)
 	if len(items) == 1 && items[0].text == "all" && d.resolving {
@@ -86,6 +90,7 @@ func (d *decoder) targets(t *tree, several, roles bool) []Target {
 	return targets
 }
 
+// encode returns the node's name, or the role that selects it, as a YAML string.
 func (t *Target) encode(e encoder) *tree {
 	if t.Role != "" {
 		return newText(string(t.Role))
@@ -93,8 +98,8 @@ func (t *Target) encode(e encoder) *tree {
 	return newText(e.run.Cluster.Nodes[t.Node-1].Name)
 }
 
-// pairs decodes a list of links such as "n1 -> n2". A two-way arrow yields two pairs. If several is
-// true, a single link may replace the list.
+// pairs decodes a list of links such as "n1 -> n2" from the YAML node t. A two-way arrow yields two
+// pairs. If the argument several is true, a single link may stand in place of the list.
 func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 	items := d.items(t, several)
 	pairs := make([]TargetPair, 0, len(items))
@@ -119,8 +124,8 @@ func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 // arrowExpected describes the syntax of a link in error messages.
 const arrowExpected = "an ordered pair of nodes such as n1 -> n2"
 
-// cutArrow splits "a -> b" or "a <-> b" into its two names. both reports whether the arrow is
-// two-way, and ok whether the text has this syntax.
+// cutArrow splits "a -> b" or "a <-> b" into its two names. The result both is true if the arrow is
+// two-way, and ok is true if the text has this syntax.
 func cutArrow(text string) (from, to string, both, ok bool) {
 	for _, sign := range []string{"<->", "↔", "->", "→"} {
 		if from, to, ok := strings.Cut(text, sign); ok {
@@ -131,6 +136,7 @@ func cutArrow(text string) (from, to string, both, ok bool) {
 	return "", "", false, false
 }
 
+// encode returns the one-way link as a YAML string such as "n1 -> n2".
 func (p *TargetPair) encode(e encoder) *tree {
 	return newText(p.From.encode(e).text + " -> " + p.To.encode(e).text)
 }

@@ -33,15 +33,16 @@ type Ask struct {
 	Answer string `yaml:"answer" jsonschema:"required"`
 }
 
-// Narration returns the text of a Say, or the question and answer of an Ask. For other actions ok
-// is false.
+// Narration returns the text that a timeline entry shows to the reader: a line of commentary, or a
+// question and its answer. For other entries, such as faults, ok is false.
 func (e *Entry) Narration() (text, answer string, ok bool) {
 	say, says := e.Action.(Say)
 	ask, asks := e.Action.(Ask)
 	return say.Text + ask.Question, ask.Answer, says || asks
 }
 
-// IsNarration reports whether the entry's action is a Say or an Ask.
+// IsNarration reports whether the timeline entry only shows text to the reader: a line of
+// commentary, or a question and its answer.
 func (e *Entry) IsNarration() bool {
 	_, _, ok := e.Narration()
 	return ok
@@ -64,13 +65,15 @@ type Crash struct {
 	AfterFsync bool `yaml:"when" as:"before|after"`
 }
 
-// writesKey implements keyFilter. It omits `when` unless the crash waits for an fsync.
+// writesKey reports whether a YAML key is written when the crash is encoded. The key `when` is
+// omitted unless the crash waits for an fsync.
 func (c *Crash) writesKey(key string) bool { return key != "when" || c.OnFsync > 0 }
 
 // Keep is the number of unsynced writes that survive a crash, or KeepAll or KeepRandom.
 type Keep int
 
-// These are the values of Keep that a file writes as none, all and random.
+// These are the special values for how many unsynced writes survive a crash. A scenario file writes
+// them as none, all and random.
 const (
 	KeepNone   Keep = 0
 	KeepAll    Keep = -1
@@ -201,7 +204,8 @@ type Rot struct {
 	Part string
 }
 
-// These are the values of Rot.Part: the node's metadata and its snapshot.
+// These name the parts of a node's disk, besides log records, that bit rot can make unreadable: its
+// metadata and its snapshot.
 const (
 	RotMeta     = "meta"
 	RotSnapshot = "snapshot"
@@ -219,7 +223,8 @@ type LinksChange struct {
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// FaultKind names a kind of fault in `swarm`, in conditions and in reports.
+// FaultKind names a kind of fault, such as a partition or a crash. Scenarios use it to say which
+// random faults are allowed and which must occur, and reports use it to count faults.
 type FaultKind string
 
 // The kinds of fault.
@@ -244,6 +249,7 @@ func FaultKinds() []FaultKind {
 	}
 }
 
+// choices returns the names of the kinds of fault that a scenario file may use.
 func (k FaultKind) choices() []string { return toStrings(FaultKinds()...) }
 
 func (Say) Kind() FaultKind         { return "" }
@@ -264,7 +270,8 @@ func (Edit) Kind() FaultKind        { return FaultEdit }
 func (Reconfigure) Kind() FaultKind { return FaultMembership }
 func (Handover) Kind() FaultKind    { return FaultHandover }
 
-// Kind implements Action. It returns the kind of fault that affects the nodes outside the core.
+// Kind returns the kind of fault that the action inflicts on the nodes outside the majority that it
+// keeps healthy: a crash or a partition.
 func (c Core) Kind() FaultKind {
 	if c.Crash {
 		return FaultCrash
@@ -272,8 +279,9 @@ func (c Core) Kind() FaultKind {
 	return FaultPartition
 }
 
-// entryForms lists the YAML keys and defaults of each timeline action. The first form whose key
-// occurs in an entry is chosen, so `disk` must precede `slow`, which is also a key of DiskFault.
+// entryForms lists each kind of timeline action with the YAML key that identifies it and its
+// default values. The first kind whose key occurs in an entry is chosen, so `disk` must precede
+// `slow`, which is also an option of a disk fault.
 var entryForms = []form{
 	{"say", Say{}},
 	{"ask", Ask{}},

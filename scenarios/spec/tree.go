@@ -19,6 +19,7 @@ import (
 // kind is the YAML type of a tree node.
 type kind uint8
 
+// These are the types of a YAML node.
 const (
 	kindNull kind = iota
 	kindBool
@@ -100,7 +101,8 @@ func parseTree(name, text string) (*tree, *Problem) {
 	return newSource(name, text).parse(text)
 }
 
-// parse parses text as one YAML document. Lines and columns in text must match those in src.
+// parse parses text as one YAML document. Errors quote from src, so text must have the same lines
+// and columns as src.
 func (src *source) parse(text string) (*tree, *Problem) {
 	if p := checkCharacters(src); p != nil {
 		return nil, p
@@ -152,6 +154,7 @@ func checkCharacters(src *source) *Problem {
 	return nil
 }
 
+// isControl reports whether r is a control character other than a tab.
 func isControl(r rune) bool {
 	return (r < ' ' && r != '\t') || (r >= 0x7f && r < 0xa0)
 }
@@ -272,6 +275,8 @@ type treeBuilder struct {
 	problem *Problem
 }
 
+// fail records an error of the form "found …, expected …" at a position in the file, unless an
+// error is already recorded.
 func (b *treeBuilder) fail(where position, found, expected string) {
 	if b.problem == nil {
 		b.problem = where.problem(found, expected, "")

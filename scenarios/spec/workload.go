@@ -33,11 +33,12 @@ const (
 	Transfer OperationKind = "transfer"
 	// Transaction appends to lists and reads them, atomically.
 	Transaction OperationKind = "transaction"
-	// Request is any request to a Program.
+	// Request is any request to an external program that speaks Maelstrom's protocol.
 	Request OperationKind = "request"
 )
 
-// AnyOperation in Condition.Operation stands for every kind.
+// AnyOperation matches every kind of client operation where a scenario says which operations it
+// expects.
 const AnyOperation OperationKind = "any"
 
 // operationKinds returns the names of all kinds of operation, without AnyOperation.
@@ -45,6 +46,8 @@ func operationKinds() []string {
 	return toStrings(Read, Write, CAS, Delete, Transfer, Transaction, Request)
 }
 
+// choices returns the names of the kinds of client operation that a scenario file may use,
+// including "any".
 func (k OperationKind) choices() []string { return append(operationKinds(), string(AnyOperation)) }
 
 // Plural returns the English plural of the kind, such as "reads". For the empty kind it returns
@@ -89,7 +92,8 @@ type Operation struct {
 	Body Body
 }
 
-// operationForms lists the YAML keys of each kind of operation.
+// operationForms lists each kind of scripted client operation with the YAML key that identifies it
+// and a struct that declares its other keys.
 var operationForms = []form{
 	{"read", readForm{}},
 	{"write", writeForm{}},
@@ -163,6 +167,8 @@ type transactionForm struct {
 	Lists []ListStep `yaml:"transaction" jsonschema:"required"`
 }
 
+// decode reads one scripted client operation, such as a read or a transfer, from the YAML node t
+// and validates it.
 func (o *Operation) decode(d *decoder, t *tree) {
 	o.Kind = OperationKind(d.decodeVariant(t, operationForms, o))
 	if !d.resolving {
@@ -198,6 +204,7 @@ func (o *Operation) validateTransfer(d *decoder, t *tree) {
 	}
 }
 
+// encode returns the scripted client operation as a YAML mapping.
 func (o *Operation) encode(e encoder) *tree {
 	t := e.encodeVariant(string(o.Kind), operationForms, o)
 	if o.Absent {
@@ -215,7 +222,8 @@ type ListStep struct {
 	Element string
 }
 
-// listStepForms lists the YAML keys of the two kinds of ListStep.
+// listStepForms lists the YAML keys of the two steps that a list-append transaction can contain: an
+// append and a read.
 var listStepForms = []form{{"append", appendForm{}}, {"read", readListForm{}}}
 
 // appendForm holds the YAML keys of an append in a transaction.
@@ -232,6 +240,8 @@ type readListForm struct {
 	Key string `yaml:"read" jsonschema:"required"`
 }
 
+// decode reads one step of a transaction, an append to a list or a read of a list, from the YAML
+// node t.
 func (s *ListStep) decode(d *decoder, t *tree) {
 	key := d.decodeVariant(t, listStepForms, s)
 	if d.resolving && key == "append" && (s.Element == "" || strings.ContainsAny(s.Element, " \t\n")) {
@@ -239,6 +249,8 @@ func (s *ListStep) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns one step of a transaction, an append to a list or a read of a list, as a YAML
+// mapping.
 func (s *ListStep) encode(e encoder) *tree {
 	if s.Element == "" {
 		return e.encodeVariant("read", listStepForms, s)
@@ -290,6 +302,8 @@ const (
 	maxTotalValueSize = 16 << 20 // bytes in all padded values of a run
 )
 
+// decode reads the settings for generating random client operations from the YAML node t, fills in
+// defaults and validates them.
 func (g *Generator) decode(d *decoder, t *tree) {
 	*g = Generator{Until: d.defaultWorkloadEnd(), Keys: d.numberedKeys(3), Mix: operationMix{{Read, 1}, {Write, 1}}}
 	if !d.decodeStructs(t, g) {
@@ -319,9 +333,12 @@ func (g *Generator) decode(d *decoder, t *tree) {
 	}
 }
 
-// keyList holds the keys of a Generator. A file gives either their number or their names.
+// keyList holds the keys on which random client operations act. A scenario file gives either their
+// number or their names.
 type keyList []string
 
+// decode reads the keys on which random client operations act from the YAML node t: a list of
+// names, or a number of keys.
 func (k *keyList) decode(d *decoder, t *tree) {
 	if t.kind == kindSequence {
 		*k = make(keyList, len(t.items))
@@ -349,9 +366,12 @@ func (d *decoder) numberedKeys(count int) keyList {
 	return numberedNames("k", count)
 }
 
-// operationMix holds the weights of a Generator. A file gives a mapping from kind to weight.
+// operationMix holds the relative frequencies of the kinds of random client operation. A scenario
+// file gives a mapping from kind to weight.
 type operationMix []Weight
 
+// decode reads the relative frequencies of the kinds of random operation from a YAML mapping such
+// as {read: 50, write: 40}. Kinds with weight 0 are left out.
 func (m *operationMix) decode(d *decoder, t *tree) {
 	if !d.requireMapping(t) || len(t.entries) == 0 {
 		return
@@ -365,6 +385,8 @@ func (m *operationMix) decode(d *decoder, t *tree) {
 	}
 }
 
+// encode returns the relative frequencies of the kinds of random operation as a YAML mapping from
+// kind to weight.
 func (m *operationMix) encode(encoder) *tree {
 	t := newMapping()
 	for _, w := range *m {
@@ -403,9 +425,10 @@ func (d *decoder) workloadSection(key string) *tree {
 	return nil
 }
 
-// validateLists checks that only transactions access lists and that each element is appended once,
-// which lets the isolation checker identify the writer of every element. It must be called before
-// the script is sorted.
+// validateLists checks the keys that list-append transactions use: only transactions may access
+// them, and each element may be appended once. That lets the isolation checker identify the writer
+// of every element. It must be called before the scripted operations are sorted by time, so that
+// errors point to the right lines.
 func (d *decoder) validateLists() {
 	lists := map[string]bool{} // The value is true if random transactions append to the list.
 	for _, o := range d.run.Script {
@@ -442,8 +465,8 @@ func (d *decoder) validateLists() {
 	}
 }
 
-// rejectOtherListAccess reports initial values and non-transactional operations for any key in
-// lists.
+// rejectOtherListAccess reports an error if one of the given keys, which list-append transactions
+// use, has an initial value or is accessed outside a transaction.
 func (d *decoder) rejectOtherListAccess(lists map[string]bool) {
 	const alone = "a key that only transactions touch"
 	isList := func(key string) bool { _, is := lists[key]; return is }
