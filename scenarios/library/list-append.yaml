@@ -40,23 +40,29 @@ timeline:
   - {at: 15s, restart: all}
   - {at: 26s, say: "All is quiet. What clients read now is checked against everything that was read before."}
 
+# With random transactions, `check` starts before the first one, which keeps the search small.
 runs:
   two-phase:
     title: two-phase commit
+    check: {from: 999ms}
     parameters: {ranges: "h,p"}
   three-phase:
     title: three-phase commit, where a quorum decides for silent nodes
+    check: {from: 999ms}
     protocol: threepc
     parameters: {termination: quorum, ranges: "h,p"}
   paxos-commit:
     title: Paxos Commit
+    check: {from: 999ms}
     protocol: paxoscommit
     parameters: {faults: 1, ranges: "h,p"}
   paxos:
     title: every transaction in a slot of Multi-Paxos
+    check: {from: 999ms}
     protocol: paxos
   zab:
     title: every transaction broadcast by Zab
+    check: {from: 999ms}
     protocol: zab
 
   guess:

@@ -125,6 +125,7 @@ timeline:
   - {at: 56500ms, restart: all}
 until: 60s
 deadline: 1s
+check: {from: 499ms} # before the clients start; later, dozens of open requests slow the search
 swarm: {faults: [partition, crash], from: 1s, until: 56s, every: [50ms, 800ms], last: [50ms, 900ms]}
 
 expect:

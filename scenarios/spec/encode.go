@@ -31,13 +31,35 @@ func Render(s *Scenario) string {
 	return root.render()
 }
 
-// notationReplacer removes default values and JSON punctuation from an encoded timeline entry.
-var notationReplacer = strings.NewReplacer(`, "keep": "random"`, "", `, "torn": false`, "", `, "power": false`, "", `"`, "", "{", "", "}", "", "], [", " | ", "[", "", "]", "", ",", "")
-
-// Notation returns the entry's action in an abbreviated form of the scenario language, such as
-// "partition: N1 | N2". run supplies the node names.
+// Notation returns the entry's action on one line, as a scenario file would have it but without
+// quotes and default values, such as "partition: {isolate: n1}, for: 2s". The groups of a partition
+// are abbreviated, as in "partition: n1 | n2 n3". run supplies the node names.
 func (e *Entry) Notation(run *Run) string {
-	return notationReplacer.Replace(encoder{fieldCache{}, run}.encodeStructs(formOf(e.Action)).render())
+	action := encoder{fieldCache{}, run}.encodeStructs(formOf(e.Action))
+	defaults := map[string]string{"keep": "random", "torn": "false", "power": "false"}
+	keys := slices.DeleteFunc(action.entries, func(e *entry) bool { return defaults[e.key] == e.value.notation() })
+	return strings.Join(namesOf(keys, (*entry).notation), ", ")
+}
+
+// notation formats a key and its value for Entry.Notation.
+func (e *entry) notation() string { return e.key + ": " + e.value.notation() }
+
+// notation formats a YAML value for Entry.Notation: in flow style, without quotes, and with a list
+// of lists written as groups that bars separate.
+func (t *tree) notation() string {
+	switch {
+	case t.kind == kindText:
+		return t.text
+	case t.kind == kindMapping:
+		return "{" + strings.Join(namesOf(t.entries, (*entry).notation), ", ") + "}"
+	case t.kind != kindSequence:
+		return t.render()
+	case len(t.items) > 0 && t.items[0].kind == kindSequence:
+		return strings.Join(namesOf(t.items, func(group *tree) string {
+			return cmp.Or(strings.Join(namesOf(group.items, (*tree).notation), " "), group.notation())
+		}), " | ")
+	}
+	return "[" + strings.Join(namesOf(t.items, (*tree).notation), ", ") + "]"
 }
 
 // newMapping returns an empty YAML mapping.

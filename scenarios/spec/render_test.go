@@ -142,3 +142,16 @@ func drawScenario(t *rapid.T) string {
 		drawText(t, "value"), rapid.IntRange(0, 99).Draw(t, "count"))
 	return b.String()
 }
+
+func TestNotation(t *testing.T) {
+	for action, want := range map[string]string{
+		"partition: {cut: [n1 -> n3, n2 -> n3]}, for: 3s": "partition: {cut: [n1 -> n3, n2 -> n3]}, for: 3s",
+		"partition: [[n1], [n2, n3]]":                     "partition: n1 | n2 n3",
+		"crash: leader":                                   "crash: leader",
+	} {
+		run := &parse(t, smallest, "timeline=[{at: 1s, "+action+"}]").Runs[0]
+		if got := run.Timeline[0].Notation(run); got != want {
+			t.Errorf("the notation is %q, want %q", got, want)
+		}
+	}
+}

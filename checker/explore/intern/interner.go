@@ -153,3 +153,6 @@ func (s *Set[K]) Intern(value K) uint32 {
 
 // At returns the value that was interned under a number.
 func (s *Set[K]) At(id uint32) K { return s.Key(id) }
+
+// Len returns the number of interned values. It must not be called while a value is being added.
+func (n *Interner[K, T]) Len() int { return n.items.Len() }

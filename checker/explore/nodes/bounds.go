@@ -113,9 +113,15 @@ func (m *Model) describeStart() []i18n.Message {
 	if leader := m.monitors.At(*start.monitor()).leader; leader != 0 {
 		bounds = append(bounds, i18n.New("model.start.last-leader", "Node", m.name(leader)))
 	}
-	if down := m.nodesDownAtStart(); len(down) > 0 {
-		bounds = append(bounds, i18n.New("model.start.down", "Count", len(down), "Nodes", m.listNames(down)))
+	addNodes := func(nodes []protocols.NodeID, id string) {
+		if len(nodes) > 0 {
+			bounds = append(bounds, i18n.New(id, "Count", len(nodes), "Nodes", m.listNames(nodes)))
+		}
 	}
+	addNodes(m.nodesDownAtStart(), "model.start.down")
+	addNodes(m.pausedNodes, "model.start.paused")
+	addNodes(m.slowNodes, "model.start.slow-nodes")
+	addNodes(m.slowDisks, "model.start.slow-disks")
 	if node := protocols.NodeID(*start.budgets() >> isolatedField); node != 0 {
 		bounds = append(bounds, i18n.New("model.start.isolated", "Node", m.name(node)))
 	}
@@ -127,6 +133,8 @@ func (m *Model) describeLimits() []i18n.Message {
 	limits, bounds := &m.config.Limits, []i18n.Message{i18n.New("model.bound.datagrams")}
 	if m.config.Protocol.Links == protocols.Stream {
 		bounds[0] = i18n.New("model.bound.streams")
+	} else if m.dropsAreRedundant() {
+		bounds[0] = i18n.New("model.bound.datagrams-or-never")
 	}
 	if limits.BlockOnFsync {
 		bounds = append(bounds, i18n.New("model.bound.block-on-fsync"))

@@ -111,18 +111,44 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 	}
 }
 
-// countWrite notes, for the coverage report, that the type of the record, metadata or snapshot in a
-// disk write has been used.
+// countWrite notes, for the coverage report, that the types in the record, metadata or snapshot of
+// a disk write have been used.
 func (c *coverageCounts) countWrite(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
-		c.types[typeName(w.Record)] = true
+		collectTypes(reflect.ValueOf(w.Record), c.types)
 	case protocols.SetLabel:
-		c.types[typeName(w.Label)] = true
+		collectTypes(reflect.ValueOf(w.Label), c.types)
 	case protocols.SetMeta:
-		c.types[typeName(w.Meta)] = true
+		collectTypes(reflect.ValueOf(w.Meta), c.types)
 	case protocols.SaveSnapshot:
-		c.types[typeName(w.Snapshot)] = true
+		collectTypes(reflect.ValueOf(w.Snapshot), c.types)
+	}
+}
+
+// collectTypes adds to names the type name of a value and of every value nested in it, such as the
+// command in a log entry.
+func collectTypes(v reflect.Value, names map[string]bool) {
+	if !v.IsValid() {
+		return
+	}
+	names[v.Type().String()] = true
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		collectTypes(v.Elem(), names)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			collectTypes(v.Field(i), names)
+		}
+	case reflect.Slice, reflect.Array:
+		for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
+			collectTypes(v.Index(i), names)
+		}
+	case reflect.Map:
+		for key, value := range v.Seq2() {
+			collectTypes(key, names)
+			collectTypes(value, names)
+		}
 	}
 }
 
@@ -169,8 +195,13 @@ func (m *Model) Coverage() []explain.Branch {
 	}
 	node := strings.TrimPrefix(typeName(m.newNode(&nodeState{ID: 1})), "*")
 	own := node[:strings.IndexByte(node, '.')+1]
+	used := map[string]bool{}
+	maps.Copy(used, c.types)
+	for i := range m.messages.Len() { // Looking inside messages only now keeps the search fast.
+		collectTypes(reflect.ValueOf(m.messages.At(uint32(i))), used)
+	}
 	for _, value := range m.config.Protocol.Types.Values() {
-		if name := typeName(value); strings.HasPrefix(name, own) && name != node && !c.types[name] {
+		if name := typeName(value); strings.HasPrefix(name, own) && name != node && !used[name] {
 			all[branch{ofType, "", name}] = 0
 		}
 	}
@@ -209,55 +240,71 @@ func (m *Model) TimerNames() (names []string) {
 type Gap struct {
 	// Kind identifies the gap for programs, such as "timer" or "crash".
 	Kind string
-	// Text says what never occurred.
+	// Text names what never occurred.
 	Text i18n.Message
 	// Budget names the limit that the user must raise to make the search include the event, spelled
 	// as on the command line. It is "" if no single limit is known to help.
 	Budget string
 }
 
-// Unexplored returns the kinds of event and the message types that never occurred in a finished
-// search of this model. It leaves out what cannot occur at all, such as a broken stream on datagram
-// links.
-func (m *Model) Unexplored(r *explore.Result) []Gap {
+// Unexplored returns the kinds of event and the message types that never occurred in a search of
+// this model. It leaves out what cannot occur at all, such as a broken stream on datagram links. If
+// the search stopped early or took random walks, it returns only the events that the budgets rule
+// out, because a longer search might have met the others.
+func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 	config, b := &m.config, &m.config.Budgets
-	gaps := m.timerGaps(r)
+	isExhaustive := r.IsComplete() && r.Walks == 0
+	if isExhaustive || b.Timers+b.IdleTimers == 0 && !config.CheckLiveness {
+		gaps = m.timerGaps(r)
+	}
 	never := func(kind int) bool { return r.StepsByKind[kind] == 0 }
 	streams, canRestart := config.Protocol.Links == protocols.Stream, !never(kindRestart)
 	for _, event := range []struct {
 		isMissing    bool
+		limit        int
 		kind, budget string
 	}{
-		{never(kindInvoke) && never(kindRequest), "request", "clients"},
-		{never(kindCrash), "crash", "crashes"},
-		{canRestart && b.DiskLosses == 0, "disk-loss", "losses"},
-		{canRestart && b.Edits == 0, "upgrade", "edits"},
-		{m.nodeCount > 1 && never(kindCut) && never(kindHeal), "partition", "cuts"},
-		{m.nodeCount > 1 && streams && never(kindBreak), "break", "breaks"},
-		{m.nodeCount > 1 && !streams && never(kindDuplicate), "duplicate", "duplicates"},
-		// Without idle timers, a datagram that is never delivered is as good as a lost one.
-		{m.nodeCount > 1 && !streams && never(kindDrop) && b.IdleTimers > 0, "drop", "drops"},
-		{m.clientCount() > 0 && never(kindTimeout), "client-timeout", "expirations"},
-		{config.Protocol.SupportsReconfigure && b.MembershipChanges == 0, "membership-change", "changes"},
-		{never(kindTimePasses) && never(kindClockTick), "time", "ticks"},
+		{never(kindInvoke) && never(kindRequest), m.clientCount(), "request", "clients"},
+		{never(kindCrash), b.Crashes, "crash", "crashes"},
+		{canRestart && b.DiskLosses == 0, b.DiskLosses, "disk-loss", "losses"},
+		{canRestart && b.Edits == 0, b.Edits, "upgrade", "edits"},
+		{m.nodeCount > 1 && never(kindCut) && never(kindHeal), b.Partitions, "partition", "cuts"},
+		{m.nodeCount > 1 && streams && never(kindBreak), b.Breaks, "break", "breaks"},
+		{m.nodeCount > 1 && !streams && never(kindDuplicate), b.Duplicates, "duplicate", "duplicates"},
+		{m.nodeCount > 1 && !streams && never(kindDrop) && !m.dropsAreRedundant(), b.Drops, "drop", "drops"},
+		{m.clientCount() > 0 && never(kindTimeout), b.ClientTimeouts, "client-timeout", "expirations"},
+		{config.Protocol.SupportsReconfigure && b.MembershipChanges == 0, b.MembershipChanges, "membership-change", "changes"},
+		{never(kindTimePasses) && never(kindClockTick), b.Ticks, "time", "ticks"},
 	} {
-		if event.isMissing {
+		if event.isMissing && (isExhaustive || event.limit == 0) {
 			gaps = append(gaps, Gap{event.kind, i18n.New("model.gap.event." + event.kind), event.budget})
 		}
 	}
-	var types []string
+	if isExhaustive {
+		gaps = append(gaps, m.typeGaps()...)
+	}
+	return gaps
+}
+
+// typeGaps lists the protocol's message and record types that never occurred in the search, and
+// separately the message types that were sent but never delivered.
+func (m *Model) typeGaps() (gaps []Gap) {
+	var unused, undelivered []string
 	for _, branch := range m.Coverage() {
 		if branch.Taken == 0 && branch.Category == ofType {
-			types = append(types, unqualified(branch.Name))
+			unused = append(unused, unqualified(branch.Name))
 		}
 	}
 	for branch, count := range m.coverage.taken {
 		if count == 0 && branch.action == actionReceived {
-			types = append(types, unqualified(branch.name))
+			undelivered = append(undelivered, unqualified(branch.name))
 		}
 	}
-	if slices.Sort(types); len(types) > 0 {
-		gaps = append(gaps, Gap{Kind: "types", Text: i18n.New("model.gap.types", "Count", len(types), "Names", i18n.List(types...))})
+	if slices.Sort(undelivered); len(undelivered) > 0 {
+		gaps = append(gaps, Gap{Kind: "undelivered", Text: i18n.New("model.gap.undelivered", "Names", i18n.List(undelivered...))})
+	}
+	if slices.Sort(unused); len(unused) > 0 {
+		gaps = append(gaps, Gap{Kind: "types", Text: i18n.New("model.gap.types", "Count", len(unused), "Names", i18n.List(unused...))})
 	}
 	return gaps
 }

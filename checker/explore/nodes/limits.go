@@ -82,7 +82,15 @@ func (m *Model) isAdvisory(message uint32) bool {
 
 // dropsAreRedundant reports whether the search can skip the loss of datagrams, because leaving a
 // datagram in flight forever covers the same behaviors.
-func (x *expander) dropsAreRedundant() bool { return x.skipNoOps && x.budgets.IdleTimers == 0 }
+func (m *Model) dropsAreRedundant() bool {
+	return m.skipsNoOpDatagrams() && m.config.Budgets.IdleTimers == 0
+}
+
+// skipsNoOpDatagrams reports whether the search leaves a datagram in flight for as long as its
+// delivery would change nothing.
+func (m *Model) skipsNoOpDatagrams() bool {
+	return m.config.Limits.SkipNoOpDatagrams && m.config.Protocol.Links == protocols.Datagram && !m.config.CheckLiveness
+}
 
 // completeFsyncs completes the running fsyncs of all nodes once no more crashes are allowed in the
 // run, because their timing then no longer matters. It does so only if nodes block during an fsync.

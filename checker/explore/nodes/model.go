@@ -304,7 +304,7 @@ func (m *Model) Properties() []explore.Property {
 func (m *Model) Expander() explore.Expander {
 	return &expander{
 		Model: m, properties: m.checkedProperties(), budgets: m.config.Budgets,
-		skipNoOps: m.config.Limits.SkipNoOpDatagrams && m.config.Protocol.Links == protocols.Datagram && !m.config.CheckLiveness,
+		skipNoOps: m.skipsNoOpDatagrams(),
 	}
 }
 

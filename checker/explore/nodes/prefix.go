@@ -58,6 +58,11 @@ type prefixRecord struct {
 	prefixFailure *sim.Failure
 	prefixSteps   int           // the number of simulated steps before the search
 	prefixEnd     time.Duration // the simulated time at which the search begins
+	// pausedNodes lists the nodes that are paused when the search begins.
+	pausedNodes []protocols.NodeID
+	// slowNodes and slowDisks list the nodes whose steps, and whose fsyncs, are slowed down when the
+	// search begins.
+	slowNodes, slowDisks []protocols.NodeID
 }
 
 // simulatePrefix executes the simulated run that leads to the start of the search, and returns its
@@ -79,6 +84,11 @@ func (m *Model) selectClients() error {
 		return err
 	}
 	m.prefixFailure, m.prefixEnd = failure, w.Now
+	for i := range w.Nodes {
+		if w.Nodes[i].Paused {
+			m.pausedNodes = append(m.pausedNodes, w.Nodes[i].ID)
+		}
+	}
 	m.setup.Clients = slices.Clone(w.Clients)
 	clientsLeft := m.config.Prefix.MaxClients
 	for i := range w.Clients {
@@ -220,7 +230,7 @@ func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 }
 
 // observeFault remembers the faults that cannot be read from the simulator's final state: a crash
-// that is set for a future fsync, an edited configuration and a lost disk.
+// that is set for a future fsync, an edited configuration, a lost disk, and slow nodes and disks.
 func (p *prefixImporter) observeFault(f *sim.Fault) {
 	switch f.Kind {
 	case sim.CrashAtSync:
@@ -229,7 +239,21 @@ func (p *prefixImporter) observeFault(f *sim.Fault) {
 		p.editedNode = f.Node
 	case sim.LoseDisk:
 		p.tracked[f.Node-1].OlderDisk = 0
+	case sim.SlowNode:
+		p.slowNodes = updateSlowNodes(p.slowNodes, f)
+	case sim.SlowDisk:
+		p.slowDisks = updateSlowNodes(p.slowDisks, f)
 	}
+}
+
+// updateSlowNodes adds the node of a fault to a list if the fault slows the node or its disk down,
+// and removes the node if the fault restores the normal speed. It returns the updated list.
+func updateSlowNodes(slow []protocols.NodeID, f *sim.Fault) []protocols.NodeID {
+	slow = slices.DeleteFunc(slow, func(id protocols.NodeID) bool { return id == f.Node })
+	if f.By > 0 {
+		slow = append(slow, f.Node)
+	}
+	return slow
 }
 
 // observeNode applies the search's per-step checks to a node's step in the simulated run that

@@ -11,9 +11,9 @@ import (
 )
 
 // SearchPlan divides the scheduled faults of a run between the simulator and the model checker. The
-// simulator injects those before the start of the search as they are written. The later ones are
-// only counted by kind, and the model checker injects up to that many of each kind, at any time and
-// at any node.
+// simulator injects those before the start of the search as they are written. The later ones, and
+// those that keep recurring after the start, such as message loss, are only counted by kind. The
+// model checker injects up to that many of each kind, at any time and at any node.
 type SearchPlan struct {
 	// Budgets says how many faults of each kind follow the start of the search. Its keys are the
 	// names of the model checker's settings, and it has an entry for each of budgetNames.
@@ -63,18 +63,22 @@ func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 	for _, clock := range run.Cluster.Clocks {
 		p.MaxDrift = max(p.MaxDrift, clock.Drift, -clock.Drift)
 	}
-	links := &run.Links.Default
-	p.countLinkFaults(&links.Loss, &links.Duplicate, &links.Corrupt)
-	if links.MTU > 0 || slices.ContainsFunc(run.Links.Between, func(l spec.LinkConditions) bool { return l.Conditions.MTU > 0 }) {
-		p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.mtu", "Time", time.Duration(0)))
+	initial := []network.Conditions{run.Links.Default}
+	for _, link := range run.Links.Between {
+		initial = append(initial, link.Conditions)
 	}
+	var worst network.Conditions
+	for _, c := range initial {
+		worst.Loss, worst.Duplicate = max(worst.Loss, c.Loss), max(worst.Duplicate, c.Duplicate)
+		worst.Corrupt, worst.MTU = max(worst.Corrupt, c.Corrupt), max(worst.MTU, c.MTU)
+	}
+	p.addLinkFaults(run, 0, spec.ConditionsChange{Loss: &worst.Loss, Duplicate: &worst.Duplicate, Corrupt: &worst.Corrupt, MTU: &worst.MTU})
 	for _, entry := range run.Timeline {
-		if change, ok := entry.Action.(spec.LinksChange); ok && change.Change.MTU != nil && *change.Change.MTU > 0 {
-			if change.For == 0 || entry.At+change.For > start {
-				p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.mtu", "Time", entry.At))
-			}
+		isSimulated := entry.At <= start
+		if entry.At > start || recursAfter(entry, start) {
+			isSimulated = p.addLaterEntry(run, entry) || isSimulated
 		}
-		if entry.At <= start || p.addLaterEntry(run, entry) {
+		if isSimulated {
 			p.Timeline = append(p.Timeline, entry)
 		}
 	}
@@ -82,7 +86,22 @@ func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 	return p
 }
 
-// addLaterEntry handles a fault that is scheduled after the start of the search. It raises the
+// recursAfter reports whether a fault that began earlier keeps causing new events after the given
+// time. Lossy links, flapping partitions and drifting clocks do, so the cluster's state at that
+// time does not capture them.
+func recursAfter(entry spec.Entry, at time.Duration) bool {
+	switch a := entry.Action.(type) {
+	case spec.LinksChange:
+		return a.For == 0 || entry.At+a.For > at
+	case spec.Partition:
+		return a.Every > 0 && entry.At+a.For > at
+	case spec.ClockFault:
+		return a.Drift != nil
+	}
+	return false
+}
+
+// addLaterEntry handles a fault that begins or recurs after the start of the search. It raises the
 // model checker's limit for that kind of fault or, if the model checker lacks the kind, lists the
 // fault as omitted. It reports whether the simulator must still inject the fault after the explored
 // steps, as it must for a kind without a case here.
@@ -108,7 +127,7 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 		}
 		isOmitted, isSimulated = a.CorruptsData() || a.Hung || a.Exchanged != spec.Target{}, a.Slow != nil || a.Hung
 	case spec.LinksChange:
-		p.countLinkFaults(a.Change.Loss, a.Change.Duplicate, a.Change.Corrupt)
+		p.addLinkFaults(run, entry.At, a.Change)
 		isSimulated = true
 	case spec.ClockFault:
 		if isOmitted = a.Drift == nil; !isOmitted {
@@ -128,13 +147,23 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 	return isSimulated
 }
 
-// countLinkFaults lets the model checker inject one more fault for each of message loss,
-// duplication and corruption whose probability is positive.
-func (p *SearchPlan) countLinkFaults(loss, duplicate, corrupt *network.Probability) {
-	for name, probability := range map[string]*network.Probability{"drops": loss, "duplicates": duplicate, "breaks": corrupt} {
-		if probability != nil && *probability > 0 {
-			p.Budgets[name]++
+// addLinkFaults lets the model checker inject one more fault of each kind that the link conditions
+// cause from the given time on. Corruption breaks a stream and loses a datagram. The model checker
+// has no limit on the size of messages, so addLinkFaults lists such a limit (MTU) as omitted.
+func (p *SearchPlan) addLinkFaults(run *spec.Run, since time.Duration, c spec.ConditionsChange) {
+	countIfPossible := func(budget string, chances ...*network.Probability) {
+		if slices.ContainsFunc(chances, func(chance *network.Probability) bool { return chance != nil && *chance > 0 }) {
+			p.Budgets[budget]++
 		}
+	}
+	if run.Links.Kind == protocols.Stream {
+		countIfPossible("breaks", c.Corrupt)
+	} else {
+		countIfPossible("drops", c.Loss, c.Corrupt)
+		countIfPossible("duplicates", c.Duplicate)
+	}
+	if c.MTU != nil && *c.MTU > 0 {
+		p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.mtu", "Time", since))
 	}
 }
 
