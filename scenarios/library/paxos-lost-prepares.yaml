@@ -26,7 +26,7 @@ timeline:
   - {at: 56s, say: "The network calms down."}
 until: 60s
 deadline: 1s
-check: {from: 0s} # before the elections and the clients start, whose messages slow the search
+check: {from: 300ms} # after the first election; later, open client requests slow the search
 swarm: {faults: [crash], from: 1s, until: 55s, every: [1s, 5s], last: [200ms, 2s]}
 
 expect:
