@@ -49,7 +49,7 @@ func NewLab(more ...protocols.Protocol) (*Lab, error) {
 }
 
 // WithPrograms returns a copy of the lab that can run scenarios whose nodes are an external
-// program. The function open loads the program at a path.
+// program, as in Maelstrom. The given function loads such a program from a path.
 func (l *Lab) WithPrograms(open func(path string) (external.Program, error)) *Lab {
 	return &Lab{l.Runner.WithPrograms(open)}
 }

@@ -11,8 +11,8 @@ import (
 // scenarios and seeds to use, and how many goroutines.
 type SweepOptions = sweep.Options
 
-// SweepProgress reports how many of its seeds a sweep has finished, and how many runs have failed
-// so far.
+// SweepProgress is the progress of a sweep, which executes scenarios with many seeds. It says how
+// many seeds are finished, and how many runs have failed so far.
 type SweepProgress = sweep.Progress
 
 // SweepReport is the result of executing scenarios with many seeds. It lists the failures, and the

@@ -24,7 +24,8 @@ type Chapter struct {
 	Lessons []Lesson `json:"lessons"`
 }
 
-// Lesson is a built-in scenario with narration and questions.
+// Lesson is one unit of the built-in course on consensus: a scenario with commentary and questions
+// for the reader.
 type Lesson struct {
 	// Name is the name of the scenario.
 	Name string `json:"name"`

@@ -55,8 +55,8 @@ func Rows(lab *scenarios.Lab) ([]Row, error) {
 	return rows, nil
 }
 
-// rowOf returns a line for the index of demonstrations, filled in with the name and the
-// expectations of a run.
+// rowOf returns a line for the index that links well-known systems and claims to the runs that
+// demonstrate them. It fills in the name and the expected results of the given run.
 func rowOf(run *spec.Run) Row {
 	e := runner.Expectations(run)
 	row := Row{Run: run.Name, Expected: map[string]string{}, Conditions: e.ConditionSubjects()[:len(e.Happens)], Labels: map[string]i18n.Message{}}

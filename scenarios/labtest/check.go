@@ -47,11 +47,12 @@ type Space struct {
 	Shape func(t *rapid.T, run *spec.Run)
 }
 
-// Check is a property-based test that uses the library rapid. It generates random runs as space
-// describes, executes them, and fails the test if one does not meet its expectations. The flag
-// -rapid.checks sets the number of runs. The smallest failing scenario and its trace are saved next
-// to rapid's own failure file, in testdata/rapid/TEST. Check also fails if the runs showed nothing,
-// because no operation succeeded or no fault took effect.
+// Check is a property-based test of a protocol, built on pgregory.net/rapid. It generates random
+// runs with the cluster sizes and faults that the given Space describes, and fails the test if one
+// does not meet its expectations. The flag -rapid.checks sets the number of runs. The smallest
+// failing scenario and its trace are saved next to rapid's own failure file, in
+// testdata/rapid/TEST. Check also fails if the runs showed nothing, because no operation succeeded
+// or no fault took effect.
 func Check(t rapid.TB, space Space) {
 	t.Helper()
 	if len(space.Nodes) == 0 {

@@ -54,7 +54,8 @@ func newApplicationMeter() *applicationMeter {
 	}
 }
 
-// Observe implements sim.Observer. It tracks which workers are running and have finished which jobs.
+// Observe implements sim.Observer. From each step of the example job scheduler, it records which
+// workers are running which jobs, and which jobs they have finished.
 func (m *applicationMeter) Observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
 		m.lock.set(step.Time, step.Stopped, recipes.RunRequest{}, false)
@@ -75,8 +76,9 @@ func (m *applicationMeter) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeNote updates the measurements from an event that a node reports: acquiring or releasing
-// the lock, learning a configuration version, or applying one half of a money transfer.
+// observeNote updates the measurements from a note, a milestone that a node reports. The relevant
+// milestones are acquiring or releasing the distributed lock, learning a configuration version, and
+// applying one half of a money transfer.
 func (m *applicationMeter) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	_, isRecovering := step.Event.(protocols.Recovered) // A bank that restarts repeats its last booking's note.
 	switch posting, _ := note.Value.(recipes.Posting); {
@@ -114,9 +116,10 @@ func (m *overlapMeter) total(now time.Duration) time.Duration {
 	return m.overlap
 }
 
-// summary returns the event log's lines about the example applications. There is one for each job
-// that ran twice, and one at the time end for each notable measurement, such as how long two nodes
-// held the lock at once.
+// summary returns lines about the example applications for the human-readable log of a run. There
+// is one line for each job that ran twice, and one for each notable measurement, such as how long
+// two nodes held a lock at once. The argument end is the time at which the run ended, and is the
+// timestamp of the measurements.
 func (m *applicationMeter) summary(end time.Duration) []Event {
 	events := slices.Clone(m.repeatedRuns)
 	add := func(text i18n.Message) { events = append(events, Event{At: end, Kind: NoteEvent, Text: text}) }

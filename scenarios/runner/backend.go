@@ -15,8 +15,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Backend executes a run. The simulator is one backend, and package scenarios/cluster provides
-// another that uses real processes.
+// Backend executes the nodes, clients and faults of one run of a scenario. The simulator is one
+// backend, and package scenarios/cluster provides another that uses real processes.
 type Backend interface {
 	// The embedded interface injects faults and advances the run.
 	nemesis.Backend
@@ -82,7 +82,8 @@ func NewFaultTable(world *sim.World, links *spec.Links) *FaultTable {
 // Watch adds an observer, which sees each step that is published afterwards.
 func (t *FaultTable) Watch(o sim.Observer) { t.observers = append(t.observers, o) }
 
-// Publish numbers a step of a real node or client, and passes it to the observers.
+// Publish assigns the next step number to a step, the record of one event at a real node or client.
+// It then passes the step to the observers that were added with Watch.
 func (t *FaultTable) Publish(step *sim.Step) {
 	t.Steps++
 	step.Number = t.Steps
@@ -99,8 +100,9 @@ func (t *FaultTable) Conditions(from, to protocols.NodeID) network.Conditions {
 	return t.links.ConditionsOf(from, to)
 }
 
-// Record enters a fault into the table and publishes it as a step. It does neither, and reports
-// false, if the fault has no effect, such as the crash of a node that is already down.
+// Record updates the table's status of the nodes and links for an injected fault, and tells the
+// observers about the fault. It does neither, and reports false, if the fault has no effect, such
+// as the crash of a node that is already down.
 func (t *FaultTable) Record(f sim.Fault) bool {
 	step := sim.Step{Time: t.World.Now}
 	switch f.Kind {
@@ -120,8 +122,9 @@ func (t *FaultTable) Record(f sim.Fault) bool {
 	return step.Done
 }
 
-// recordProcessFault marks a node as down, up, paused or resumed, and fills in the step as the
-// simulator would. It leaves step.Done false if the node is already in that state.
+// recordProcessFault marks a real node as down, up, paused or resumed, according to the kind of
+// fault. It describes the change in the given step record, as the simulator would. It leaves
+// step.Done false if the node is already in that state.
 func recordProcessFault(node *sim.Machine, kind sim.FaultKind, step *sim.Step) {
 	step.Choice.Node, step.Done = node.ID, true
 	switch {
@@ -142,23 +145,27 @@ func recordProcessFault(node *sim.Machine, kind sim.FaultKind, step *sim.Step) {
 	}
 }
 
-// remoteNode marks a node in a FaultTable as running. The node's real state is in another process.
+// remoteNode is a placeholder for a node that runs in another process. Its presence in the table of
+// node statuses (FaultTable) means that the process is up.
 type remoteNode struct{}
 
 // Step does nothing, and is never called. It exists to satisfy protocols.Node.
 func (remoteNode) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
-// Repaired returns false, because a real node's repair is known only from its trace, after the run.
+// Repaired always reports false. Whether a real node has recovered the data that its disk lost is
+// known only from its trace, after the run.
 func (remoteNode) Repaired() bool { return false }
 
-// simulatorBackend is the simulator as a Backend.
+// simulatorBackend adapts the simulator to the Backend interface, through which a scenario's faults
+// are injected. It also tracks which node is the leader.
 type simulatorBackend struct {
 	*sim.Simulator
 	*record.LeaderTracker
 }
 
-// SendAdminRequest makes a simulated client send a membership change or a leadership transfer, as
-// the operation with the given number. The client tries the nodes in contacts in turn.
+// SendAdminRequest makes a simulated client request a membership change or a leadership transfer.
+// The argument number identifies the request among the run's client operations. The argument
+// contacts lists the nodes that the client tries, in order.
 func (s simulatorBackend) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	s.Submit(client, contacts, number, command)
 }
@@ -192,7 +199,7 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 }
 
 // World returns the current state of the cluster: its nodes, network and clients. The state belongs
-// to the execution, so clone it to keep or change it.
+// to x, so clone it to keep or change it.
 func (x *Execution) World() *sim.World {
 	if x.table != nil {
 		return x.table.World
@@ -209,7 +216,8 @@ func (x *Execution) Watch(o sim.Observer) {
 	}
 }
 
-// stepCount returns the number of steps that the run has taken so far.
+// stepCount returns how many steps the run has taken so far. A step is one event, such as the
+// delivery of a message or a fault.
 func (x *Execution) stepCount() uint64 {
 	if x.table != nil {
 		return x.table.Steps

@@ -29,8 +29,8 @@ const (
 	benchmarkKeys = 16
 	// One step of warm-up is executed for every warmUpDivisor steps that are measured.
 	warmUpDivisor = 10
-	// verificationSteps is the number of steps after the measurement in which requests must
-	// succeed.
+	// verificationSteps is how many simulator steps follow the timed part of the benchmark, to
+	// verify that client requests succeed.
 	verificationSteps = 20_000
 )
 
@@ -74,7 +74,8 @@ func verifyServing(s *sim.Simulator) error {
 // outcomeCounter is an observer that counts all operations that ended, and those that succeeded.
 type outcomeCounter struct{ all, ok int }
 
-// Observe counts the client operation that ends in the given step, if there is one.
+// Observe counts the client operation that ends in the given simulator step, if there is one, and
+// whether it succeeded.
 func (a *outcomeCounter) Observe(_ *sim.World, step *sim.Step) {
 	if step.Client.Returned {
 		a.all++
@@ -137,8 +138,9 @@ func (l *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Write
 	return s, err
 }
 
-// NewSimulator returns a simulator for a run with seed 1, with its nodes booted, no observers and
-// no faults. It calls script for each client, which may change the client's operations.
+// NewSimulator returns a simulator for one run of a scenario, with seed 1, booted nodes, no
+// observers and no faults. The callback script is called for each client, and may change that
+// client's list of operations.
 func (l *Runner) NewSimulator(run *spec.Run, script func(*sim.Client)) (*sim.Simulator, error) {
 	setup, err := l.newSetup(run, nil)
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Event is one line of a run's event log: a fault, a notable action of a node, or narration.
+// Event is one line of the human-readable log of a run: a fault, a notable action of a node, or
+// commentary by the scenario's author.
 type Event struct {
 	// At is the virtual time of the event.
 	At time.Duration `json:"at"`
@@ -37,10 +38,11 @@ type Event struct {
 	isLockHandoff bool
 }
 
-// EventKind classifies the events of a run.
+// EventKind classifies the lines of a run's human-readable log, for example as faults or as client
+// operations.
 type EventKind string
 
-// The kinds of event.
+// The kinds of line in the human-readable log of a run.
 const (
 	// NarrationEvent is a line of commentary, from a `say` entry of the scenario.
 	NarrationEvent EventKind = "say"
@@ -62,7 +64,8 @@ type eventLog struct {
 	events   []Event
 }
 
-// add appends an event that the given step caused.
+// add appends a line to the human-readable log of a run, and records which simulator step caused
+// it.
 func (l *eventLog) add(step *sim.Step, kind EventKind, text i18n.Message) {
 	l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: kind, Text: text})
 }
@@ -77,8 +80,8 @@ func (l *eventLog) Observe(_ *sim.World, step *sim.Step) {
 	}
 }
 
-// observeNote logs an event that a node reports, if it helps to explain the course of the run, such
-// as an election won or a lock acquired.
+// observeNote logs a note, a milestone that a node reports, if it helps to explain the course of
+// the run. Examples are winning an election and acquiring a lock.
 func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	brief := func(term uint64) i18n.Message {
 		return l.narrator.NodeNote(step.Node, &protocols.Note{Kind: note.Kind, Text: note.Text, Term: term})
@@ -117,8 +120,8 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// addOncePerFault logs a routine protocol event, unless the same text has been logged since the
-// last fault.
+// addOncePerFault logs a milestone that even healthy runs have, such as an election. It does
+// nothing if the same text has been logged since the last fault.
 func (l *eventLog) addOncePerFault(step *sim.Step, kind protocols.NoteKind, text i18n.Message) {
 	for _, event := range slices.Backward(l.events) {
 		if event.Kind == FaultEvent {
@@ -131,9 +134,9 @@ func (l *eventLog) addOncePerFault(step *sim.Step, kind protocols.NoteKind, text
 	l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: text, routineNote: kind})
 }
 
-// condensed returns the events, with each long sequence of lock acquisitions and releases shortened
-// to the first four, an ellipsis and the last two. It keeps all events of the steps in cited, which
-// are those that verdicts refer to.
+// condensed returns the log, with each long sequence of lock acquisitions and releases shortened to
+// the first four, an ellipsis and the last two. The argument cited lists the numbers of the
+// simulator steps that verdicts refer to. The lines of those steps are always kept.
 func (l *eventLog) condensed(cited []uint64) (events []Event) {
 	const first, last = 4, 2
 	handoffs := 0
@@ -150,9 +153,10 @@ func (l *eventLog) condensed(cited []uint64) (events []Event) {
 	return events
 }
 
-// events returns the event log of a run that has ended, ordered by time. The scenario's commentary
-// precedes the other events of the same instant. Repetitive events are abridged, except those of
-// the steps in cited, which verdicts refer to.
+// events returns the human-readable log of a run that has ended, ordered by time. The scenario's
+// commentary precedes the other lines of the same instant. Repetitive lines are abridged. The
+// argument cited lists the numbers of the simulator steps that verdicts refer to, whose lines are
+// always kept.
 func (x *Execution) events(cited []uint64) []Event {
 	var events []Event
 	for _, entry := range x.run.Timeline {
@@ -174,8 +178,9 @@ func (x *Execution) events(cited []uint64) []Event {
 	return events
 }
 
-// expectsNote reports whether the scenario's `happens` section expects nodes to report protocol
-// events of the given kind.
+// expectsNote reports whether the scenario's `happens` section, its list of events that must occur,
+// mentions the given kind of note. A note is a milestone that a node reports, such as winning an
+// election.
 func (x *Execution) expectsNote(kind protocols.NoteKind) bool {
 	return slices.ContainsFunc(x.run.Expect.Happens, func(c spec.Condition) bool { return c.Note == kind })
 }

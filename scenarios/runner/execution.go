@@ -48,8 +48,9 @@ type Execution struct {
 	backendReport BackendReport
 }
 
-// Prepare draws the random operations of a run and sets up its cluster, without executing a step.
-// It returns an error if the options do not fit the run, or if Options.Trace cannot be written.
+// Prepare generates the random client operations for one run of a scenario and sets up its cluster,
+// but does not start it. It returns an error if the options do not fit the run, or if Options.Trace
+// cannot be written.
 func (r *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
 	return r.prepare(scenario, new(workload.Generate(*run, options.Seed)), options)
 }
@@ -95,8 +96,8 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	return x, x.startNemesis(options)
 }
 
-// addObservers attaches the observers that record the run for the checker, including the operations
-// of the given clients, and those that write the event log.
+// addObservers attaches the observers that a run needs. Some record it for the checker, including
+// the operations of the given clients. Others write its human-readable log.
 func (x *Execution) addObservers(clients []sim.Client, options Options) (err error) {
 	plan := planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
@@ -118,8 +119,8 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	return nil
 }
 
-// observeNote passes a protocol event that a node reports, such as winning an election, to the
-// observers that track such events.
+// observeNote passes a note, a milestone that a node reports, such as winning an election, to the
+// observers that track notes.
 func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	x.leaders.ObserveNote(step, note)
 	x.members.Heard(w, step, note)
@@ -129,7 +130,8 @@ func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.No
 	}
 }
 
-// planOf returns the facts about a run that the checker needs, except for its clients.
+// planOf extracts from the definition of a run the facts that the checker needs to know in advance.
+// It leaves the list of clients empty.
 func planOf(run *spec.Run) record.Plan {
 	return record.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
@@ -147,7 +149,8 @@ func firstFaultTime(run *spec.Run) time.Duration {
 	return run.Timeline[i].At
 }
 
-// Run returns the run that is being executed, with its random operations drawn.
+// Run returns the definition of the run that is being executed: its cluster, faults and client
+// operations, including the randomly generated ones.
 func (x *Execution) Run() *spec.Run { return x.run }
 
 // Unseen returns, in order, the changes to the simulated cluster that happened between steps, such
@@ -155,8 +158,9 @@ func (x *Execution) Run() *spec.Run { return x.run }
 // them.
 func (x *Execution) Unseen() []sim.ExternalChange { return x.sim.ExternalChanges() }
 
-// Interventions returns the result of each manual action of the user (see Options.Interventions)
-// that the run has reached, in order.
+// Interventions returns, in order, the result of each intervention that the run has reached. An
+// intervention is an action that a user made by hand in the interactive debugger, such as crashing
+// a node.
 func (x *Execution) Interventions() []nemesis.InterventionResult {
 	return x.nemesis.InterventionResults()
 }
@@ -176,8 +180,8 @@ func (x *Execution) Execute(ctx context.Context) error {
 	return errors.Join(err, stopErr)
 }
 
-// Check passes the recording of the executed run to checker.Check, and completes the trace with the
-// verdicts. It returns an error if ctx has ended or the trace cannot be written.
+// Check checks the properties of the executed run, such as linearizability, and appends the
+// verdicts to its trace. It returns an error if ctx has ended or the trace cannot be written.
 func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	recording := x.recorder.Finish(x.stepCount(), x.failure)
 	recording.Membership = record.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}

@@ -44,8 +44,8 @@ func Exploration(run *spec.Run) checker.Exploration {
 	return checker.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
 }
 
-// convertBound converts a scenario's limit on a measurement to the checker's type. unit is the unit
-// of its numbers.
+// convertBound converts a scenario's limit on a measurement to the checker's type. The second
+// argument gives the unit in which the limit is expressed.
 func convertBound(b spec.Bound, unit expect.Unit) expect.Bound {
 	return expect.Bound{Relation: expect.Relation(b.Relation), Value: b.Value, Tolerance: b.Tolerance, Unit: unit}
 }

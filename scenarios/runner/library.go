@@ -55,8 +55,9 @@ func (l *Runner) Library() ([]LibraryEntry, error) {
 	return entries, nil
 }
 
-// indexScenarios maps the name of each built-in scenario to its folder, which is either the library
-// or the Lab.Scenarios of a protocol. It returns an error if a name occurs twice.
+// indexScenarios maps the name of each built-in scenario to the folder that contains its file. That
+// is either the shared scenario library or a protocol's own folder of scenarios. It returns an
+// error if a name occurs twice.
 func indexScenarios(known catalog.Catalog) (map[string]fs.FS, error) {
 	folders := []fs.FS{library.Files}
 	for i := range known {
@@ -95,8 +96,8 @@ func (l *Runner) LoadBuiltin(name string, overrides ...string) (*spec.Scenario, 
 	return spec.Parse(name+".yaml", data, l.vocabulary, overrides...)
 }
 
-// Parse reads a scenario from YAML text and applies the overrides, as LoadBuiltin does. The file
-// name is used only in error messages.
+// Parse reads a scenario from YAML text. Each override has the form path=value and replaces a part
+// of the document. The file name is used only in error messages.
 func (l *Runner) Parse(file string, r io.Reader, overrides ...string) (*spec.Scenario, error) {
 	return spec.Load(file, r, l.vocabulary, overrides...)
 }

@@ -70,8 +70,9 @@ func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 }
 
 // ScenarioModel returns the model checker's model of one run of a scenario, for `quorumlab check
-// SCENARIO`. The search starts from the state that the run has with seed 1 at the time in the
-// setting "from". If mutant is not "", it names a known bug to plant in all nodes.
+// SCENARIO`. The run is first simulated with seed 1 up to the time that the setting "from" gives,
+// and the search starts from the resulting state. If mutant is not "", it names a known bug to
+// plant in all nodes.
 func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*modeldef.Definition, error) {
 	if run.Program != nil {
 		return nil, errProgram
@@ -153,8 +154,9 @@ func (s searchSimulator) RunPrefix(run *spec.Run, until time.Duration, observer 
 	return x.World(), err
 }
 
-// RunWithSteps simulates a whole run, in which takeSteps inserts the model checker's steps at the
-// given time. It returns the verdicts on s.properties.
+// RunWithSteps simulates a whole run. At the given time it calls the function takeSteps, which
+// executes a sequence of steps that the model checker found. It returns the verdicts on
+// s.properties.
 func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {
 	x, err := s.runner.Prepare(nil, run, s.options)
 	if err == nil {
@@ -178,7 +180,8 @@ func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at tim
 	}), nil
 }
 
-// takeExploredSteps takes the steps of the model checker in the simulator. They all happen at one instant.
+// takeExploredSteps makes the simulator execute a sequence of steps that the model checker found,
+// by calling the given function. No virtual time passes during these steps.
 func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error) {
 	stepsBefore := x.sim.Steps
 	err := takeSteps(x.sim.World, func(c sim.Choice, f *sim.Fault) {
@@ -193,8 +196,9 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 }
 
 // SettingToInclude returns a setting, such as "crashes=1", that would make the model checker
-// explore a kind of event that it missed. gap is that kind of event, and values holds the settings
-// of the search that missed it. The result is "" if no such setting is known.
+// explore a kind of event that it missed. The argument gap is that kind of event, and the argument
+// values holds the settings of the search that missed it. The result is "" if no such setting is
+// known.
 func SettingToInclude(gap nodes.Gap, values modeldef.Values) string {
 	current, exists := values[gap.Budget]
 	if !exists {

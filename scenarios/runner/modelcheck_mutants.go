@@ -70,9 +70,9 @@ func (e *MutantCheck) Verdict() verdict.Status {
 const maxControlStates = 5_000_000
 
 // CheckMutant model-checks a protocol with the planted bug m until it finds a violation. As a
-// control, it then repeats the search without the bug. The map controls caches the control results,
-// so that bugs with equal search bounds share one. CheckMutant returns an error if the context
-// ends, or if the simulator cannot repeat a counterexample.
+// control experiment, it then repeats the search without the bug. The last argument is a cache of
+// such control results, so that bugs with equal search bounds share one. CheckMutant returns an
+// error if the context ends, or if the simulator cannot repeat a counterexample.
 func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controls map[string]*ControlCheck) (*MutantCheck, error) {
 	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
 	options.StopAtViolation = true

@@ -17,8 +17,9 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// historyChecks returns the consistency models and isolation levels against which the model checker
-// checks the client history of a run in each state. For a check without a scenario, run is empty.
+// historyChecks returns the consistency models and isolation levels that the model checker verifies
+// on the client history in every state. They depend on the given run of a scenario, which is the
+// zero value if a protocol is checked without a scenario.
 func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 	expected := Expectations(run)
 	models, levels := expected.SafetyModels(), []string(nil)
@@ -57,9 +58,9 @@ func findProperty(descriptions []invariant.Description, name string) explore.Pro
 	return explore.Property{Name: name, Statement: i18n.Plain(descriptions[at].Statement)}
 }
 
-// suffixProperties returns the properties of a run that the model checker can check only by
-// simulating the rest of the run. They are the run's bounds on measurements, and the properties
-// that it expects and that need real time or the end of the run.
+// suffixProperties returns the properties that the model checker can check only by simulating the
+// rest of a run from an explored state. They are the run's limits on measurements such as latency,
+// and those of its expected properties that depend on timing or on the final state.
 func (l *Runner) suffixProperties(run *spec.Run) (properties []explore.Property) {
 	protocol, _ := l.vocabulary.Protocol(run)
 	descriptions := append(invariant.All(protocol), property.All()...)

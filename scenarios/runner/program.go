@@ -18,8 +18,8 @@ import (
 // cluster has one extra node for Maelstrom's services. Scenarios cannot name that node, so no fault
 // affects it.
 
-// WithPrograms returns a copy of the runner that can execute external programs. The function open
-// loads the program at a path.
+// WithPrograms returns a copy of the runner that can run scenarios whose nodes are an external
+// program, as in Maelstrom. The given function loads such a program from a path.
 func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) *Runner {
 	with := *l
 	with.open = open
@@ -30,7 +30,8 @@ func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) 
 // cluster of real processes.
 var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
 
-// openProgram loads the external program of a run. It returns nil if the run has none.
+// openProgram loads the external, Maelstrom-style program that a run uses as its nodes. It returns
+// nil if the run uses none.
 func (l *Runner) openProgram(run *spec.Run) (external.Program, error) {
 	switch {
 	case run.Program == nil:
@@ -92,9 +93,9 @@ func programRequest(o *spec.Operation) protocols.Command {
 	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
 }
 
-// SwarmScenario returns a scenario that contains only the first run of the given one, with random
-// faults in place of the scripted ones. They are the same faults that a sweep over many seeds
-// generates for this seed.
+// SwarmScenario returns a copy of the scenario that has only its first run, with random faults in
+// place of the scripted ones. They are the faults that `quorumlab sweep` generates for the given
+// seed.
 func (l *Runner) SwarmScenario(scenario *spec.Scenario, seed uint64) *spec.Scenario {
 	return SingleRun(scenario, l.Swarm(scenario.Runs[0], seed))
 }

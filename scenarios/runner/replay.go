@@ -31,8 +31,9 @@ func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 	return report, nil
 }
 
-// ReplaySection replays the run whose header has just been read from a trace. It returns the
-// scenario that the header contains, and the result of the run.
+// ReplaySection replays one run from a trace file, which may hold several. The argument recorded is
+// that run's header, which the caller has just read from the reader. It returns the scenario that
+// the header contains, and the result of the run.
 func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, recorded trace.Header) (*spec.Scenario, *Result, error) {
 	scenario, err := spec.Parse("the trace's scenario", recorded.Document, l.vocabulary)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Result is the outcome of one run: what was recorded, what the checker made of it, and the event log.
+// Result is the outcome of one run of a scenario: the recorded client history and faults, the
+// checker's verdicts, and a human-readable log.
 type Result struct {
 	checker.Recording
 	checker.Assessment
@@ -37,7 +38,8 @@ type Result struct {
 	Maintenance i18n.Message
 }
 
-// CitedSteps returns the numbers of the steps that the violated verdicts refer to.
+// CitedSteps returns the numbers of the simulator steps that the verdicts give as evidence for
+// violated properties.
 func (r *Result) CitedSteps() (steps []uint64) {
 	for _, v := range r.Verdicts {
 		steps = append(steps, v.Steps()...)
@@ -46,15 +48,15 @@ func (r *Result) CitedSteps() (steps []uint64) {
 }
 
 // Tradeoffs lists the guarantees that the protocol gave up in the run, such as consistency or
-// availability. If maxSides is positive, it names at most that many sides of a network partition as
+// availability. A positive maxSides limits how many sides of a network partition are listed as
 // unavailable.
 func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
 	return checker.Tradeoffs(&r.Recording, &r.Assessment, maxSides)
 }
 
 // WriteHistory writes the client history, preceded by writes of the initial values, to the named
-// file. List-append transactions, if there are any, go to transactionsFile instead. The function
-// create must create a file and call write with it.
+// file. List-append transactions, if there are any, go to transactionsFile instead. The first
+// argument is a function that must create a file and pass it to its callback.
 func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
 	single, transactions := r.History.SplitTransactions()
 	err := create(file, func(w io.Writer) error {
@@ -68,7 +70,8 @@ func (r *Result) WriteHistory(create func(file string, write func(io.Writer) err
 	})
 }
 
-// ReportVersion is the version of the JSON form of the reports of runs and sweeps.
+// ReportVersion is the version of the JSON format in which the results of scenarios are reported,
+// both for one seed and for many.
 const ReportVersion = 1
 
 // Report is the outcome of all runs of a scenario with one seed. `run --json` prints it.

@@ -113,10 +113,10 @@ func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Optio
 	return report, nil
 }
 
-// Execute executes and checks one run. It returns an error if the options do not fit the run, the
-// trace cannot be written, or ctx ends. The run may be a modified copy of one in the scenario, for
-// example with random faults, but its trace can be replayed only if the scenario itself contains
-// the run.
+// Execute executes one run of a scenario and checks its properties. It returns an error if the
+// options do not fit the run, the trace cannot be written, or ctx ends. The run may be a modified
+// copy of one in the scenario, for example with random faults, but its trace can be replayed only
+// if the scenario itself contains the run.
 func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
 	execution, err := l.Prepare(scenario, run, options)
 	if err != nil {

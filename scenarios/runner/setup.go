@@ -16,8 +16,8 @@ import (
 // executes a step twice and compares the results.
 const auditEvery = 4999
 
-// newSetup returns the immutable configuration of a run's cluster. If wrap is not nil, it is
-// applied to every node.
+// newSetup returns the immutable configuration of the simulated cluster for a run. The optional
+// function wrap is applied to every node, for example to plant a bug in it.
 func (l *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
 	protocol, known := l.vocabulary.Protocol(run)
 	if !known {

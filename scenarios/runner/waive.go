@@ -41,10 +41,11 @@ type expectationItem struct {
 	required bool
 }
 
-// waive removes from a run each expectation for which the function reason returns a message, and
-// lists it in run.Unchecked. A waived property is still checked, but any result is accepted. A
-// waived requirement that an event occurs moves to run.Sometimes, so that the event is still
-// counted. waive replaces the run's slices and maps instead of modifying them.
+// waive stops a run from enforcing some of its expectations. It calls the given function for each
+// one. If that returns a reason, waive removes the expectation and lists it in run.Unchecked. A
+// waived property is still checked, but any result is accepted. An event that is no longer required
+// moves to run.Sometimes, so that it is still counted. The run's slices and maps are replaced, not
+// modified.
 func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
 	keeps := func(item expectationItem) bool {
 		item.required = slices.Contains(run.Required, item.text)
@@ -157,9 +158,9 @@ func OverridesExpectation(override string) bool {
 	return sets
 }
 
-// expectationPath parses an override of the form path=value. If the override changes an
-// expectation, sets is true, and run and key name the affected run and YAML key. An empty run or
-// key stands for all.
+// expectationPath parses a command-line override of a scenario, which has the form path=value. The
+// last result reports whether the override changes what the scenario expects. If so, the first two
+// results are the name of the affected run and the affected YAML key, where "" stands for all.
 func expectationPath(override string) (run, key string, sets bool) {
 	text, _, _ := strings.Cut(override, "=")
 	path := append(strings.Split(text, "."), "", "")
@@ -175,8 +176,8 @@ func expectationPath(override string) (run, key string, sets bool) {
 }
 
 // MarkRequired marks the expectations that command-line overrides have added to a scenario, so that
-// they are enforced even under random faults. original is the scenario without those overrides, or
-// nil if it is not valid without them.
+// they are enforced even under random faults. The argument original is the scenario without those
+// overrides, or nil if it is not valid without them.
 func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
@@ -204,9 +205,9 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	}
 }
 
-// ExpectOnly returns a copy of the run without its limits on measurements and on liveness, unless
-// they concern the property named by failed. It serves to minimize a failing run, which only has to
-// reproduce that one failure.
+// ExpectOnly returns a copy of the run without its limits on measurements and on liveness, except
+// those that concern one property. The argument failed is the name of that property. This serves to
+// minimize a failing run, which only has to reproduce that one failure.
 func ExpectOnly(run spec.Run, failed string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failed)
 	waive(&run, func(item expectationItem) i18n.Message {

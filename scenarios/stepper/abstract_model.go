@@ -17,14 +17,15 @@ import (
 // TLA+ specification, as a run in a simulated world.
 
 // abstractState holds the state of an abstract model, which is a specification without real
-// protocol nodes. It poses as the first node of a simulated cluster, so that the stepper can show
-// it like any other run.
+// protocol nodes. It poses as the first node of a simulated cluster, so that the interactive
+// debugger can show it like any other run.
 type abstractState struct {
 	// State maps the name of each variable or process to its value, formatted by the model.
 	State map[string]string
 }
 
-// Step implements protocols.Node. It does nothing, because the model computes the next state.
+// Step does nothing. An abstractState only poses as a protocols.Node in order to be displayed, and
+// the model checker computes its next state.
 func (*abstractState) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
 // initialWorld returns a new simulated cluster in the first state of the model checker's run.
@@ -50,8 +51,9 @@ func (c *ModelRun) initialWorld() (*sim.World, error) {
 	return w, nil
 }
 
-// setAbstractState stores a readable form of the model checker's state, which words encodes, as the
-// first node of w. It serves for models that have no real protocol nodes.
+// setAbstractState stores a readable form of a model checker's state as the first node of the
+// simulated cluster w. The argument words is the encoded state. It serves to display models that
+// have no real protocol nodes.
 func (c *ModelRun) setAbstractState(w *sim.World, words []uint32) {
 	all := map[string]string{}
 	for _, line := range c.model.(explain.StateDescriber).DescribeState(words) {
@@ -61,8 +63,8 @@ func (c *ModelRun) setAbstractState(w *sim.World, words []uint32) {
 	w.Nodes[0].Node = &abstractState{all}
 }
 
-// abstractReplayer returns a function that replays one step of a path, for a model that has no real
-// protocol nodes and so cannot be replayed by the simulator.
+// abstractReplayer returns a function that replays one step of a sequence that the model checker
+// found. It is for models that have no real protocol nodes, which the simulator cannot replay.
 func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *sim.Step) {
 	return func(w *sim.World, number int, result *sim.Step) {
 		label := path.Steps[number-1]
@@ -78,8 +80,9 @@ func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *s
 // without real protocol nodes, so that the user can select that step like a pending message.
 func abstractChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
-// abstractInbox lists, as pending events for the user to choose from, the steps that the model
-// enables after step number at of run b. It serves for models without real protocol nodes.
+// abstractInbox lists the steps that a model without real protocol nodes enables at one point of
+// run b, as pending events for the user to choose from. The argument at is the number of steps
+// executed up to that point.
 func (c *ModelRun) abstractInbox(b *Branch, at int) (items []InboxItem) {
 	states, labels := explore.NewStepper(c.model).Successors(b.path.States[at])
 	for i, label := range labels {

@@ -101,8 +101,8 @@ func (b *Branch) Check(ctx context.Context) error {
 }
 
 // prepareCheck returns a function that checks the properties of this run, and may be called on
-// another goroutine. That function returns a second one, record, which stores the verdicts and must
-// be called by the goroutine that owns b.
+// another goroutine. That function returns a second function, which stores the verdicts and must be
+// called by the goroutine that owns b.
 func (b *Branch) prepareCheck() func(context.Context) (record func(), err error) {
 	running, initial := b.execution, record.InitialWrites(b.Run.Initial)
 	return func(ctx context.Context) (func(), error) {
@@ -169,8 +169,9 @@ func (b *Branch) worldAt(step int) *sim.World {
 	return b.advance(w, from, step)
 }
 
-// advance returns the cluster's state after step number to, by replaying steps on a copy of w, the
-// state after step number from. On the way it restores any snapshots that were discarded.
+// advance replays steps of this run on a copy of the cluster state w, and returns the copy. The
+// argument from is the number of steps that w has already executed, and the argument to is the
+// number to reach. On the way it saves again any snapshots of the cluster that were discarded.
 func (b *Branch) advance(w *sim.World, from, to int) *sim.World {
 	w = w.Clone()
 	var result sim.Step
@@ -198,8 +199,9 @@ func (b *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
 	w.Redo(e.at, e.choice, e.fault, result)
 }
 
-// stepRecord is the compact form in which the stepper stores one step of a run. It is enough to
-// replay the step and to find the step that caused it.
+// stepRecord is the compact form in which the interactive debugger stores one step of a run, such
+// as a message delivery or a fault. It is enough to replay the step and to find the step that
+// caused it.
 type stepRecord struct {
 	choice       sim.Choice
 	at           time.Duration

@@ -12,12 +12,13 @@ import (
 	"quorumlab/scenarios/course"
 )
 
-// CommandName identifies a kind of user command in the stepper, such as moving to a step or
-// crashing a node.
+// CommandName identifies a kind of user command in the interactive debugger, such as moving to a
+// step of a run or crashing a node.
 type CommandName string
 
-// The commands that move through the runs. Number, Time and Text refer to the fields of Command. A
-// key step is one with narration, a fault or a violation.
+// The debugger commands that move through the runs. Number, Time and Text refer to the fields of
+// Command. A key step is one with the scenario's commentary, a fault or a violation. An
+// intervention is a change that the user makes to a run, such as a crash.
 const (
 	GoToStep          CommandName = "go"                 // GoToStep moves to step Number.
 	GoToTime          CommandName = "time"               // GoToTime moves to the last step before Time.
@@ -34,7 +35,8 @@ const (
 	Redo              CommandName = "redo"               // Redo reverses Undo.
 )
 
-// The commands that change what is shown. Text refers to the field of Command.
+// The debugger commands that change what is shown, and not the run itself. Text refers to the field
+// of Command.
 const (
 	Predict      CommandName = "predict"       // Predict answers the current question with Text.
 	SetMark      CommandName = "mark"          // SetMark bookmarks the current position under the name Text.
@@ -44,8 +46,9 @@ const (
 	Cancel       CommandName = "cancel"        // Cancel stops the task in progress, or else clears the filter.
 )
 
-// The commands that intervene in the run, and thereby create a branch, a variation of the run. The
-// inbox is the list of pending events. Number, Node, Peer and Links refer to the fields of Command.
+// The debugger commands that change a run, and thereby create a variation of it (a branch). The
+// inbox is the list of pending events, such as messages in flight and timers. Number, Node, Peer
+// and Links refer to the fields of Command.
 const (
 	Deliver      CommandName = "deliver"    // Deliver makes inbox item Number happen now.
 	Drop         CommandName = "drop"       // Drop keeps inbox item Number from ever happening.
@@ -62,8 +65,9 @@ const (
 	HealLinks    CommandName = "heal"       // HealLinks heals Links, or all links if Links is empty.
 )
 
-// Command is a request from the user. The documentation of each CommandName says which of the
-// other fields it uses. The web page sends commands as JSON.
+// Command is a request from the user to the interactive debugger, such as moving to a step of a run
+// or crashing a node. The documentation of each CommandName says which of the other fields it uses.
+// The browser front end sends commands as JSON.
 type Command struct {
 	// Name says what to do.
 	Name CommandName `json:"do"`
@@ -81,9 +85,9 @@ type Command struct {
 	Links []network.Pair `json:"links,omitempty"`
 }
 
-// Do executes a command of the user, and returns any slow work that remains, for the caller to run.
-// If the command is impossible, Do changes nothing and gives the reason in c.Notice. A run must be
-// open.
+// Do executes a user's command to the debugger, such as moving to a step or crashing a node. It
+// returns any slow work that remains, for the caller to run. If the command is impossible, Do
+// changes nothing and gives the reason in c.Notice. A run must be open.
 func (c *Controller) Do(command Command) []Task {
 	c.Notice, c.Err = i18n.Message{}, nil
 	defer c.recordProgress()
@@ -140,7 +144,7 @@ func (c *Controller) Do(command Command) []Task {
 	return nil
 }
 
-// Refuse shows the user a status message that says why a command is not possible.
+// Refuse shows the user a status message that says why the debugger cannot do what was asked.
 func (c *Controller) Refuse(reason i18n.Message) {
 	c.Notice = i18n.New("stepper.notice.refused", "Reason", reason)
 }
@@ -186,8 +190,8 @@ func lastBelow(sorted []int, n, fallback int) int {
 	return fallback
 }
 
-// move moves forward by n steps, or backward if n is negative. If the user has set a search filter,
-// only the matching steps count.
+// move moves the debugger's position in the current run forward by n steps, or backward if n is
+// negative. If the user has set a search filter, only the matching steps count.
 func (c *Controller) move(n int) {
 	t := c.Tree
 	if c.filter == "" {
@@ -228,7 +232,8 @@ func (c *Controller) nextLesson() *course.Lesson {
 	return next
 }
 
-// goToViolation executes the command NextViolation or PreviousViolation.
+// goToViolation moves to the next or the previous step at which the current run violates a
+// property. The command, NextViolation or PreviousViolation, gives the direction.
 func (c *Controller) goToViolation(command CommandName) {
 	switch {
 	case c.Tree.Branch().Result() == nil:
@@ -256,9 +261,9 @@ func (c *Controller) showRun(run int) []Task {
 	return StartTask(c, i18n.New("stepper.activity.executing", "Name", t.Scenario.Runs[run].Name), execute, c.enterBranch)
 }
 
-// switchBranch executes a command that may move to another of the runs already executed, such as
-// Undo or a jump to a bookmark. It returns the reason if there is nowhere to go, and otherwise the
-// zero Message.
+// switchBranch executes a debugger command that may move to another of the runs already executed,
+// such as Undo or a jump to a bookmark. It returns the reason if there is nowhere to go, and
+// otherwise the zero Message.
 func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
 	t := c.Tree
 	switch command.Name {
@@ -319,8 +324,9 @@ func (c *Controller) applyFilter() []Task {
 	})
 }
 
-// nextBaseline changes what the current state is compared with in the list of changes. It cycles
-// through the previous step, the user's bookmarks and the other runs.
+// nextBaseline changes the baseline, the state with which the debugger compares the cluster's
+// current state to show what has changed. It cycles through the previous step, the user's bookmarks
+// and the other runs.
 func (c *Controller) nextBaseline() {
 	names := append([]string{""}, slices.Sorted(maps.Keys(c.Tree.Marks))...)
 	for _, b := range c.Tree.Branches() {

@@ -12,7 +12,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Config says what the stepper opens first, which lessons it offers, and in which language.
+// Config says which scenario or trace the interactive debugger opens first, which lessons it
+// offers, and in which language.
 type Config struct {
 	// Source is the scenario or trace to open first. Lessons that are opened later use the same
 	// protocols, seed and planted bug. Its Scenario is nil if the user has yet to choose one.
@@ -64,12 +65,13 @@ func NewController(ctx context.Context, config Config) *Controller {
 	return &Controller{Config: config, ctx: ctx, cancelTask: func() {}, predictions: map[string]string{}}
 }
 
-// Task is slow work of the stepper, such as executing a run or checking its properties. It does not
-// touch the controller, so it may run on any goroutine. The Completion that it returns must then be
-// called on the controller's goroutine.
+// Task is slow work of the interactive debugger, such as executing a run or checking its
+// properties. It does not touch the Controller, which holds the debugger's state, so it may run on
+// any goroutine. The Completion that it returns must then be called on the controller's goroutine.
 type Task func() Completion
 
-// Completion applies the result of a Task to the controller, and returns any tasks that follow from it.
+// Completion is a function that applies the result of a background task to the debugger's state. It
+// returns any further tasks that must be run.
 type Completion func() []Task
 
 // RunTasks runs tasks, and all tasks that follow from them, on the calling goroutine. It is for
@@ -80,10 +82,10 @@ func RunTasks(tasks []Task) {
 	}
 }
 
-// StartTask returns a background task that calls work. When that has finished, apply is called with
-// the result on the controller's goroutine. The text activity is shown to the user in the meantime.
-// Only one such task is active: starting another one, or the command Cancel, cancels its context
-// and discards its result.
+// StartTask returns a background task that calls the function work, and afterwards passes its
+// result to the function apply on the controller's goroutine. The argument activity is a text that
+// is shown to the user in the meantime. Only one such task is active: if another starts or the user
+// cancels it, its context is cancelled and its result discarded.
 func StartTask[T any](c *Controller, activity i18n.Message, work func(context.Context) (T, error), apply func(T, error) []Task) []Task {
 	c.CancelTask()
 	ctx, cancel := context.WithCancel(c.ctx)
@@ -107,7 +109,8 @@ func (c *Controller) CancelTask() {
 	c.activity = i18n.Message{}
 }
 
-// Activity describes the task in progress. It returns the zero Message if there is none.
+// Activity describes, for the user, the background work in progress, such as executing a run. It
+// returns the zero Message if there is none.
 func (c *Controller) Activity() i18n.Message { return c.activity }
 
 // AtViolation can be passed to Controller.Open in place of a step number, to open a run at the
@@ -131,8 +134,8 @@ func (c *Controller) Open(run, step int) []Task {
 	})
 }
 
-// OpenTree makes the controller show a set of runs that have already been executed, at the position
-// that t has.
+// OpenTree makes the debugger show t, a set of runs that have already been executed. The view
+// starts at the run and step that are selected in t.
 func (c *Controller) OpenTree(t *Tree) {
 	c.Close()
 	c.Tree, c.Source = t, t.Source
@@ -233,8 +236,9 @@ func (c *Controller) checkBranch(b *Branch) []Task {
 }
 
 // onChecked is called when the verdicts of run b are known, and acts only if the user is still
-// viewing b. It moves to the first violation if the run was opened with that request. Otherwise it
-// reports how the user's intervention changed the verdicts.
+// viewing b. It moves to the first violation if the run was opened with that request. Otherwise, if
+// the user has changed the run by hand, for example with a crash, it reports how that affected the
+// verdicts.
 func (c *Controller) onChecked(b *Branch) {
 	switch {
 	case c.Tree == nil || c.Tree.Branch() != b:

@@ -58,13 +58,15 @@ func (t *Tree) Difference(from Position) []codec.Change {
 	return all
 }
 
-// MayHaveChanged reports whether the last step may have changed the state of a node.
+// MayHaveChanged reports whether the step that the user is viewing may have changed the state of
+// the given node.
 func (t *Tree) MayHaveChanged(node protocols.NodeID) bool {
 	result := t.LastStep()
 	return node == result.Node || node == result.Stopped || node == result.Choice.Node || result.Fault != nil && node == result.Fault.Node
 }
 
-// FormatChange formats a changed field with a leading sign, as in "~ n1.Term: 1 → 2".
+// FormatChange formats one difference between two states of a cluster, with a leading sign for the
+// kind of change, as in "~ n1.Term: 1 → 2".
 func FormatChange(c codec.Change) string {
 	text := c.Kind.String() + " " + c.Path + ": "
 	switch c.Kind {

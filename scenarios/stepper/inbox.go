@@ -73,11 +73,12 @@ type InboxItem struct {
 	refusals map[CommandName]i18n.Message
 }
 
-// ItemCommands returns the commands that the user can apply to a pending event, such as a message
-// in flight.
+// ItemCommands returns the debugger commands that the user can apply to a pending event, such as a
+// message in flight.
 func ItemCommands() []CommandName { return []CommandName{Deliver, Drop, Duplicate, Delay} }
 
-// itemDelay is the time by which the command Delay postpones an event.
+// itemDelay is the time by which the debugger's Delay command postpones a pending event, such as a
+// message in flight.
 const itemDelay = 500 * time.Millisecond
 
 // lossOf maps each kind of simulator event that can fail to its failure: a delivery to a drop, an
@@ -85,7 +86,8 @@ const itemDelay = 500 * time.Millisecond
 var lossOf = map[sim.Kind]sim.Kind{sim.Deliver: sim.Drop, sim.Sync: sim.FailSync, sim.Arrive: sim.Lose}
 
 // Intervention returns the change to the run that delivers, drops, duplicates or delays this
-// pending event, as the command says. If the command is impossible, refusal gives the reason.
+// pending event, as the user's debugger command says. If that is impossible, the second result
+// gives the reason.
 func (i *InboxItem) Intervention(command CommandName) (intervention trace.Intervention, refusal i18n.Message) {
 	c := i.choice
 	switch {
@@ -105,7 +107,8 @@ func (i *InboxItem) Intervention(command CommandName) (intervention trace.Interv
 	return trace.Intervention{Choose: &c}, refusal
 }
 
-// refuse records that the given commands cannot be applied to this pending event, and why.
+// refuse records that the given debugger commands, such as Drop, cannot be applied to this pending
+// event, and why.
 func (i *InboxItem) refuse(reason i18n.Message, commands ...CommandName) {
 	if i.refusals == nil {
 		i.refusals = map[CommandName]i18n.Message{}
@@ -115,8 +118,8 @@ func (i *InboxItem) refuse(reason i18n.Message, commands ...CommandName) {
 	}
 }
 
-// DescribeWait returns how long after now the event happens, as in "+12ms". It returns the zero
-// Message if that is not known.
+// DescribeWait returns the time that remains until this pending event happens, as in "+12ms", given
+// the current virtual time. It returns the zero Message if that is not known.
 func (i *InboxItem) DescribeWait(now time.Duration) i18n.Message {
 	switch wait := i.At - now; {
 	case i.At == 0:
@@ -153,8 +156,8 @@ func (t *Tree) Inbox() (items []InboxItem) {
 	return items
 }
 
-// sortGroup returns 0 if it is known at which step this pending event will happen, and otherwise 1,
-// so that such events are listed last.
+// sortGroup returns a key for sorting pending events. It is 0 if the step at which this event will
+// happen is known, and 1 otherwise, so that events without a known step are listed last.
 func (i *InboxItem) sortGroup() int {
 	if i.At == 0 && i.NextStep == 0 {
 		return 1

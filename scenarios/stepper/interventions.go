@@ -12,9 +12,9 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Intervention converts a user's command, such as a crash, to the change that it makes to the run,
-// and returns the position at which that change applies. If the command is impossible here, or does
-// not change the run, refusal gives the reason.
+// Intervention converts a user's debugger command, such as crashing a node, to the change that it
+// makes to the run. It also returns the position at which that change applies. If the command is
+// impossible here, or does not change the run, the last result gives the reason.
 func (t *Tree) Intervention(command Command) (at Position, intervention trace.Intervention, refusal i18n.Message) {
 	switch command.Name {
 	case Deliver, Drop, Duplicate, Delay:
@@ -47,7 +47,8 @@ func (t *Tree) Intervention(command Command) (at Position, intervention trace.In
 	return t.at, intervention, refusal
 }
 
-// injectFault returns the manual action of the user that injects the given fault.
+// injectFault wraps a fault as an intervention, a change that the user of the debugger makes to a
+// run by hand.
 func injectFault(f sim.Fault) trace.Intervention { return trace.Intervention{InjectFault: &f} }
 
 // validateNodes returns an error message if one of the IDs is not a node of the run, and otherwise
@@ -70,8 +71,9 @@ func (t *Tree) validateLinks(links []network.Pair) (refusal i18n.Message) {
 	return refusal
 }
 
-// nodeIntervention returns the intervention that crashes, restarts, pauses, resumes or isolates
-// a node, or the reason why that is impossible. A crash loses the node's unsynced writes.
+// nodeIntervention returns the change to a run that crashes, restarts, pauses, resumes or isolates
+// a node, as the user's debugger command says. If that is impossible, the second result gives the
+// reason. A crash loses the node's unsynced writes.
 func (t *Tree) nodeIntervention(command CommandName, node protocols.NodeID) (intervention trace.Intervention, refusal i18n.Message) {
 	if refusal = t.validateNodes(node); !refusal.IsZero() {
 		return intervention, refusal
@@ -92,10 +94,11 @@ func (t *Tree) nodeIntervention(command CommandName, node protocols.NodeID) (int
 	return injectFault(sim.Fault{Kind: nodeFaults[command], Node: node}), refusal
 }
 
-// nodeFaults maps the commands that act on one node to the faults that they inject.
+// nodeFaults maps the debugger commands that act on one node to the faults that they inject.
 var nodeFaults = map[CommandName]sim.FaultKind{Crash: sim.CrashNode, Restart: sim.RestartNode, Pause: sim.PauseNode, Resume: sim.ResumeNode}
 
-// cutLinks returns the intervention that cuts the given directed links, or why that is impossible.
+// cutLinks returns the change to a run that cuts the given directed links at the user's request. If
+// that is impossible, the second result gives the reason.
 func (t *Tree) cutLinks(links []network.Pair) (intervention trace.Intervention, refusal i18n.Message) {
 	if len(links) == 0 {
 		return intervention, i18n.New("stepper.refusal.no-links")
@@ -104,8 +107,8 @@ func (t *Tree) cutLinks(links []network.Pair) (intervention trace.Intervention, 
 	return injectFault(sim.Fault{Kind: sim.CutLinks, Cut: name, Pairs: links}), t.validateLinks(links)
 }
 
-// PartitionCommand returns the command that cuts all links between groups of nodes. groups[i] is
-// the number of the group of node i+1, counted from 0.
+// PartitionCommand returns the debugger command that cuts all links between groups of nodes. Node
+// i+1 belongs to the group with the number groups[i], and groups are numbered from 0.
 func PartitionCommand(groups []int) Command {
 	sides := make([][]protocols.NodeID, slices.Max(groups)+1)
 	for i, group := range groups {
@@ -142,9 +145,10 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 	return presets
 }
 
-// PreventLastFault prepares the experiment of undoing the scenario's last fault at or before step
-// upTo. It returns the position just before that fault, the user action that cancels it, and the
-// step of the fault, which is 0 if there is no such fault.
+// PreventLastFault helps to show what this run would have done without one of the scenario's
+// faults: the last one at or before step number upTo. It returns the position just before that
+// fault, the change to the run that cancels it, and the fault's step number, which is 0 if there is
+// no such fault.
 func (b *Branch) PreventLastFault(upTo int) (at Position, intervention trace.Intervention, faultStep int) {
 	for _, state := range slices.Backward(b.faultStates) {
 		for i, entry := range b.Run.Timeline {
@@ -160,7 +164,7 @@ func (b *Branch) PreventLastFault(upTo int) (at Position, intervention trace.Int
 }
 
 // isCancelled reports whether, in this run, the user has cancelled a fault that the scenario
-// schedules. entry is the fault's number in the scenario's timeline, from 1.
+// schedules. The argument is the fault's position in the scenario's schedule, counted from 1.
 func (b *Branch) isCancelled(entry int) bool {
 	return slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Cancel == entry })
 }

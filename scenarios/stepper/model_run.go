@@ -32,8 +32,9 @@ type ModelRun struct {
 	path  *explore.Path
 }
 
-// NewModelSource prepares a trace of the model checker for viewing in the stepper. It returns an
-// error if the trace is not a run of the model, or if the simulator executes it differently.
+// NewModelSource prepares a trace of the model checker for viewing in the interactive debugger. It
+// returns an error if the trace is not a run of the model, or if the simulator executes it
+// differently.
 func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace) (*Source, error) {
 	c := &ModelRun{model: model, trace: *t}
 	var err error
@@ -58,8 +59,8 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace)
 }
 
 // execute fills in the steps and verdicts of run b from the model checker's trace. If the user has
-// not intervened, b gets the whole trace. Otherwise it gets the steps up to the last intervention,
-// followed by the model's step that matches that intervention.
+// not changed the run by hand, b gets the whole trace. Otherwise it gets the steps up to the user's
+// last action, such as a crash, followed by the model's step that matches that action.
 func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	w, err := c.initialWorld()
 	if err != nil {
@@ -108,9 +109,9 @@ func (c *ModelRun) check(b *Branch) {
 	b.result.Verdicts = checker.CheckPath(path)
 }
 
-// recordHistory adds the clients' operations and their linearization points to the result of b, in
-// the same form as for a simulated run. It returns the history with the writes of the initial
-// values.
+// recordHistory adds the clients' operations and their linearization points to the result of run b,
+// in the same form as for a simulated run. It returns that client history, preceded by writes of
+// the keys' initial values.
 func (c *ModelRun) recordHistory(b *Branch) history.History {
 	initial, ops := c.nodes.History(b.path)
 	for _, op := range ops {
@@ -171,8 +172,9 @@ func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, interv
 	return nil, errOutsideModel
 }
 
-// matchesIntervention reports whether a step of the model is the one that the user asked for by
-// hand. The step is given in the simulator's terms, as an event (choice) or a fault.
+// matchesIntervention reports whether a step of the model checker is the one that the user asked
+// for by hand, such as the delivery of a certain message. The last two arguments describe the step,
+// as either a simulator event or a fault.
 func matchesIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
 	want := intervention.InjectFault
 	switch {

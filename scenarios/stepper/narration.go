@@ -24,8 +24,9 @@ type Cue struct {
 }
 
 // Cues returns the scenario's commentary and questions for this run, joining those that fall on the
-// same step. If the user has intervened in the run, it omits all questions, and everything from the
-// first intervention on, because the scenario's statements may no longer be true.
+// same step. If the user has changed the run by hand, for example with a crash, the scenario's
+// statements may no longer be true. Cues then omits all questions, and everything from the first
+// such change on.
 func (b *Branch) Cues() []Cue {
 	var cues []Cue
 	for _, entry := range b.Run.Timeline {
@@ -58,9 +59,10 @@ func (b *Branch) isAfterIntervention(step int) bool {
 	return len(b.Interventions) > 0 && step >= int(b.Interventions[0].After)
 }
 
-// CueAt returns the scenario's commentary or question that is shown after a step. ok is false
-// before the first commentary, and after the user has intervened in the run. A question and its
-// answer are shown only until the next step with commentary, a fault or a violation.
+// CueAt returns the scenario's commentary or question that is shown after the given step. It
+// returns false before the first commentary, and once the user has changed the run by hand. A
+// question and its answer are shown only until the next step with commentary, a fault or a
+// violation.
 func (b *Branch) CueAt(step int) (cue Cue, ok bool) {
 	for _, c := range b.Cues() {
 		if c.Step <= step && !b.isAfterIntervention(step) {
@@ -93,13 +95,15 @@ func (t *Tree) DescribeLastStep() i18n.Message {
 	return t.Row(t.at.Step).Text
 }
 
-// maxKeyResponses is the most operations that a run may have for the command Next to stop at every
-// response to a client after the user has intervened.
+// maxKeyResponses limits where the debugger's Next command stops in a run that the user has changed
+// by hand. It stops at every later response to a client only if the run has at most this many
+// client operations.
 const maxKeyResponses = 40
 
-// KeySteps returns the notable steps of this run, at which the commands Next and Previous stop, in
-// ascending order. They are the start, the steps with commentary, faults or violations, and the
-// end. If the user has intervened, the later responses to clients are included too.
+// KeySteps returns the notable steps of this run, at which the debugger's Next and Previous
+// commands stop, in ascending order. They are the start, the steps with commentary, faults or
+// violations, and the end. If the user has changed the run by hand, the later responses to clients
+// are included too.
 func (b *Branch) KeySteps() []int {
 	steps := []int{0, b.Len()}
 	for _, cue := range b.Cues() {
@@ -152,9 +156,9 @@ func (b *Branch) lastStepOfOutage() int {
 	return b.Len()
 }
 
-// describeConsequence says how the user's last intervention changed the violated properties,
-// compared with the run without it. It returns the zero Message if the user has not intervened, or
-// if neither run violates anything.
+// describeConsequence says how the user's last manual change to this run, such as a crash, affected
+// which properties are violated. It returns the zero Message if there is no such change, or if
+// nothing is violated either with or without it.
 func (b *Branch) describeConsequence() i18n.Message {
 	if b.Parent == nil {
 		return i18n.Message{}

@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Position is a point between two steps of one run in the stepper.
+// Position is a point between two steps of one run in the interactive debugger.
 type Position struct {
 	// Branch is the branch that the position lies on.
 	Branch *Branch
@@ -27,8 +27,8 @@ func (t *Tree) Step() int { return t.at.Step }
 // StepCount returns the number of steps in the run that the user is viewing.
 func (t *Tree) StepCount() int { return t.at.Branch.Len() }
 
-// RunIndex returns the index, among the scenario's runs, of the one that the user is viewing or has
-// varied by intervening.
+// RunIndex returns the index, among the scenario's runs, of the one that the user is viewing. If
+// the user has changed a run by hand, it is the index of the original.
 func (t *Tree) RunIndex() int { return t.at.Branch.runIndex }
 
 // Properties returns, for each checked property, whether it holds, is violated or is undecided at
@@ -57,15 +57,15 @@ func (t *Tree) GoTo(p Position) {
 	t.GoToStep(p.Step)
 }
 
-// IsFinished reports whether the user is at the end of the scenario's last run, or of a variation
-// of it that an intervention has created.
+// IsFinished reports whether the user is viewing the final step of the scenario's last run, with or
+// without manual changes to that run.
 func (t *Tree) IsFinished() bool {
 	return t.Step() == t.StepCount() && t.at.Branch.runIndex == len(t.plannedRuns)-1
 }
 
 // Origin returns the last position up to the current one that lies on the scenario's unmodified
-// run. That is the current position, unless the user has intervened; then it is the position at
-// which the run first deviates.
+// run. That is the current position, unless the user has changed the run by hand; then it is the
+// position of the first such change.
 func (t *Tree) Origin() Position {
 	p := t.at
 	for b := p.Branch; b.Parent != nil; b = p.Branch {
@@ -75,8 +75,8 @@ func (t *Tree) Origin() Position {
 }
 
 // Branches returns the executed runs that the user can switch between, in the order of their
-// creation. It omits a run that a further intervention has superseded, unless the user is viewing
-// it.
+// creation. It omits a run that was replaced because the user immediately made a further change to
+// it, unless the user is viewing that run.
 func (t *Tree) Branches() []*Branch {
 	return slices.DeleteFunc(slices.Clone(t.branches), func(b *Branch) bool { return b.replaced && b != t.at.Branch })
 }
@@ -101,8 +101,8 @@ func (t *Tree) Rename(name string) bool {
 	return true
 }
 
-// Undo returns to the position before the user's last intervention or change of run, and reports
-// whether there was one. The run that it leaves remains available.
+// Undo returns to the position before the user last changed a run by hand or switched to another
+// run. It reports whether there was such a position. The run that it leaves remains available.
 func (t *Tree) Undo() bool { return t.popPosition(&t.undoStack, &t.redoStack) }
 
 // Redo reverses the last Undo, and reports whether there was one.
@@ -134,8 +134,8 @@ type Landmark struct {
 }
 
 // Landmarks returns the symbols for the progress bar of the current run. They mark its faults, the
-// lesson's questions, the user's bookmarks, the last intervention and the violations, in that
-// order. Where two fall on the same spot of a screen, the later one should be shown.
+// lesson's questions, the user's bookmarks, the user's last manual change and the violations, in
+// that order. Where two fall on the same spot of a screen, the later one should be shown.
 func (t *Tree) Landmarks() (landmarks []Landmark) {
 	b := t.at.Branch
 	for _, faults := range b.faultStates {

@@ -33,7 +33,9 @@ type PropertyProgress struct {
 	IsFinal bool
 }
 
-// Line describes the state of the property at the step, or the verdict if that is already certain.
+// Line returns one line for the user that says whether the property holds, is violated or is
+// undecided at the viewed step of a run. If the final verdict is already certain at that step, the
+// line gives that verdict.
 func (p PropertyProgress) Line() i18n.Message {
 	if p.IsFinal {
 		return p.Verdict.Line()
@@ -63,10 +65,10 @@ func (b *Branch) Properties(step int) []PropertyProgress {
 	return all
 }
 
-// violationStep returns the step at which a verdict's violation is shown, or 0 if the property is
-// not violated. Violations of availability, latency or time in doubt have no step of their own, and
-// are shown at the end of the outage that caused them. Other properties of the whole run are shown
-// at its last step.
+// violationStep returns the step of this run at which the debugger shows a verdict's violation, or
+// 0 if the property is not violated. Violations of limits on availability, latency or how long
+// transactions stay undecided have no step of their own, and are shown at the end of the outage
+// that caused them. Other properties of the whole run are shown at its last step.
 func (b *Branch) violationStep(v *verdict.Verdict) int {
 	switch {
 	case v.Status != verdict.Violated:

@@ -27,21 +27,22 @@ type TraceFile struct {
 	Data []byte
 }
 
-// RecordedRun is a run of a real cluster, reconstructed from the traces of its nodes. The user
-// can step through it, but cannot intervene.
+// RecordedRun is a run of a real cluster, reconstructed from the traces of its nodes. The user can
+// step through it, but cannot change it.
 type RecordedRun struct {
 	files []TraceFile
 	steps []recordedStep
 }
 
-// recordedStep is one step of a RecordedRun, without its effects, which replaying recomputes.
+// recordedStep is one event from the trace of a real node. It lacks the node's outputs, such as
+// messages and disk writes, because a replay recomputes them.
 type recordedStep struct {
 	sim.Step
 	initialNode protocols.Node // the new node if the step starts one, and otherwise nil
 }
 
-// NewRecordedSource prepares the traces of one real cluster's nodes for viewing in the stepper. An
-// error wraps the trace reader's error with the name of the file.
+// NewRecordedSource prepares the traces of one real cluster's nodes for viewing in the interactive
+// debugger. An error wraps the trace reader's error with the name of the file.
 func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 	header, err := trace.NewReader(bytes.NewReader(files[0].Data)).Next()
 	if err != nil {
@@ -59,8 +60,9 @@ func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 	return &Source{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Recorded: &RecordedRun{files: files}, title: title}, nil
 }
 
-// execute replays and checks the nodes' traces, and fills in the steps and verdicts of run b. It
-// returns errRecorded if the user has intervened in b, because a recording cannot be changed.
+// execute replays and checks the traces of real nodes, and fills in the steps and verdicts of run
+// b. It returns errRecorded if b includes a manual action of the user, because a recording cannot
+// be changed.
 func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	if b.Parent != nil {
 		return nil, errRecorded
@@ -99,9 +101,9 @@ func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	return b, nil
 }
 
-// newRecordedStep converts a step from the merged traces of real nodes to the form that the stepper
-// stores. A step from the trace of a client program is attributed to no node, because that client
-// is not part of the displayed cluster.
+// newRecordedStep converts a step from the merged traces of real nodes to the form that the
+// debugger stores. A step from the trace of a client program is attributed to no node, because that
+// client is not part of the displayed cluster.
 func (v *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recordedStep {
 	converted := recordedStep{Step: *step}
 	converted.Effects = nil

@@ -15,7 +15,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Row describes one step for people. It is a row of the space-time diagram.
+// Row is one row of the space-time diagram of a run. It describes one step, such as the delivery of
+// a message, in human-readable form.
 type Row struct {
 	// Step is the number of the step, from 1.
 	Step int
@@ -150,8 +151,8 @@ func (t *Tree) CloneCurrent() *Tree {
 
 // Search returns the steps of the current run that match every word of a query, in ascending order
 // and ignoring case. The word node:NAME matches the steps of a node, type:NAME a type of message, a
-// timer or a kind of step, and key:NAME a key. Any other word must occur in the text that the user
-// sees, which the function render produces. Search returns an error only if ctx is cancelled.
+// timer or a kind of step, and key:NAME a key of the store. Any other word must occur in the step's
+// description, as the given function renders it. Search returns an error only if ctx is cancelled.
 func (t *Tree) Search(ctx context.Context, query string, render func(i18n.Message) string) (steps []int, err error) {
 	words, setup := strings.Fields(strings.ToLower(query)), t.World().Setup()
 	for row := range t.at.Branch.AllRows() {

@@ -25,7 +25,8 @@ type snapshots struct {
 	spacing int
 }
 
-// newSnapshots returns a list of snapshots that so far holds only the cluster's initial state.
+// newSnapshots returns a list of copies of a cluster's state, from which the steps of a run can be
+// replayed. So far it holds only the given initial state.
 func newSnapshots(start *sim.World) snapshots {
 	return snapshots{[]*sim.World{start}, minSnapshotSpacing}
 }
@@ -50,7 +51,8 @@ func (s *snapshots) keepIfDue(step int, w *sim.World) {
 	}
 }
 
-// latestUpTo returns the last snapshot at or before the given step, and the step of that snapshot.
+// latestUpTo returns the last saved copy of the cluster's state at or before the given step of the
+// run, and the step at which it was saved.
 func (s *snapshots) latestUpTo(step int) (*sim.World, int) {
 	i := min(step/s.spacing, len(s.worlds)-1)
 	for s.worlds[i] == nil {

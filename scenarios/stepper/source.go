@@ -16,8 +16,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Source is where the runs that the stepper shows come from: a scenario with a seed, a trace of the
-// model checker, or the traces of real nodes.
+// Source is the origin of the runs that the interactive debugger shows: a scenario with a seed, a
+// trace of the model checker, or the traces of real nodes.
 type Source struct {
 	// Lab provides the protocols and the library of scenarios.
 	Lab *scenarios.Lab
@@ -68,19 +68,21 @@ func (s *Source) Describe() i18n.Message {
 // step, such as the delivery of a message that is not in flight.
 var ErrImpossible = errors.New("the intervention is not possible at this step")
 
-// The errors that give a more specific reason for ErrImpossible.
+// The errors that say more precisely why a manual action of the user, such as a crash, is
+// impossible. They wrap ErrImpossible.
 var (
 	errOutsideModel = fmt.Errorf("%w within the bounds of the model", ErrImpossible)
 	errRecorded     = fmt.Errorf("%w: a recording of real nodes cannot be changed", ErrImpossible)
 )
 
-// maxNodes is the largest cluster that the stepper opens. The memory for its snapshots grows
-// with the square of the number of nodes.
+// maxNodes is the size of the largest cluster that the interactive debugger opens. The memory for
+// its copies of the cluster's state grows with the square of the number of nodes.
 const maxNodes = 500
 
 // Execute executes a run that Tree.NewBranch has created, from its first step to its last, and
 // returns b. It may be called on a background goroutine. The error is ErrImpossible if the user's
-// last intervention had no effect; other errors come from the scenario or from ctx.
+// last manual action, such as a crash, had no effect; other errors come from the scenario or from
+// ctx.
 func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
 	s := b.source
 	switch {
@@ -113,9 +115,10 @@ func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// locateFork records the step at which a newly executed run departs from its parent, which is where
-// the user's last intervention was actually applied. done holds the results of all interventions.
-// It returns ErrImpossible if the last one was not applied.
+// locateFork records the step at which a newly executed run departs from the run that it was
+// derived from. That is where the user's last manual action, such as a crash, was actually applied.
+// The argument holds the results of all such actions. It returns ErrImpossible if the last one was
+// not applied.
 func (b *Branch) locateFork(done []nemesis.InterventionResult) error {
 	switch {
 	case b.Parent == nil: // A trace may contain interventions that had no effect.
@@ -160,9 +163,9 @@ func (s *Source) Save(ctx context.Context, b *Branch, w io.Writer) error {
 	return err
 }
 
-// NewTraceSource prepares a trace of the simulator for viewing in the stepper, and also returns the
-// names of the runs in the trace. It returns an error unless these are different runs of one
-// scenario with one seed.
+// NewTraceSource prepares a trace of the simulator for viewing in the interactive debugger, and
+// also returns the names of the runs in the trace. It returns an error unless these are different
+// runs of one scenario with one seed.
 func NewTraceSource(lab *scenarios.Lab, r io.Reader) (*Source, []string, error) {
 	var headers []trace.Header
 	reader := trace.NewReader(r)

@@ -8,11 +8,12 @@ import (
 	"quorumlab/sim"
 )
 
-// StepKind classifies steps for diagrams, in which each kind has its own glyph.
+// StepKind classifies the steps of a run, for example as the receipt of a message or as a crash.
+// Each kind has its own symbol in the space-time diagram.
 type StepKind string
 
-// The kinds of step. The legend's text for each has the message ID "stepper.legend." followed by
-// the constant's value.
+// The kinds of step in a run. The legend of the space-time diagram explains each with the
+// translatable text whose ID is "stepper.legend." followed by the constant's value.
 const (
 	StepReceive    StepKind = "receive"    // A node receives a message, or learns of a broken connection.
 	StepTimer      StepKind = "timer"      // A timer fires.
@@ -49,7 +50,7 @@ var stepGlyphs = map[StepKind]rune{
 // Glyph returns the symbol for this kind of step, which is one column wide.
 func (k StepKind) Glyph() rune { return stepGlyphs[k] }
 
-// Describe returns the legend's explanation of this kind of step.
+// Describe returns the explanation of this kind of step for the legend of the space-time diagram.
 func (k StepKind) Describe() i18n.Message { return i18n.New("stepper.legend." + string(k)) }
 
 // stepKindOfChoice maps each kind of simulator event to the kind of step that a diagram shows for
@@ -60,7 +61,8 @@ var stepKindOfChoice = map[sim.Kind]StepKind{
 	sim.Pause: StepPause, sim.Resume: StepResume, sim.Invoke: StepInvoke, sim.Arrive: StepRequest, sim.Expire: StepInvoke, sim.Lose: StepLoss,
 }
 
-// Outline is the part of a step's description that is known without replaying the step.
+// Outline describes one step of a run as far as is possible without replaying it: its kind, the
+// nodes that take part, and the earlier step that caused it.
 type Outline struct {
 	// Kind is the kind of the step.
 	Kind StepKind
@@ -107,9 +109,9 @@ func (b *Branch) outline(step int) Outline {
 	return o
 }
 
-// lastReplyBetween finds the step that produced a response. It returns the last step, between those
-// numbered request and response, in which the node replied to a client. If there is none, it
-// returns request.
+// lastReplyBetween finds the step in which a node produced its response to a client. The first two
+// arguments are the step numbers of the request and of the response's arrival. It returns the last
+// step between them in which the node replied to a client, or the first argument if there is none.
 func (b *Branch) lastReplyBetween(request, response int, node protocols.NodeID) int {
 	for step := response - 1; step > request; step-- {
 		if record := b.steps.at(step); record.node == node && record.replied {

@@ -167,8 +167,8 @@ func (t *Tree) Leader() protocols.NodeID {
 	return t.at.Branch.steps.at(t.at.Step).leader
 }
 
-// NodeStatus is the condition of a node that a screen shows beside its name. It is "" for a
-// node that is running and does not lead.
+// NodeStatus is the word that the debugger shows beside a node's name: "down", "paused" or
+// "leader". It is "" for a node that is running and does not lead.
 type NodeStatus string
 
 // The statuses of a node.
@@ -178,7 +178,8 @@ const (
 	NodeLeader NodeStatus = "leader"
 )
 
-// Describe returns the status as a word, or the zero Message for the empty status.
+// Describe returns a node's status, such as "paused", as translatable text. It returns the zero
+// Message for the empty status.
 func (s NodeStatus) Describe() i18n.Message {
 	if s == "" {
 		return i18n.Message{}
@@ -186,7 +187,8 @@ func (s NodeStatus) Describe() i18n.Message {
 	return i18n.New("stepper.status." + string(s))
 }
 
-// NodeStatus returns the status of a node at the current position.
+// NodeStatus returns whether a node is down, paused or the leader at the step that the user is
+// viewing, or "" if it is none of these.
 func (t *Tree) NodeStatus(node protocols.NodeID) NodeStatus {
 	switch {
 	case t.IsCrashed(node):

@@ -10,9 +10,9 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Tree holds the runs that the stepper has executed for one scenario or trace, and the step that
-// the user is viewing. They form a tree because each intervention of the user, such as a crash,
-// makes a new run branch off an existing one.
+// Tree holds the runs that the interactive debugger has executed for one scenario or trace, and the
+// step that the user is viewing. They form a tree because each manual action of the user, such as a
+// crash, makes a new run branch off an existing one.
 type Tree struct {
 	// Source is where the runs come from.
 	*Source
@@ -29,8 +29,8 @@ type Tree struct {
 	rowCache       map[Position]Row
 }
 
-// NewTree executes the source's run with the given index, and returns a Tree that holds it,
-// positioned at its start.
+// NewTree executes one run of a scenario or trace, selected by its index. It returns the debugger's
+// collection of runs (a Tree) with only that run, positioned at its start.
 func NewTree(ctx context.Context, source *Source, run int) (*Tree, error) {
 	t := &Tree{Source: source, Marks: map[string]Position{}, plannedRuns: make([]*Branch, len(source.Scenario.Runs))}
 	root, err := t.ExecuteRun(ctx, run)
@@ -41,7 +41,9 @@ func NewTree(ctx context.Context, source *Source, run int) (*Tree, error) {
 	return t, nil
 }
 
-// NewCheckedTree is like NewTree, but also computes the verdicts of the run.
+// NewCheckedTree executes one run of a scenario or trace, selected by its index, and checks its
+// properties. It returns the debugger's collection of runs (a Tree) with only that run, positioned
+// at its start.
 func NewCheckedTree(ctx context.Context, source *Source, run int) (*Tree, error) {
 	t, err := NewTree(ctx, source, run)
 	if err != nil {
@@ -50,9 +52,9 @@ func NewCheckedTree(ctx context.Context, source *Source, run int) (*Tree, error)
 	return t, t.Branch().Check(ctx)
 }
 
-// ExecuteRun executes the scenario's run with the given index, including any user interventions
-// that a loaded trace recorded for it. It does not change t; pass the result to Enter. If the run
-// has been executed before, ExecuteRun returns that result.
+// ExecuteRun executes the scenario's run with the given index, including any manual actions of a
+// user that a loaded trace recorded for it. It does not change t; pass the result to Enter to view
+// it. If the run has been executed before, ExecuteRun returns that result.
 func (t *Tree) ExecuteRun(ctx context.Context, run int) (*Branch, error) {
 	if t.plannedRuns[run] != nil {
 		return t.plannedRuns[run], nil
@@ -69,8 +71,9 @@ func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
 	return &Branch{source: t.Source, runIndex: p.Branch.runIndex, Parent: p.Branch, Fork: p.Step, Interventions: append(p.Branch.interventionsUpTo(p.Step), intervention)}
 }
 
-// Enter switches to an executed run, and adds it to t if it is new. It moves to just after the
-// user's last intervention in that run, or to the start if there is none.
+// Enter makes an executed run the one that the user is viewing, and adds it to t if it is new. It
+// moves to just after the user's last manual action in that run, such as a crash, or to the start
+// if there is none.
 func (t *Tree) Enter(b *Branch) {
 	if t.at.Branch != nil {
 		t.undoStack, t.redoStack = append(t.undoStack, t.at), nil
@@ -81,9 +84,9 @@ func (t *Tree) Enter(b *Branch) {
 	t.GoTo(Position{b, b.resumeStep})
 }
 
-// addBranch names a run that an intervention of the user has created, and adds it to t. If the user
-// intervenes again without having looked beyond the previous intervention, the new run replaces its
-// parent and keeps the name. Otherwise it gets the first free name "branch N".
+// addBranch names a run that the user has created by changing another, its parent, and adds it to
+// t. If the user had not looked beyond the previous change, the new run replaces its parent and
+// keeps the name. Otherwise it gets the first free name "branch N".
 func (t *Tree) addBranch(b *Branch) {
 	switch p := b.Parent; {
 	case p == nil:
@@ -99,8 +102,8 @@ func (t *Tree) addBranch(b *Branch) {
 	t.branches = append(t.branches, b)
 }
 
-// Runs returns each of the scenario's runs without the user's variations. An element is nil if that
-// run has not been executed yet.
+// Runs returns each of the scenario's runs as the scenario defines it, without manual changes by
+// the user. An element is nil if that run has not been executed yet.
 func (t *Tree) Runs() []*Branch { return t.plannedRuns }
 
 // Hash returns the FNV-1a hash of the canonical encoding of the cluster's state at the current

@@ -36,12 +36,14 @@ func (c *Controller) Inbox() []InboxItem { return c.inbox.get(c.Tree.Position(),
 // is cached until the position changes, and the caller must not modify it.
 func (c *Controller) Summary() []SummaryRow { return c.summary.get(c.Tree.Position(), c.Tree.Summary) }
 
-// Filter returns the current query, which is "" if all steps are shown, and the steps that match it.
+// Filter returns the search query with which the user has filtered the steps of the current run,
+// and the numbers of the matching steps. The query is "" if all steps are shown.
 func (c *Controller) Filter() (query string, steps []int) { return c.filter, c.filteredSteps }
 
-// Baseline returns the position with which the current state is compared in the list of changes,
-// and a heading that names it. That is the previous step (-1 at the start), unless the user chose a
-// bookmark or another run. Another run is compared at the same virtual time.
+// Baseline returns the position with which the debugger compares the cluster's current state to
+// show what has changed, and a heading that names it. That is the previous step (-1 at the start),
+// unless the user chose a bookmark or another run. Another run is compared at the same virtual
+// time.
 func (c *Controller) Baseline() (Position, i18n.Message) {
 	here := c.Tree.Position()
 	if mark, ok := c.Tree.Marks[c.baseline]; ok {
@@ -88,7 +90,7 @@ func (c *Controller) Narration() Narration {
 	}
 }
 
-// NewViolations describes the properties that the last step has violated.
+// NewViolations describes the properties that become violated at the step that the user is viewing.
 func (c *Controller) NewViolations() (descriptions []i18n.Message) {
 	for _, v := range c.Tree.Violations() {
 		if v.ViolatedAt == c.Tree.Step() {
@@ -111,7 +113,8 @@ func (c *Controller) CanPreventFault() bool {
 	return faultStep > 0
 }
 
-// MenuEntry is a command that a front end offers to the user.
+// MenuEntry is one item in a menu of the interactive debugger, such as crashing a certain node or
+// switching to another run.
 type MenuEntry struct {
 	// Label is the text of the entry.
 	Label i18n.Message
@@ -125,8 +128,8 @@ type MenuEntry struct {
 	IsCurrent bool
 }
 
-// NodeMenu returns an entry for each node, whose command applies Crash, Restart, Pause, Resume or
-// Isolate to that node.
+// NodeMenu returns a menu with an entry for each node. Choosing an entry applies the given debugger
+// command to that node. The command must be Crash, Restart, Pause, Resume or Isolate.
 func (c *Controller) NodeMenu(command CommandName) (menu []MenuEntry) {
 	for i, name := range c.Tree.NodeNames() {
 		node := protocols.NodeID(i + 1)
@@ -139,8 +142,8 @@ func (c *Controller) NodeMenu(command CommandName) (menu []MenuEntry) {
 }
 
 // BranchMenu returns a menu entry for each run of the scenario, followed by one for each variation
-// that the user has created by intervening. Switching to a run that has already been executed keeps
-// the current step number, so that the user can compare the two.
+// that the user has created, for example by crashing a node. Switching to a run that has already
+// been executed keeps the current step number, so that the user can compare the two.
 func (c *Controller) BranchMenu() []MenuEntry {
 	t := c.Tree
 	menu := make([]MenuEntry, len(t.Runs()))
@@ -158,8 +161,8 @@ func (c *Controller) BranchMenu() []MenuEntry {
 	return menu
 }
 
-// describeOutcome summarizes this run for a menu: the step at which the user last intervened, how
-// many steps it has and what it violates.
+// describeOutcome summarizes this run for a menu: the step at which the user last changed it by
+// hand, how many steps it has and which properties it violates.
 func (b *Branch) describeOutcome() i18n.Message {
 	var parts, violated []i18n.Message
 	if b.Parent != nil {
@@ -209,8 +212,10 @@ func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	return i18n.New("stepper.ending.given-up", "Guarantees", i18n.Clauses(t.Branch().Result().Tradeoffs(1)...)), suggestions
 }
 
-// InspectLastStep describes the last step in full: its time, cause and clock, followed by its
-// event and each of its effects with complete values. It returns nothing at the start.
+// InspectLastStep describes in full the step that the user is viewing. The first result gives its
+// time, its cause and the node's clock. The second gives the event that was handled and each
+// resulting output, such as a message, with complete values. Both are empty at the start of the
+// run.
 func (t *Tree) InspectLastStep() (facts, content []i18n.Message) {
 	step := t.LastStep()
 	if step == nil {

@@ -59,8 +59,8 @@ func (n *Nemesis) perform(action spec.Action) error {
 	panic(fmt.Sprintf("nemesis: unknown action %T", action))
 }
 
-// drawFault adds a random fault of the given kind, with the given start and duration. It may add
-// nothing if too many nodes are down at that time.
+// drawFault adds a random fault of the given kind, with the given start and duration, to the
+// schedule that is being generated. It may add nothing if too many nodes are down at that time.
 func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
 	node := spec.Target{Node: s.drawNode()}
 	if kind != spec.FaultPause {
@@ -132,9 +132,10 @@ type activeFault struct {
 	fault sim.Fault
 }
 
-// injectTemporary injects a temporary fault at the target node. It injects the parameter start now,
-// and the parameter end, which undoes it, after the duration. If several faults of one kind overlap
-// at a node, the latest applies. When the latest ends, the one before it applies again.
+// injectTemporary injects a temporary fault at the target node. The argument start is the fault to
+// inject now. The argument end undoes it, and is injected after the duration. If several faults of
+// one kind overlap at a node, the latest applies. When the latest ends, the one before it applies
+// again.
 func (n *Nemesis) injectTemporary(target spec.Target, duration time.Duration, start, end sim.Fault) error {
 	node := n.resolve(target)
 	if node == 0 {
@@ -228,9 +229,9 @@ func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 }
 
 // scheduleDiskReplacement schedules the replacement of a node's disk with an empty one or an older
-// copy. entry is the fault's number in the scenario's timeline. For an older copy it also schedules
-// a backup of all disks, because a role such as "leader" is resolved only at the time of the
-// replacement.
+// copy. The argument entry is the fault's position in the scenario's schedule. For an older copy it
+// also schedules a backup of all disks, because a target such as "leader" is resolved to a node
+// only at the time of the replacement.
 func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entry int) {
 	backups := make([]protocols.Disk, len(n.world.Nodes))
 	if f.Older > 0 {

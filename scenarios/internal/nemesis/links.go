@@ -49,8 +49,9 @@ func waitsForMessage(entry spec.Entry) bool {
 // of a certain type is delivered.
 type cutTrigger struct{ *Nemesis }
 
-// Observe schedules the partitions that wait for the message delivered in the step. The time that
-// a partition has waited counts towards its duration.
+// Observe checks whether the given simulator step delivers a message that some partitions are
+// waiting for, and schedules those partitions. The time that a partition has waited counts towards
+// its duration.
 func (n cutTrigger) Observe(w *sim.World, step *sim.Step) {
 	received, ok := step.Event.(protocols.Received)
 	if len(n.waitingCuts) == 0 || !ok {

@@ -36,8 +36,9 @@ func NewMembership(run *spec.Run) *Membership {
 	return &Membership{configurations: slices.Repeat([]configuration{{members: voters}}, nodes), delivered: make([]uint64, nodes)}
 }
 
-// Heard updates the tracked membership from an event that a node reported in the given step, such
-// as adopting a configuration or delivering a log entry.
+// Heard updates the tracked set of voters from a note, a milestone that a node reports, such as
+// adopting a configuration or delivering a log entry. The step is the simulator step in which the
+// node reported it.
 func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
@@ -62,7 +63,8 @@ func (m *Membership) setForAllNodes(members []protocols.NodeID) {
 	}
 }
 
-// Latest returns the membership with the highest log slot that any node uses.
+// Latest returns the newest set of voters that any node uses, which is the one that takes effect at
+// the highest log position.
 func (m *Membership) Latest() []protocols.NodeID {
 	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) }).members
 }
@@ -157,7 +159,8 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 }
 
 // restartUntilQuorum restarts those of the given nodes that are down, in order, until the running
-// ones among them can make progress. It restarts even a node that was meant to stay down.
+// ones among them can make progress under each of the given sets of voters. It restarts even a node
+// that was meant to stay down.
 func (n *Nemesis) restartUntilQuorum(nodes []protocols.NodeID, memberships [][]protocols.NodeID) error {
 	isDown := func(id protocols.NodeID) bool { return !n.world.Nodes[id-1].Up }
 	running := slices.DeleteFunc(slices.Clone(nodes), isDown)

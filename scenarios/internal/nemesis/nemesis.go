@@ -22,9 +22,10 @@ type Backend interface {
 	// RunUntil advances the run to the given time. It polls stop, and returns true early if stop
 	// returns true.
 	RunUntil(until time.Duration, stop func() bool) (stopped bool, err error)
-	// SendAdminRequest makes a client send a membership change or a leadership transfer, as the
-	// operation with the given number. The client tries the nodes in contacts in turn. The backend
-	// reports the outcome to the observers of the run.
+	// SendAdminRequest makes a client request a membership change or a leadership transfer. The
+	// argument number identifies the request among the run's client operations, and contacts lists
+	// the nodes that the client tries, in order. The backend reports the outcome to the observers
+	// of the run.
 	SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command)
 	// Leader returns the current leader, or 0 if there is none.
 	Leader() protocols.NodeID
@@ -60,7 +61,7 @@ type Event struct {
 	Text i18n.Message
 }
 
-// Config holds everything that a Nemesis needs to inject the faults of one run.
+// Config holds everything that the fault injector (Nemesis) needs for one run of a scenario.
 type Config struct {
 	// Run holds the timeline, the schedule of faults to inject. Its random operations must already
 	// have been generated.
@@ -75,8 +76,8 @@ type Config struct {
 	// Simulator is the simulator behind Backend, or nil for real processes. Interventions, and
 	// timeline entries that control single messages, timers or fsyncs, need a simulator.
 	Simulator *sim.Simulator
-	// Membership tracks which nodes vote. The caller must pass it the protocol events that the
-	// nodes report.
+	// Membership tracks which nodes vote. The caller must pass it the nodes' notes, the milestones
+	// that they report.
 	Membership *Membership
 	// Faults records the faults that took effect.
 	Faults FaultLog
@@ -121,7 +122,7 @@ type Nemesis struct {
 	unsupported []i18n.Message
 }
 
-// task is work that the nemesis has scheduled, such as the start or the end of a fault.
+// task is work that the fault injector has scheduled, such as the start or the end of a fault.
 type task struct {
 	at time.Duration
 	do func() error
@@ -183,9 +184,10 @@ func (n *Nemesis) Observers() []sim.Observer {
 	return observers
 }
 
-// schedule inserts a task in order of time. Among tasks at the same time, those that end a fault
-// come first, because a fault that starts at 1s and lasts 2s is over at 3s. The other tasks keep
-// the order in which they were scheduled.
+// schedule adds a task, such as the start or the end of a fault, to the fault injector's queue,
+// which is sorted by time. Among tasks at the same time, those that end a fault come first, because
+// a fault that starts at 1s and lasts 2s is over at 3s. The other tasks keep the order in which
+// they were scheduled.
 func (n *Nemesis) schedule(t task) {
 	precedes := func(other task) bool { return t.at < other.at || t.at == other.at && t.endsFault && !other.endsFault }
 	i := len(n.tasks)
@@ -248,8 +250,9 @@ func (n *Nemesis) RunUntil(ctx context.Context, until time.Duration) error {
 	return ctx.Err()
 }
 
-// bootNodes starts all nodes in order, unless an earlier call has done so. Each boot is a step, so
-// an intervention may come between two boots.
+// bootNodes starts all nodes in order, unless an earlier call has done so. Each boot is a separate
+// simulator step, so a manual action from the debugger, such as a crash, may come between two
+// boots.
 func (n *Nemesis) bootNodes() error {
 	if n.hasBooted {
 		return nil
@@ -266,7 +269,7 @@ func (n *Nemesis) bootNodes() error {
 	return nil
 }
 
-// contextCheckInterval is the number of steps between two checks for a canceled context.
+// contextCheckInterval is the number of simulator steps between two checks for a canceled context.
 const contextCheckInterval = 4096
 
 // stopCondition returns the function that tells the backend to stop before the next scheduled

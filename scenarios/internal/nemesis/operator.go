@@ -74,14 +74,15 @@ func (o *operator) transferLeadership(to protocols.NodeID) {
 	n.backend.SendAdminRequest(o.client+1, []protocols.NodeID{leader}, o.nextOperationNumber(), protocols.TransferLeadership{To: to})
 }
 
-// nextOperationNumber returns an operation number that neither a client nor the operator has used.
+// nextOperationNumber returns a number for the next membership change or leadership transfer. No
+// client operation or earlier such request of the run has it.
 func (o *operator) nextOperationNumber() int {
 	o.requestCount++
 	return len(o.nemesis.run.Script) + o.requestCount
 }
 
-// changeMembers makes the operator request the given membership as soon as no other such request
-// is in flight.
+// changeMembers makes the simulated administrator request the given set of voters, as soon as no
+// other membership change is in flight.
 func (o *operator) changeMembers(members []protocols.NodeID) {
 	o.wanted, o.hasWork, o.lastAttemptFailed, o.failureLogged = members, true, false, false
 	o.logRequest(i18n.New("nemesis.members.requested", "Members", o.listNames(members)))
@@ -105,7 +106,8 @@ func (o *operator) continueWork() {
 	}})
 }
 
-// sendReconfigure requests the wanted membership, unless another request is in flight.
+// sendReconfigure requests the membership change that the scenario last called for, unless another
+// such request is in flight.
 func (o *operator) sendReconfigure() {
 	if o.wanted == nil || o.inFlight != nil {
 		return

@@ -9,7 +9,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// needsLeader reports whether an action can only be performed while the cluster has a leader.
+// needsLeader reports whether a scheduled action of a scenario, such as crashing the leader, can
+// only be performed while the cluster has a leader.
 func needsLeader(action spec.Action) bool {
 	return action.Kind() == spec.FaultHandover || mentionsLeader(reflect.ValueOf(action))
 }

@@ -167,9 +167,10 @@ func (p *SearchPlan) addLinkFaults(run *spec.Run, since time.Duration, c spec.Co
 	}
 }
 
-// addRepairs schedules the restarts and the heal that end the crashes and partitions which the
-// model checker injected. They come at the time of the run's own last heal or restart, and not at
-// all if that is not after the start of the search.
+// addRepairs schedules the restarts and the healing of partitions that end the faults which the
+// model checker injected. They come at the time of the last heal or restart in the run's original
+// schedule. Nothing is scheduled unless that time is after the given start of the model checker's
+// search.
 func (p *SearchPlan) addRepairs(run *spec.Run, start time.Duration) {
 	var lastRepair time.Duration
 	staysDown := map[spec.Target]bool{}

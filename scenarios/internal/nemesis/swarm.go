@@ -97,8 +97,9 @@ func (s *swarm) drawTimeline() {
 	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
-// drawGap returns a random time between two faults, from the scenario's range divided by pace. Some
-// seeds occasionally get a very short gap, so that a second fault hits the recovery from the first.
+// drawGap returns a random time between two faults. It is drawn from the range that the scenario
+// gives, and the argument pace is a divisor that shortens it. Some seeds occasionally get a very
+// short gap, so that a second fault hits the recovery from the first.
 func (s *swarm) drawGap(pace time.Duration) time.Duration {
 	every := s.run.Swarm.Every
 	if s.exploresExtremes && s.below(4) == 0 {
@@ -375,8 +376,8 @@ func (s *swarm) drawKeep() spec.Keep {
 	return []spec.Keep{spec.KeepNone, spec.KeepNone, 1, 2, 3, spec.KeepAll}[s.below(6)]
 }
 
-// add appends an action, such as a crash at the given time, to the schedule of faults that is being
-// generated.
+// add appends an action, such as a crash, to the schedule of faults that is being generated. The
+// action is to happen at the given time.
 func (s *swarm) add(at time.Duration, action spec.Action) {
 	s.entries = append(s.entries, spec.Entry{At: at, Action: action})
 }

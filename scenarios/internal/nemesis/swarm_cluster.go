@@ -164,8 +164,8 @@ func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
 }
 
 // othersGuarantee reports whether the cluster can do without the given node in some respect, such
-// as making progress. The function guarantee decides that, given the members and all nodes except
-// this one.
+// as making progress. The callback decides that. It receives the protocol, its parameters, the
+// cluster's members, and all nodes except the given one.
 func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)

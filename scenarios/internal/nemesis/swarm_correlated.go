@@ -13,7 +13,7 @@ import (
 // never produce. The functions in this file therefore add a second fault that is timed to match the
 // first.
 
-// oneIn(n) returns true with probability 1/n.
+// oneIn returns true at random, with probability 1/times.
 func (s *swarm) oneIn(times uint64) bool { return network.Below(&s.extraStream, times) == 0 }
 
 // cutLeaderLinks sometimes cuts some or all outgoing links of the leader, at the time of a
@@ -52,9 +52,10 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 	s.add(from, change)
 }
 
-// cutAfterMessage adds a partition that isolates a random node right after a message of a random
-// type, during the given fault or the recovery from it. A partition at a random time would hardly
-// ever fall between two phases of an election.
+// cutAfterMessage schedules a partition that isolates a random node right after a message of a
+// random type is delivered. The arguments are the start and duration of another fault, and the
+// partition falls within that fault or the recovery from it. A partition at a random time would
+// hardly ever fall between two phases of an election.
 func (s *swarm) cutAfterMessage(at, duration time.Duration) {
 	names := spec.MessageNames(s.protocol)
 	if !s.cutsAfterMessages || !s.allows(spec.FaultPartition) || s.run.Program != nil || len(names) == 0 || s.nodes < 2 {
@@ -70,9 +71,9 @@ func (s *swarm) cutAfterMessage(at, duration time.Duration) {
 	}
 }
 
-// transferToLostNode requests a leadership transfer to a node just after that node was lost for
-// good, before the leader has noticed. The transfer can never finish, so this exposes a leader that
-// waits for it forever.
+// transferToLostNode schedules a leadership transfer to a node just after that node has failed for
+// good, before the leader has noticed. The argument lost is the time of that failure. The transfer
+// can never finish, so this exposes a leader that waits for it forever.
 func (s *swarm) transferToLostNode(node protocols.NodeID, lost time.Duration) {
 	if slices.Contains(s.kinds, spec.FaultHandover) {
 		later := network.Between(&s.extraStream, 0, maxTransferDelayTicks*s.run.Cluster.Tick).Truncate(time.Microsecond)

@@ -29,8 +29,9 @@ func (s *swarm) drawLinks() []spec.TargetPair {
 	return pairs
 }
 
-// drawConditions draws a change of the links' delay, corruption, bandwidth or loss. A delay ranges
-// from a fraction of a round trip up to longest, which can span several leader terms.
+// drawConditions returns a random change of the delay, corruption, bandwidth or loss of network
+// links. A new delay ranges from a fraction of a round trip up to the given maximum, which can span
+// several leader terms.
 func (s *swarm) drawConditions(longest time.Duration) spec.ConditionsChange {
 	share := func(high int) *network.Probability { return new(network.Probability(s.below(high + 1))) }
 	var c spec.ConditionsChange

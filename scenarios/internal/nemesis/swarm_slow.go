@@ -69,8 +69,8 @@ func SlowSwarm(original spec.Run, protocol protocols.Protocol, seed uint64) (run
 	return run, true
 }
 
-// slowDown draws the delays of links and disks, and returns the longest commit latency that they
-// allow: one round trip, and an fsync that has to wait for the one before it.
+// slowDown gives the run random, long delays for its links and disks. It returns the longest commit
+// latency that they allow: one round trip, and an fsync that has to wait for the one before it.
 func (s *swarm) slowDown() time.Duration {
 	delay, fsync := s.slowDelay(maxRoundTrip/2), s.slowDelay(maxFsync)
 	links := &s.run.Links
@@ -80,8 +80,8 @@ func (s *swarm) slowDown() time.Duration {
 	return 2*delay.Max + 2*fsync.Max
 }
 
-// slowDelay draws a distribution of delays that do not exceed a limit. A quarter of the
-// distributions reach the limit, and half of them are narrow.
+// slowDelay returns a random distribution of delays that do not exceed the given limit. A quarter
+// of the distributions reach the limit, and half of them are narrow.
 func (s *swarm) slowDelay(limit time.Duration) network.Distribution {
 	longest := limit
 	if s.below(4) != 0 {
@@ -93,9 +93,9 @@ func (s *swarm) slowDelay(limit time.Duration) network.Distribution {
 	return network.UniformDelay(s.between(longest/100, longest), longest)
 }
 
-// raiseTimeouts lengthens each timeout parameter that is shorter than the protocol needs at the
-// given commit latency. timeouts holds these needs as multiples of the latency. It returns the
-// longest needed timeout.
+// raiseTimeouts lengthens each of the protocol's timeout parameters that is too short for the given
+// commit latency. The argument timeouts gives the minimum of each such parameter, as a multiple of
+// that latency. It returns the largest of these minimums.
 func (s *swarm) raiseTimeouts(parameters map[string]string, timeouts map[string]int, latency time.Duration) (longest time.Duration) {
 	tick := s.run.Cluster.Tick
 	raised := map[string]string{}

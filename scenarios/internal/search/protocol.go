@@ -75,8 +75,9 @@ func ProtocolModel(s Subject) *modeldef.Definition {
 // model's constant.
 var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.StartAtRest, "leader": nodes.StartWithLeader}
 
-// newClusterModel completes a Config with the cluster and the clients that values describe, and
-// returns its model.
+// newClusterModel returns the model checker's model of a generated cluster. It completes the given
+// configuration with the nodes and the clients that the user's settings (the second argument)
+// describe.
 func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	protocol, nodeCount, given := config.Protocol, values.Int("nodes"), map[string]string{}
 	for _, p := range protocolSettings(protocol) {
@@ -133,8 +134,8 @@ func oneKeyPerNode(nodeCount int) string {
 // keyName returns the name of the key with index i, which is "k1" for 0.
 func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 
-// newClient returns the model's client with index i. The settings in values determine which nodes
-// it contacts and which commands it issues.
+// newClient returns the client with index i for a model-checked cluster. The given settings
+// determine which nodes it contacts and which operations it issues.
 func newClient(i int, values modeldef.Values) nodes.Client {
 	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {
@@ -155,7 +156,8 @@ func newClient(i int, values modeldef.Values) nodes.Client {
 	return c
 }
 
-// newCommand returns command n of a client in the named workload. Both indexes start at 0.
+// newCommand returns the n-th operation that a model-checked client issues in the named workload.
+// The argument client is the client's index. Both indexes start at 0.
 func newCommand(workload string, client, n int) protocols.Command {
 	value := fmt.Sprintf("c%d.%d", client+1, n+1)
 	isReader := client%2 == 1

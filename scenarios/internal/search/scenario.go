@@ -85,8 +85,9 @@ func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	}
 }
 
-// newModel completes a Config with the scenario's cluster, and with the means to simulate the run
-// before and after the explored steps. It returns the resulting model.
+// newModel returns the model checker's model of a scenario's run, under the given settings. It
+// completes the given configuration with the scenario's cluster, and with the means to simulate the
+// run before and after the explored steps.
 func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	from, err := time.ParseDuration(values["from"])
 	if err != nil || from < 0 || from > s.Run.Until {
@@ -129,9 +130,9 @@ func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	return defaults
 }
 
-// defaultSuffixCount returns how many times the rest of a run can be simulated in a few seconds,
-// which limits the explored states from which that is done. It assumes one step per node and tick,
-// and ten steps per operation.
+// defaultSuffixCount returns the default limit on the number of explored states from which the
+// model checker simulates the rest of a run. The limit is chosen so that these simulations take a
+// few seconds in all, assuming one simulator step per node and tick, and ten per client operation.
 func defaultSuffixCount(run *spec.Run) int {
 	const totalSteps, minSuffixes = 5_000_000, 100
 	steps := len(run.Cluster.Nodes)*int(run.Until/run.Cluster.Tick) + 10*(len(run.Script)+workload.EstimateOperations(run.Random))

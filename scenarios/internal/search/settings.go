@@ -59,7 +59,8 @@ func clusterSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	return settings
 }
 
-// scenarioSettings returns the settings that select the part of a scenario to explore.
+// scenarioSettings returns the model checker's settings that select the part of a scenario to
+// explore. The argument is the default time at which the search starts.
 func scenarioSettings(from time.Duration) []modeldef.Parameter {
 	return []modeldef.Parameter{
 		{Name: "from", IsFreeForm: true, Default: from.String(), Help: "the time up to which the scenario is simulated; the search starts from the state at that time"},
@@ -142,6 +143,7 @@ func ScenarioSettings() []modeldef.Parameter {
 // scenario may have with any protocol.
 func IsScenarioSetting(name string) bool { return hasSetting(ScenarioSettings(), name) }
 
+// hasSetting reports whether one of the given model-checker settings has the given name.
 func hasSetting(settings []modeldef.Parameter, name string) bool {
 	return slices.ContainsFunc(settings, func(p modeldef.Parameter) bool { return p.Name == name })
 }
@@ -174,8 +176,8 @@ func withDefaults(settings []modeldef.Parameter, defaults ...map[string]string) 
 	return settings
 }
 
-// newBoundedModel completes a Config with the search bounds in values, such as the number of
-// crashes, and returns its model.
+// newBoundedModel returns the model checker's model for the given configuration, after adding the
+// search bounds, such as the number of crashes, from the given settings.
 func newBoundedModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	config.Budgets = nodes.Budgets{
 		Timers: values.Int("timers"), IdleTimers: values.Int("idle"), Ticks: values.Int("ticks"), ClientTimeouts: values.Int("expirations"),

@@ -39,7 +39,8 @@ type Failure struct {
 	Document *spec.Scenario `json:"-"`
 }
 
-// newFailure returns the failure for one verdict of a run's result.
+// newFailure packages an unexpected verdict of a run with the scenario, seed and options that
+// reproduce it.
 func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdict, mode Mode, options runner.Options) Failure {
 	failure := Failure{
 		Scenario: scenario.Name, Verdict: v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: runner.SingleRun(scenario, result.Run),
@@ -128,7 +129,8 @@ func newReport() *Report {
 	return &Report{Schema: runner.ReportVersion, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 }
 
-// addResult adds the verdicts and the coverage of one run to the report.
+// addResult adds one run to the report: its verdicts, and which properties and events of interest
+// it exercised.
 func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
 	run := &result.Run
 	r.Steps += result.Steps
@@ -283,8 +285,8 @@ func Merge(shards []*Report) (*Report, error) {
 	return merged, nil
 }
 
-// checkSameSweep returns an error unless the report other is complete, and covers a part of the
-// same scenarios, seeds and options as r.
+// checkSameSweep returns an error unless the given report can be merged with r. It must be
+// complete, and come from the same scenarios, range of seeds and options.
 func (r *Report) checkSameSweep(other *Report) error {
 	switch {
 	case other.Schema != r.Schema:

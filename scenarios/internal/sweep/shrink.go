@@ -16,7 +16,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// ShrinkResult holds the smallest run found that still violates the same property.
+// ShrinkResult is the outcome of minimizing a failing run. It holds the smallest run found that
+// still violates the same property.
 type ShrinkResult struct {
 	// Failure is the original failure, with the smaller run as its Document and that run's verdict.
 	Failure Failure `json:"-"`
@@ -111,8 +112,8 @@ func (s *shrinker) shortenRun(items []item) {
 	s.run.Until = original
 }
 
-// reproduce executes a run and returns its verdict on the failed property, or nil if that verdict
-// is not a failure.
+// reproduce executes a reduced version of the failing run that is being minimized. It returns the
+// verdict on the property that originally failed, or nil if that property no longer fails.
 func (s *shrinker) reproduce(run spec.Run) *verdict.Verdict {
 	options := runner.Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, SkipHash: true, Refine: s.failure.NeedsRefine()}
 	result, err := s.runner.Execute(s.ctx, s.failure.Document, &run, options)

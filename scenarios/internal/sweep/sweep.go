@@ -68,7 +68,8 @@ type Options struct {
 	Progress func(Progress)
 }
 
-// Progress says how many of its seeds a sweep has finished, and how many runs have failed so far.
+// Progress is the progress of a sweep, which executes scenarios with many seeds. It says how many
+// seeds are finished, and how many runs have failed so far.
 type Progress struct {
 	// Done is the number of finished seeds.
 	Done uint64
@@ -189,8 +190,8 @@ func runSeed(ctx context.Context, r *runner.Runner, options *Options, seed uint6
 // scenario accepts any verdict on linearizability.
 const quickSearchSteps = 10_000
 
-// executeVariants executes each run of a scenario with one seed, with scripted faults, random
-// faults or both, as mode says. It calls onResult with each result.
+// executeVariants executes each run of a scenario with one seed. The given mode selects scripted
+// faults, random faults or both. It calls onResult with each result.
 func executeVariants(ctx context.Context, r *runner.Runner, scenario *spec.Scenario, mode Mode, options runner.Options, onResult func(*runner.Result, Mode)) error {
 	for i := range scenario.Runs {
 		for _, v := range variantsOf(r, scenario.Runs[i], mode, options.Seed) {

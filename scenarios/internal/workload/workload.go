@@ -16,9 +16,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Generate returns a copy of a run in which the generators in Random are replaced by the operations
-// that they produce. Script then holds all operations, sorted by start time. Each client draws from
-// its own random stream.
+// Generate returns a copy of a scenario's run with its random client operations written out. It
+// replaces the generators in run.Random with the operations that they produce, so that run.Script
+// holds all operations, sorted by start time. Each client draws from its own random stream.
 func Generate(run spec.Run, seed uint64) spec.Run {
 	if len(run.Random) == 0 {
 		return run
@@ -123,8 +123,9 @@ func drawThirdKey(keys []string, one, other string, random network.Source) strin
 	return rest[network.Below(random, uint64(len(rest)))]
 }
 
-// uniqueValue returns a value that no other operation of the run writes. before is the number of
-// operations that the generator has already produced for the client.
+// uniqueValue returns a value that no other client operation of the run writes. The second argument
+// is the index of the generator of random operations. The third is how many operations that
+// generator has already produced for the client.
 func uniqueValue(client protocols.ClientID, generator, before int) string {
 	value := append(strconv.AppendUint(nil, uint64(client), 10), '.')
 	value = append(strconv.AppendInt(value, int64(generator), 10), '.')
@@ -144,8 +145,8 @@ func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 }
 
 // drawListSteps generates the random reads and appends of a list-append transaction, starting with
-// the given key. The parameter own is the prefix of the appended elements, and must be unique in
-// the run.
+// the given key. The argument own is a prefix for the appended elements, which no other transaction
+// of the run may use.
 func drawListSteps(keys []string, key, own string, random network.Source) []spec.ListStep {
 	steps := make([]spec.ListStep, 1+network.Below(random, maxListSteps))
 	for i := range steps {
@@ -206,5 +207,5 @@ func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (scri
 	return script
 }
 
-// maxListSteps is the largest number of steps in a random transaction.
+// maxListSteps is the largest number of reads and appends in a random list-append transaction.
 const maxListSteps = 4

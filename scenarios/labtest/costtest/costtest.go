@@ -107,10 +107,11 @@ func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	}
 }
 
-// Bench sends commands to the three-node cluster of the function Banking and measures their cost.
-// It is for commands that YAML cannot express, and takes at most Transactions of them. The run ends
-// one second after the last. Bench also returns a line for each message and each fsync in order,
-// such as "1.002s n1→n2" and "1.003s n2".
+// Bench sends client commands to a three-node cluster that stores bank accounts (see Banking), and
+// measures their cost in messages and fsyncs. It is for commands that YAML cannot express, and
+// takes at most ten (Transactions). The argument client names the node at which the client sits.
+// The run ends one second after the last command. Bench also returns a line for each message and
+// each fsync in order, such as "1.002s n1→n2" and "1.003s n2".
 func Bench(t testing.TB, protocol, client string, commands []protocols.Command, overrides ...string) (cost.Cost, []string) {
 	t.Helper()
 	lab, scenario := parse(t, Banking(protocol, client, "read: ann"), overrides)
@@ -136,8 +137,8 @@ type ioLog struct {
 	steps   []string
 }
 
-// Observe adds a line for each message and fsync in the step, once the first client request has
-// been made.
+// Observe logs a line for each message and fsync in the given simulator step, once the first client
+// request has been made.
 func (f *ioLog) Observe(w *sim.World, step *sim.Step) {
 	f.started = f.started || step.Client.Invoked
 	if !f.started {
