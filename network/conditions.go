@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Conditions describe the quality of one direction of a link. The zero value is a perfect link.
-// Conditions are not part of Network, because only a scheduler that makes random choices needs
-// them.
+// Conditions describe the delay, loss and bandwidth of one direction of a simulated link. The zero
+// value is a perfect link. They are kept outside the Network type because only random simulation
+// needs them.
 type Conditions struct {
 	// Delay is the one-way latency.
 	Delay Distribution `json:"delay,omitzero"`
@@ -47,9 +47,9 @@ type Transit struct {
 }
 
 // DrawTransit decides at random how long a packet is delayed, and whether it is lost, corrupted,
-// reordered or duplicated. It always draws all the probabilities, and draws them before the delays.
-// Changing one probability therefore leaves the other choices as they were, unless it makes a
-// packet be reordered or duplicated.
+// reordered or duplicated. It always takes a random number for each of those four choices, and does
+// so before it draws the delays. Changing one probability therefore leaves the other choices as
+// they were, unless the packet becomes reordered or duplicated.
 func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) Transit {
 	var transit Transit
 	reordered := false
@@ -70,8 +70,8 @@ func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) Transit {
 }
 
 // Transmission returns how long a message of the given size occupies the link: bytes/Bandwidth,
-// rounded up to a nanosecond and limited to MaxDelay. The scheduler does not start the next message
-// before that time has passed.
+// rounded up to a nanosecond and limited to MaxDelay. The simulator does not start to transmit the
+// next message before that time has passed.
 func (c Conditions) Transmission(bytes uint64) time.Duration {
 	if c.Bandwidth == 0 {
 		return 0

@@ -4,8 +4,8 @@ import (
 	"time"
 )
 
-// MaxDelay is the longest possible delay. A scenario may not specify a longer one, and a longer
-// random delay is reduced to it.
+// MaxDelay is the longest possible delay of a simulated packet. A scenario may not specify a longer
+// one, and a longer random delay is reduced to it.
 const MaxDelay = 24 * time.Hour
 
 // MaxSigma is the largest allowed spread of a log-normal delay (Distribution.Sigma), in
@@ -17,11 +17,13 @@ type DistributionKind string
 
 // These are the kinds of distribution. The empty kind means Constant.
 const (
-	// Constant always gives Min.
+	// Constant is the kind of distribution whose delay is always Distribution.Min.
 	Constant DistributionKind = "constant"
-	// Uniform gives a delay between Min and Max, inclusive.
+	// Uniform is the kind of distribution whose delay is spread evenly from Distribution.Min to
+	// Distribution.Max, inclusive.
 	Uniform DistributionKind = "uniform"
-	// LogNormal gives Median × e^(z × Sigma/1000), where z has the standard normal distribution.
+	// LogNormal is the kind of distribution whose delay is Median × e^(z × Sigma/1000). Median and
+	// Sigma are fields of Distribution, and z has the standard normal distribution.
 	LogNormal DistributionKind = "log-normal"
 )
 
@@ -58,18 +60,18 @@ func ConstantDelay(d time.Duration) Distribution {
 	return Distribution{Kind: Constant, Min: d}
 }
 
-// UniformDelay returns the uniform distribution from shortest to longest.
+// UniformDelay returns a distribution of delays that is uniform between the two given durations.
 func UniformDelay(shortest, longest time.Duration) Distribution {
 	return Distribution{Kind: Uniform, Min: shortest, Max: longest}
 }
 
-// LogNormalDelay returns the log-normal distribution with the given median. sigma is the standard
-// deviation of the delay's natural logarithm, in thousandths.
+// LogNormalDelay returns the log-normal distribution with the given median. The argument sigma is
+// the standard deviation of the delay's natural logarithm, in thousandths.
 func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 	return Distribution{Kind: LogNormal, Median: median, Sigma: sigma}
 }
 
-// Typical returns the median delay, ignoring spikes.
+// Typical returns the median delay of the distribution, ignoring its rare extra delays (spikes).
 func (d Distribution) Typical() time.Duration { return max(d.Median, d.Min, (d.Min+d.Max)/2) }
 
 // Draw returns a random delay between 0 and MaxDelay. A constant distribution takes no random

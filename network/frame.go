@@ -39,8 +39,9 @@ func AppendFrame(dst, payload []byte) []byte {
 	return dst
 }
 
-// SealFrame fills in the first FrameHeader bytes of frame for the payload that follows them. Unlike
-// AppendFrame, it does not copy the payload. It panics if the payload has 4 GiB or more.
+// SealFrame writes the header (length and checksums) of a frame in place. The given slice must
+// consist of FrameHeader bytes of room followed by the payload, which is not copied. SealFrame
+// panics if the payload has 4 GiB or more.
 func SealFrame(frame []byte) {
 	payload := frame[FrameHeader:]
 	if uint64(len(payload)) > uint64(^uint32(0)) {
@@ -51,10 +52,10 @@ func SealFrame(frame []byte) {
 	binary.BigEndian.PutUint32(frame[8:], Checksum(frame[:8]))
 }
 
-// ReadFrame reads one frame and returns its payload, reusing buffer if that is large enough. It
-// returns io.EOF if the stream ends before the frame, io.ErrUnexpectedEOF if it ends within the
-// frame, ErrFrameCorrupt for a wrong checksum, and ErrFrameLimit if the payload is longer than
-// limit bytes. Other errors come from r.
+// ReadFrame reads one checksummed frame and returns its payload, in the given buffer if that is
+// large enough. It returns io.EOF if the stream ends before the frame, io.ErrUnexpectedEOF if it
+// ends within the frame, ErrFrameCorrupt for a wrong checksum, and ErrFrameLimit if the payload has
+// more bytes than the given limit. Other errors come from r.
 func ReadFrame(r io.Reader, buffer []byte, limit uint32) ([]byte, error) {
 	if cap(buffer) < FrameHeader {
 		buffer = make([]byte, FrameHeader)
@@ -85,8 +86,8 @@ func ReadFrame(r io.Reader, buffer []byte, limit uint32) ([]byte, error) {
 // arrived.
 const initialPayloadBuffer = 64 << 10
 
-// readPayload reads length bytes. It grows the buffer as the bytes arrive, so that a peer cannot
-// exhaust memory by merely announcing a long payload.
+// readPayload reads the given number of bytes. It grows the buffer as the bytes arrive, so that a
+// peer cannot exhaust memory by merely announcing a long payload.
 func readPayload(r io.Reader, buffer []byte, length int) ([]byte, error) {
 	payload := buffer[:0]
 	for len(payload) < length {

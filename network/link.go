@@ -37,13 +37,14 @@ type Link struct {
 	// them, and a stream only the first.
 	Queue []Packet
 	// Breaks counts the packets in Queue that signal a broken connection. While it is not 0, the
-	// node To has yet to learn of the break, and everything that it sends to From is lost.
+	// link's receiver has yet to learn of the break, and everything that it sends back to the
+	// link's sender is lost.
 	Breaks int
 }
 
-// shortQueue is the length up to which a packet is removed from a queue by moving the later ones
-// forward, which reuses the memory for ever. A longer queue is resliced instead, to avoid copying
-// it for every packet.
+// shortQueue is the queue length up to which a packet is removed by moving the later ones forward,
+// so that the queue's memory is reused. A longer queue is resliced instead, to avoid copying it for
+// every packet.
 const shortQueue = 64
 
 // Index returns the position in Queue of the packet with the given ID, and reports whether it is

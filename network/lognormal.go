@@ -26,8 +26,8 @@ func logNormal(u uint64, median time.Duration, sigma uint32) time.Duration {
 	return shiftRight(high, low, 63-whole)
 }
 
-// shiftRight shifts a 128-bit number right and limits the result to MaxDelay. The number must be 0
-// or at least 2^63.
+// shiftRight shifts the 128-bit number high:low right by the given number of bits. It returns the
+// result as a duration of at most MaxDelay. The number must be 0 or at least 2^63.
 func shiftRight(high, low uint64, by int) time.Duration {
 	switch {
 	case high == 0 && low == 0:
@@ -43,8 +43,8 @@ func shiftRight(high, low uint64, by int) time.Duration {
 }
 
 // power returns 2^(fraction/2^32) in units of 2^-63, with a relative error below 2^-25. It handles
-// the upper 12 bits of fraction with the table powers, and the rest with the approximation 2^x = 1
-// + x ln 2.
+// the upper 12 bits of the argument by table lookup, and the rest with the approximation 2^x = 1 +
+// x ln 2.
 func power(fraction uint32) uint64 {
 	product := powers[0][fraction>>28]
 	for i, group := range powers[1:] {

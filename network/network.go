@@ -11,7 +11,7 @@ import (
 type Network struct {
 	// Nodes is the number of nodes, whose IDs are 1 to Nodes.
 	Nodes int
-	// Kind is the kind of all links.
+	// Kind says whether the network's links carry datagrams or streams.
 	Kind protocols.LinkKind
 	// Links holds the link from node f to node t at index (f-1)*Nodes + t-1. The entries with f = t
 	// are unused.
@@ -52,9 +52,10 @@ type Marker struct {
 // Outcome says what happened in an attempt to deliver a packet.
 type Outcome uint8
 
-// These are the outcomes of Deliver.
+// These are the outcomes of an attempt to deliver a simulated packet.
 const (
-	// Absent means that no such packet is in flight. Nothing has changed.
+	// Absent means that the packet to be delivered is not in flight. The attempt has changed
+	// nothing.
 	Absent Outcome = iota
 	// Held means that a packet on a stream cannot arrive yet, because another is ahead of it or the
 	// link is cut. Nothing has changed.
@@ -89,8 +90,8 @@ type Delivery struct {
 	Markers []Marker
 }
 
-// New returns a network whose nodes are all down; Restart starts them. It panics unless the number
-// of nodes is between 1 and 65,535 and the kind of link is known.
+// New returns a simulated network whose nodes are all down; Restart starts them. It panics unless
+// the number of nodes is between 1 and 65,535 and the links are either streams or datagram links.
 func New(nodes int, kind protocols.LinkKind) *Network {
 	if nodes < 1 || nodes > int(^protocols.NodeID(0)) {
 		panic(fmt.Sprintf("network: cannot have %d nodes", nodes))
@@ -140,10 +141,10 @@ func (n *Network) nextID() uint64 {
 	return n.LastID
 }
 
-// Send puts a message on the link from one node to another at the simulated time now. A datagram is
-// always put in flight, because partitions take effect on delivery. A message on a stream is lost
-// at once if no connection can be opened, or if the sender has not yet learned that its connection
-// broke. Send panics if the sender is down.
+// Send puts a message on the link from one node to another. The argument now is the simulated time.
+// A datagram is always put in flight, because partitions take effect on delivery. A message on a
+// stream is lost at once if no connection can be opened, or if the sender has not yet learned that
+// its connection broke. Send panics if the sender is down.
 func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now time.Duration) Sent {
 	link := n.Link(from, to)
 	if !n.Up[from-1] {
@@ -187,9 +188,9 @@ func (n *Network) Deliver(from, to protocols.NodeID, id uint64) Delivery {
 	return Delivery{Outcome: Delivered, Packet: packet}
 }
 
-// Drop loses a message in flight, and reports whether that was possible. A stream retransmits, so
-// it can lose messages only after its connection has broken: dropping the first one then drops all
-// remaining messages of that connection.
+// Drop removes a message in flight as if it were lost, and reports whether that was possible. A
+// stream retransmits, so it can lose messages only after its connection has broken. Dropping the
+// first message of such a connection drops all the remaining ones too.
 func (n *Network) Drop(from, to protocols.NodeID, id uint64) bool {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
@@ -239,12 +240,13 @@ func (n *Network) Restart(node protocols.NodeID) {
 	n.Up[node-1] = true
 }
 
-// Crash marks a node as down, and returns the packets that this puts in flight to tell its peers of
-// their broken connections. It panics if the node is already down.
+// Crash marks a node as down, and panics if it already is. It returns the packets that it puts in
+// flight to tell the node's peers that their connections broke.
 //
 // Datagrams stay in flight, and may arrive after a restart. On streams, all messages to the node
-// are lost. For each peer to which the node has messages in flight, in increasing order, keep is
-// called and returns how many of the first ones still arrive. If keep is nil, none does.
+// are lost, and the callback keep decides about those from the node. It is called for each peer
+// with such messages, in increasing order of ID, and returns how many of the first ones still
+// arrive. If the callback is nil, none does.
 func (n *Network) Crash(node protocols.NodeID, keep func(to protocols.NodeID, inFlight int) int) []Marker {
 	if !n.Up[node-1] {
 		panic(fmt.Sprintf("network: node %d crashes while it is down", node))

@@ -20,14 +20,14 @@ type Pair struct {
 // Partition is a named set of cut links. Partitions may overlap: a link works only if no partition
 // cuts it, so healing one partition never heals another.
 type Partition struct {
-	// Name identifies the partition for Heal.
+	// Name identifies the partition, so that it can be healed separately from others.
 	Name string
 	// Pairs holds the cut links, sorted by From and then To, without duplicates.
 	Pairs []Pair
 }
 
-// Cut starts a partition, replacing any with the same name. If a pair is not a link of the network,
-// it returns an error and changes nothing.
+// Cut starts a partition that blocks the given links, replacing any partition with the same name.
+// If one of the pairs is not a link of the network, it returns an error and changes nothing.
 func (n *Network) Cut(name string, pairs []Pair) error {
 	for _, p := range pairs {
 		if p.From == p.To || !n.has(p.From) || !n.has(p.To) {

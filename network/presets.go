@@ -10,8 +10,8 @@ import (
 // an argument for Cut. Their parameter nodes is the size of the network. They panic if a node is
 // not in it.
 
-// Split returns the links between the given groups of nodes, in both directions. A node that is in
-// no group keeps all its links.
+// Split returns the links to cut so that the given groups of nodes cannot reach each other in
+// either direction. A node that is in no group keeps all its links.
 func Split(groups ...[]protocols.NodeID) []Pair {
 	var pairs []Pair
 	for i, group := range groups {
@@ -79,8 +79,8 @@ func Minority(nodes int, node protocols.NodeID) []Pair {
 	return splitAfter(nodes, node, max(1, (nodes-1)/2))
 }
 
-// splitAfter returns the links to cut so that a group of size nodes is separated from the rest. The
-// group consists of the given node and those that follow it in cyclic order of IDs.
+// splitAfter returns the links to cut so that a group of the given size is separated from the other
+// nodes. The group consists of the given node and those that follow it in cyclic order of IDs.
 func splitAfter(nodes int, node protocols.NodeID, size int) []Pair {
 	rest := others(nodes, node)
 	successors := append(rest[node-1:len(rest):len(rest)], rest[:node-1]...)

@@ -22,9 +22,9 @@ func (n *Network) Connection(a, b protocols.NodeID) *Connection {
 	return &n.Connections[(high-1)*(high-2)/2+low-1]
 }
 
-// InFlight returns how many messages of the current connection, from one node to another, could
-// still arrive if the connection broke or the sender crashed now. It is 0 while the link is cut,
-// because no message may cross a partition.
+// InFlight returns how many messages from one node to another are in flight on their current
+// connection. These could still arrive if the connection broke or the sender crashed now. It
+// returns 0 while the link is cut, because no message may cross a partition.
 func (n *Network) InFlight(from, to protocols.NodeID) int {
 	link := n.Link(from, to)
 	if !n.Reachable(from, to) {
@@ -49,12 +49,11 @@ func (n *Network) stalled(from, to protocols.NodeID) bool {
 	return !n.Reachable(from, to) && len(link.Queue) > link.current()
 }
 
-// Break breaks the connection between two nodes, and returns the packets that this puts in flight
-// to tell each end, like TCP resets. The first keepAB messages from a to b and the first keepBA in
-// the other direction still arrive, unless their link is cut; the rest are lost.
-//
-// Break does nothing if there is no connection. An end that has not yet learned of an earlier
-// break, and receives nothing from this connection, is not told a second time.
+// Break breaks the connection between two nodes, if there is one. It returns the packets that it
+// puts in flight to tell each end, like TCP resets. The arguments keepAB and keepBA say how many of
+// the first messages in flight from a to b, and from b to a, still arrive unless their link is cut.
+// The rest are lost. An end that has not yet learned of an earlier break, and receives nothing from
+// this connection, is not told a second time.
 func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	connection := n.Connection(a, b)
 	if !connection.Established {
@@ -65,9 +64,10 @@ func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	return n.closeLink(markers, n.Link(b, a), keepBA)
 }
 
-// closeLink ends one direction of a connection, and drops all but its first keep packets. It then
-// appends a marker, the packet that signals the break, to the link and to markers, unless the
-// link's queue already ends with one.
+// closeLink ends one direction of a connection. The argument keep is how many of the connection's
+// first packets stay in flight; the rest are dropped. closeLink then queues a packet that signals
+// the break, unless the link's queue already ends with one. It returns the given slice with any
+// such new packet appended.
 func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 	keep = max(0, min(keep, n.InFlight(link.From, link.To)))
 	link.truncate(link.current() + keep)

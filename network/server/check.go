@@ -13,9 +13,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Check validates a configuration as Run does, and writes a description of the node that it would
-// start to w. It opens no port and changes no file, so it may be called while the node runs. Its errors
-// are those of Run.
+// Check validates a node's configuration without starting the node, and writes a description of
+// that node to w. It opens no port and changes no file, so it may be called while the node runs. It
+// returns the same errors for a bad configuration as the function Run.
 func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) error {
 	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
 	plan, err := s.preflight()
@@ -35,8 +35,8 @@ func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) 
 	return table.Flush()
 }
 
-// describeNode returns rows (heading and text) that describe the node's cluster, data and
-// parameters, for the report of a configuration check.
+// describeNode returns rows (heading and text) that describe the node's cluster, its data folder
+// and its protocol's parameters, for the report of a configuration check.
 func (s *server) describeNode(plan startPlan) [][2]string {
 	c := s.config
 	var voters []string

@@ -87,17 +87,18 @@ func (s *server) describeIncarnation(parameters map[string]string) Incarnation {
 	return Incarnation{Self: c.ID, Nodes: c.Nodes(), Members: c.Members, Machine: s.machine, Parameters: parameters}
 }
 
-// The names of the two key-value state machines that a server can replicate. The journal also has
-// the revisions and cheap snapshots that backups and comparisons of replicas need.
+// The names of the two key-value state machines that a server can replicate. "kv" is a plain map.
+// "journal" also numbers its changes and takes cheap snapshots, which backups and comparisons of
+// replicas need.
 const (
 	machineJournal = "journal"
 	machineKV      = "kv"
 )
 
-// chooseMachine returns the name of the key-value state machine to replicate. That is the journal,
-// which supports backups and comparisons of replicas, if the protocol exposes a single log, and
-// otherwise the plain map, which every protocol accepts. It constructs a trial node to find out, so
-// its error also reports invalid parameters.
+// chooseMachine returns the name of the key-value state machine to replicate. If the protocol
+// exposes a single log, that is "journal", which supports backups and comparisons of replicas.
+// Otherwise it is "kv", a plain map that every protocol accepts. chooseMachine constructs a trial
+// node to find out, so its error also reports invalid protocol parameters.
 func (s *server) chooseMachine(parameters map[string]string) (string, error) {
 	incarnation := s.describeIncarnation(parameters)
 	incarnation.Machine = machineKV
@@ -133,8 +134,9 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 	return node, nil
 }
 
-// logConfigDifferences logs where the configuration differs from what the node's disk or its peers say
-// about the initial members and the nodes of the cluster.
+// logConfigDifferences logs where the configuration disagrees with what the node has learned from
+// its disk or its peers. The arguments are what it has learned: the cluster's initial voters, and
+// all nodes that the cluster has ever had.
 func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	c := s.config
 	if c.Members != nil && !slices.Equal(c.Members, members) {
@@ -188,7 +190,8 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	return nil
 }
 
-// requestReload asks the goroutine in run to reload the configuration, and returns the result.
+// requestReload asks the server's main goroutine to read the configuration file again, and waits
+// for the result.
 func (s *server) requestReload(ctx context.Context) error {
 	result := make(chan error, 1)
 	select {

@@ -17,9 +17,10 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// listen opens a TCP listener and appends it to closers. path is the YAML path of the address in
-// the configuration, for error messages. An address that is in use is retried briefly, because
-// another cluster that is starting on this machine may be testing whether it is free.
+// listen opens a TCP listener, and adds it to the given list of things to close later. The argument
+// path is the YAML path of the address in the configuration, for error messages. An address that is
+// in use is retried briefly, because another cluster that is starting on this machine may be
+// testing whether it is free.
 func (s *server) listen(path, address string, closers *[]io.Closer) (net.Listener, error) {
 	for deadline := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
 		listener, err := net.Listen("tcp", address)
@@ -41,10 +42,12 @@ const (
 	idleTimeout       = 2 * time.Minute
 )
 
-// maxHTTPClients is the maximum number of HTTP connections at the client address.
+// maxHTTPClients is the maximum number of open HTTP connections at the address on which the node
+// serves clients.
 const maxHTTPClients = 4096
 
-// serveHTTP serves the requests that arrive at listener in a new goroutine, until the server closes.
+// serveHTTP starts a goroutine that serves the HTTP requests at the given listener until the server
+// closes.
 func (s *server) serveHTTP(listener net.Listener, handler http.Handler) {
 	httpServer := &http.Server{
 		Handler: handler, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, IdleTimeout: idleTimeout,
@@ -70,8 +73,8 @@ func httpAddress(address string) string {
 // listensOnLoopback reports whether only this machine can reach a listener.
 func listensOnLoopback(listener net.Listener) bool { return isLoopback(listener.Addr().String()) }
 
-// listenForCommands opens the client address of a protocol other than ZooKeeper, and serves POST
-// /v1/command there.
+// listenForCommands opens the node's address for clients, and accepts their state machine commands
+// there over HTTP (POST /v1/command). It is used for every protocol except ZooKeeper's.
 func (s *server) listenForCommands() (err error) {
 	c := s.config
 	if s.clientListener, err = s.listen("$.listen.clients", httpAddress(c.Listen.Clients), &s.closers); err != nil {
@@ -85,7 +88,8 @@ func (s *server) listenForCommands() (err error) {
 	return nil
 }
 
-// listenForAdmins opens and serves the admin address, if the configuration has one.
+// listenForAdmins opens the address of the HTTP API for operators, if the configuration has one,
+// and serves that API.
 func (s *server) listenForAdmins() error {
 	c := s.config
 	if c.Listen.Admin == "" {
@@ -120,13 +124,15 @@ func (s *server) listenForAdmins() error {
 	return nil
 }
 
-// adminNeedsLogin reports whether the admin address needs a login. If clients must log in, so must
-// callers on loopback, because a backup would otherwise give them the data.
+// adminNeedsLogin reports whether callers of the operators' HTTP API must log in. The argument says
+// whether that API listens only on loopback. Even then a login is needed if ordinary clients need
+// one, because a backup would otherwise give any local user the data.
 func (s *server) adminNeedsLogin(onLoopback bool) bool {
 	return !onLoopback || s.config.HTTP.Login != "" || len(s.config.ZooKeeper.RequireAuth) > 0
 }
 
-// hasAdminLogin reports whether anybody can log in at the admin address.
+// hasAdminLogin reports whether the configuration provides any way to log in to the operators' HTTP
+// API.
 func (s *server) hasAdminLogin() bool {
 	return s.config.HTTP.Login != "" || s.config.HTTP.RootACL || s.config.ZooKeeper.SuperDigest != ""
 }
@@ -150,8 +156,9 @@ func (s *server) disabledOperations() map[string]string {
 	return disabled
 }
 
-// enablingSetting returns the configuration line that enables the operation which the setting at path,
-// such as http.disableBackup, disables. In a zoo.cfg the value is true, and in YAML it is false.
+// enablingSetting returns the configuration line that turns a disabled admin operation on. The
+// argument is the YAML path of the setting that disables it, such as http.disableBackup. In a
+// zoo.cfg the line sets a value to true, and in YAML to false.
 func (s *server) enablingSetting(path string) string {
 	return s.config.SettingSyntax(path, strconv.FormatBool(s.config.ZooCfg != nil))
 }

@@ -49,9 +49,10 @@ func (s *server) logIgnoredSettings() {
 	}
 }
 
-// observeNotes logs those of the node's reports about itself that an operator needs, such as a
-// change of role and its reason. If the node reports that its history has diverged from its peers',
-// observeNotes also saves the node's data.
+// observeNotes logs what an operator needs to know from the node's handling of one event, such as a
+// change of role and its reason. It takes this from the notes, the node's reports about itself. If
+// a note says that the node's history has diverged from its peers', observeNotes also writes a
+// backup of the node's data.
 func (s *server) observeNotes(step tcp.Step) {
 	for _, effect := range step.Effects {
 		note, ok := effect.(protocols.Note)
@@ -103,8 +104,8 @@ func (s *server) saveDivergedData(node protocols.Node) {
 	}()
 }
 
-// writeFileAtomically creates the named file with the output of write. The file appears only once it is
-// complete and synced.
+// writeFileAtomically creates the named file with the content that the given function writes. The
+// file appears only once it is complete and synced.
 func writeFileAtomically(name string, write func(io.Writer) error) error {
 	file, err := os.OpenFile(name+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

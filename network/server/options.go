@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// An Option changes how Run operates a node, in a way that a configuration file cannot express.
+// An Option is an argument of the function Run. It changes how the node is operated, in a way that
+// a configuration file cannot express.
 type Option func(*server)
 
 // WithLogOutput makes the node write its log to w instead of the standard error.
@@ -18,13 +19,15 @@ func WithLogOutput(w io.Writer) Option { return func(s *server) { s.logOutput = 
 // WithMutant runs the node with a known bug, to test whether the bug is detected.
 func WithMutant(mutant protocols.Mutant) Option { return func(s *server) { s.mutant = mutant } }
 
-// WithRecorder records every event that the node handles, for a later replay. The function start is
-// called at each start or restart of the node, and returns the Recorder for that run.
+// WithRecorder records every event that the node handles, for a later replay. The given function is
+// called each time the node starts or restarts. It returns the Recorder to use until the node next
+// stops.
 func WithRecorder(start func(Incarnation) (Recorder, error)) Option {
 	return func(s *server) { s.startRecorder = start }
 }
 
-// WithFaultInjector lets injector disturb the node's clock, speed and disk.
+// WithFaultInjector lets the given injector disturb the node's clock, slow the node down, and make
+// its disk fail.
 func WithFaultInjector(injector FaultInjector) Option {
 	return func(s *server) { s.injector = injector }
 }
@@ -49,8 +52,8 @@ type Incarnation struct {
 // stop.
 type Recorder interface {
 	// Observe records one event and the node's response to it, before that response is carried out.
-	// The parameter at is the wall-clock time of the event, and clock is the reading of the node's
-	// own clock.
+	// The first argument is the wall-clock time of the event, and the second is the reading of the
+	// node's own clock.
 	Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects)
 	// Close is called when the node has stopped, after its last event.
 	Close() error
@@ -60,7 +63,8 @@ type Recorder interface {
 type FaultInjector interface {
 	// Clock returns the time that the node's clock shows.
 	Clock() time.Duration
-	// AfterStep is called by the node's event loop after each step. It may block to slow the node down.
+	// AfterStep is called each time the node has handled an event. It may block to slow the node
+	// down.
 	AfterStep()
 	// BeforeSync is called before each batch of writes is written and synced. An error fails the batch.
 	BeforeSync() error

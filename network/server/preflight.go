@@ -23,14 +23,16 @@ import (
 type startPlan struct {
 	// parameters holds the value of every parameter of the protocol.
 	parameters map[string]string
-	// hasLog is true if the node has run before, and keeps its data.
+	// hasLog is true if the node has run before, so that its data folder already holds a
+	// write-ahead log.
 	hasLog bool
 	// awaitsRestore is true if the node accepts no clients until a backup has been restored.
 	awaitsRestore bool
 }
 
-// preflight makes every check that needs no port and changes no file. Both Run and Check begin with
-// it, so they reject the same configurations in the same way.
+// preflight validates the configuration as far as it can without opening a port or changing a file.
+// It is used both to start a node and to merely check its configuration, so both reject the same
+// mistakes in the same way.
 func (s *server) preflight() (p startPlan, err error) {
 	c := s.config
 	if s.mutant.Protocol != "" && s.mutant.Protocol != s.protocol.Name {
@@ -74,8 +76,9 @@ func (s *server) preflight() (p startPlan, err error) {
 	return p, s.rejectZooKeeperData()
 }
 
-// loadTLSIdentity reads a certificate, its key and the certificate authority. path is the YAML path
-// of their setting in the configuration, for error messages. It returns nil if files is nil.
+// loadTLSIdentity reads a certificate, its key and the certificate authority from the given files.
+// It returns nil if no files are configured. The argument path is the YAML path of their setting in
+// the configuration, for error messages.
 func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.TLSIdentity, error) {
 	if files == nil {
 		return nil, nil
@@ -87,8 +90,8 @@ func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.TLSId
 	return identity, nil
 }
 
-// checkWritable returns an error if this process can neither write nor create a file or folder. An empty
-// path is not an error.
+// checkWritable returns an error unless this process can write to the given file or folder, or can
+// create it. An empty path is not an error.
 func checkWritable(path string) error {
 	const writable = 2 // This is W_OK of access(2).
 	for path != "" {
@@ -127,10 +130,11 @@ func checkListeners(c *nodeconfig.Config) error {
 	return nil
 }
 
-// Parameters returns the value of every parameter with which Run would start the protocol. A value in
-// the configuration takes precedence over the protocol's ServerDefaults, and those over its ordinary
-// defaults. The error is a *nodeconfig.Problem if the configuration names another protocol, if the
-// protocol cannot run on a real cluster, or if a parameter is unknown or not one of its choices.
+// Parameters returns the value of every parameter of the protocol, as a server with this
+// configuration would use it. A value in the configuration takes precedence over the protocol's
+// defaults for real servers, and those over its ordinary defaults. The error is a
+// *nodeconfig.Problem if the configuration names another protocol, if the protocol cannot run on a
+// real cluster, or if a parameter is unknown or has a value that it does not allow.
 func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[string]string, error) {
 	switch {
 	case config.Protocol != protocol.Name:
@@ -152,8 +156,9 @@ func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[str
 	return catalog.Parameters(protocol, values)
 }
 
-// parameterPath returns the path in the configuration of the parameter that caused an error of
-// Protocol.New. It returns the path of all parameters if the error blames none that is configured.
+// parameterPath returns the YAML path of the protocol parameter that caused err, an error from
+// constructing a node. If the error blames no parameter that the configuration sets, it returns the
+// path of the whole section of parameters.
 func parameterPath(config *nodeconfig.Config, err error) string {
 	if invalid, ok := errors.AsType[*protocols.ParameterError](err); ok {
 		for _, name := range append([]string{invalid.Name}, invalid.With...) {

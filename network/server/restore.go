@@ -17,8 +17,9 @@ import (
 	"quorumlab/network/wal"
 )
 
-// rejectZooKeeperData returns an error if a node that has no data of its own would start beside
-// ZooKeeper's. Its clients would take the empty tree for the loss of everything.
+// rejectZooKeeperData returns an error if the node has no data of its own, but its folders hold
+// data files of Apache ZooKeeper. The node would start with an empty tree of znodes, which to its
+// clients would look like the loss of all data.
 func (s *server) rejectZooKeeperData() error {
 	c := s.config
 	snapshots, logs := c.Data, cmp.Or(c.DataLog, c.Data)
@@ -91,12 +92,13 @@ func (s *server) importInstructions(snapshots, logs string) string {
 		commandLine(arguments...), strings.Join(settings, " and "), login, commandLine("cluster", "restore", backup, "--admin", address))
 }
 
-// awaitsRestoreFile returns the name of a marker file that exists while the node waits for a restore.
-// Because the file outlives the process, a
-// restart without the setting awaitRestore does not expose the empty tree.
+// awaitsRestoreFile returns the path of a marker file that exists while the node waits for a backup
+// to be restored. The file outlives the process, so the node keeps its empty data hidden from
+// clients even if it is restarted without the setting awaitRestore.
 func (s *server) awaitsRestoreFile() string { return filepath.Join(s.config.Data, "awaiting-restore") }
 
-// beginAwaitingRestore makes the node reject clients until onRestored is called.
+// beginAwaitingRestore makes the node reject clients until a backup has been restored into the
+// cluster.
 func (s *server) beginAwaitingRestore() error {
 	s.awaitsRestore.Store(true)
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
@@ -109,7 +111,8 @@ func (s *server) beginAwaitingRestore() error {
 	return failure(errors.Join(err, wal.OS{}.SyncFolder(s.config.Data), wal.OS{}.SyncFolder(filepath.Dir(s.config.Data))))
 }
 
-// onRestored makes the node accept clients. The node's event loop calls it when the tree holds a complete backup.
+// onRestored makes the node accept clients. The node's event loop calls it when a backup has been
+// completely restored into the tree of znodes.
 func (s *server) onRestored() {
 	if !s.awaitsRestore.Swap(false) {
 		return

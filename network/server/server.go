@@ -61,14 +61,14 @@ func failure(err error) error {
 	return &FailureError{Err: err}
 }
 
-// server holds a running node and everything around it that outlives a restart of the node within
-// the process: the configuration, the listeners and the log.
+// server holds a running consensus node and the resources that are kept when that node restarts
+// within the process: the configuration, the listeners and the logger.
 type server struct {
 	protocol protocols.Protocol
 	config   *nodeconfig.Config
 	log      *slog.Logger
 
-	// The next four fields are set by options.
+	// The next four fields are set by the Option arguments of the function Run.
 	logOutput     io.Writer
 	mutant        protocols.Mutant
 	startRecorder func(Incarnation) (Recorder, error)
@@ -87,13 +87,15 @@ type server struct {
 	// portListeners are the listeners for ZooKeeper's clients.
 	portListeners []io.Closer
 	httpServers   []*http.Server
-	// closers are the other files and listeners that stay open until Run returns.
+	// closers are the remaining files and listeners, which stay open until the server shuts down.
 	closers []io.Closer
 	// awaitsRestore is true while clients are rejected because no backup has been restored yet.
 	awaitsRestore atomic.Bool
-	// fatalErrors receives the errors of listeners and of failed restarts, each of which ends Run.
+	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
+	// server down.
 	fatalErrors chan error
-	// reloadRequests receives, for each POST /reload, the channel on which the result is expected.
+	// reloadRequests receives an operator's requests to read the configuration file again (POST
+	// /reload). Each request is the channel on which its result is expected.
 	reloadRequests chan chan<- error
 
 	// driver is the event loop that runs the consensus node. It is replaced at each restart of the
@@ -269,8 +271,8 @@ func closeAll(closers []io.Closer) {
 	}
 }
 
-// withDiskAdvice adds a hint on replacing the data folder to the error of a node that halted itself.
-// It returns any other error unchanged.
+// withDiskAdvice adds a hint on replacing the data folder to err, if err says that the node stopped
+// because it could not safely continue. It returns any other error unchanged.
 func (s *server) withDiskAdvice(err error) error {
 	if _, halted := errors.AsType[*tcp.HaltedError](err); !halted {
 		return err

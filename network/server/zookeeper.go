@@ -13,8 +13,9 @@ import (
 	"quorumlab/network/server/nodeconfig"
 )
 
-// newPort returns the port that serves ZooKeeper's clients, as configured. It logs a warning if the
-// configuration leaves the port unprotected.
+// newPort creates the component that serves ZooKeeper's clients, according to the configuration and
+// the given protocol parameters. It logs a warning if the configuration leaves client access
+// unprotected.
 func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	c, z := s.config, &s.config.ZooKeeper
 	config := zkport.Config{

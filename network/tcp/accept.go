@@ -15,7 +15,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// acceptor accepts the connections of peers at a driver's listener.
+// acceptor accepts the TCP connections that other nodes open to this one, and answers their
+// handshakes.
 type acceptor struct {
 	driver *Driver
 	// unauthenticated holds the connections that have not completed their handshake.
@@ -25,7 +26,8 @@ type acceptor struct {
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
-	// lastRefusal is the text of the last refusal that was logged as a warning, at lastRefusalTime.
+	// lastRefusal is the reason that was given in the last warning about a refused connection. The
+	// warning was logged at lastRefusalTime.
 	lastRefusal     string
 	lastRefusalTime time.Time
 }
@@ -55,9 +57,9 @@ func (r *acceptor) run(ctx context.Context) {
 	}
 }
 
-// handleConnection answers the handshake of an incoming connection, and closes conn unless it
-// becomes the connection with a peer. element is the entry of conn in the list of unauthenticated
-// connections.
+// handleConnection answers the handshake of an incoming connection, and closes the connection
+// unless the handshake succeeds and it is kept for a peer. The last argument is its entry in the
+// list of unauthenticated connections.
 func (r *acceptor) handleConnection(ctx context.Context, conn net.Conn, element *list.Element) {
 	d := r.driver
 	r.accepted.Add(1)
@@ -87,9 +89,9 @@ func (r *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	d.log.Log(context.Background(), level, "a connection was rejected", "address", conn.RemoteAddr().String(), "error", err)
 }
 
-// shouldWarn reports whether refusing a connection for the reason text is logged as a warning. That
-// is the case if the last warning is at least a second old, or at least a minute old if it had the
-// same text.
+// shouldWarn reports whether a refused connection is to be logged as a warning. The argument is the
+// reason for the refusal. The answer is true if the last warning is at least a second old, or at
+// least a minute old if it gave the same reason.
 func (r *acceptor) shouldWarn(text string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -138,7 +140,8 @@ func (d *Driver) readHello(conn net.Conn) (net.Conn, hello, error) {
 	return conn, h, nil
 }
 
-// checkHello returns the refusal for a dialer that does not belong to this cluster, or nil.
+// checkHello checks h, the first handshake frame of an incoming connection. It returns the refusal
+// to send if the dialer does not belong to this cluster, and otherwise nil.
 func (d *Driver) checkHello(h hello, conn net.Conn) *refusal {
 	c := &d.config
 	switch {

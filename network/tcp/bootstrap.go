@@ -14,22 +14,24 @@ import (
 	"quorumlab/protocols/bootstrap"
 )
 
-// ErrRolledBack means that the node's disk is an older copy: a peer has seen a start or a write that
-// the disk lacks. A driver that stops with this error can be started again, and its disk then counts
-// as a new one.
+// ErrRolledBack means that the node's disk is an older copy: a peer has seen a start or a write
+// that the disk lacks. A node that stops with this error can be started again, and its disk then
+// counts as a new one.
 var ErrRolledBack = errors.New("the data folder is an older copy: the node has forgotten later promises, and has no vote until the others readmit it")
 
-// NodeFactory creates the protocol's node once the cluster is known. members are the initial voters,
-// and nodes are all nodes that the cluster has ever had, both in increasing order.
+// NodeFactory creates the consensus node once the cluster's membership is known. The first argument
+// lists the initial voters, and the second all nodes that the cluster has ever had, both in
+// increasing order.
 type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
 
-// Bootstrap starts a driver for a real server, and returns once the consensus node runs. The node
-// is wrapped in a bootstrap.Node, which forms a new cluster and detects wiped or rolled-back disks.
-// A new cluster starts when all its initial members are up.
+// Bootstrap starts the event loop of a real server, and returns once the consensus node runs. That
+// node is wrapped in a bootstrap.Node, which forms a new cluster and detects wiped or rolled-back
+// disks. A new cluster starts when all its initial members are up.
 //
-// members are the initial voters according to the configuration; they are ignored if the cluster
-// already exists. The node is created by newNode, and config.Node is ignored. config.Codec must
-// know bootstrap.Types. ctx limits only the wait, not the lifetime of the returned driver.
+// The argument members lists the initial voters according to the configuration, and is ignored if
+// the cluster already exists. The node is created by newNode, and config.Node is ignored.
+// config.Codec must know bootstrap.Types. ctx limits only the wait, not the lifetime of the
+// returned Driver.
 func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, newNode NodeFactory) (*Driver, error) {
 	d, content, err := newDriver(config)
 	if err != nil {
@@ -70,8 +72,9 @@ func (d *Driver) createNode() (err error) {
 	return err
 }
 
-// logBootstrapNote logs those reports of package bootstrap that an operator needs to see: missing
-// members, a peer that disagrees about the cluster, and a rolled-back disk.
+// logBootstrapNote logs a report that the node makes while it forms or joins its cluster, if an
+// operator needs to see it. Such reports concern missing members, a peer that disagrees about the
+// cluster, or a rolled-back disk.
 func (d *Driver) logBootstrapNote(note protocols.Note) {
 	switch note.Kind {
 	case bootstrap.Waiting:
@@ -95,9 +98,9 @@ func (d *Driver) logBootstrapNote(note protocols.Note) {
 // disk that identifies the node and holds what it has seen of its peers' disks.
 const maxLabelWait = time.Second
 
-// saveLabelBeforeStop saves what this node has seen of its peers' disks, so that it can detect
-// their rollback later. It reports all connections as ended, which triggers that write, and waits
-// for the write. The consensus node gets no more events.
+// saveLabelBeforeStop saves what this node has seen of its peers' disks, so that it can later
+// detect if one of them is replaced by an older copy. It triggers that write by reporting all
+// connections as ended, and waits for the write. The consensus node gets no more events.
 func (d *Driver) saveLabelBeforeStop() {
 	if d.bootstrap == nil || d.err != nil || !d.hasStarted() {
 		return

@@ -15,8 +15,8 @@ import (
 // Client receives the messages that the node sends to one client or peer. The event loop calls its
 // methods, which must not block.
 type Client interface {
-	// Send queues a message. It reports whether Flush must be called after the current batch of
-	// steps.
+	// Send queues a message for the client. It reports whether Flush must be called once the node
+	// has handled its current batch of events.
 	Send(message protocols.Message) bool
 	// Flush tells the client that the queued messages can now be written together.
 	Flush()
@@ -26,18 +26,19 @@ type Client interface {
 // own queue.
 type Priority uint8
 
-// The priorities, from the highest to the lowest.
+// The priorities of clients' messages, from the highest to the lowest.
 const (
-	// Urgent is for pings and other cheap messages on which a session depends.
+	// Urgent is the priority of pings and other cheap messages on which a client's session depends.
 	Urgent Priority = iota
-	// Normal is for requests that take microseconds.
+	// Normal is the priority of client requests that take microseconds.
 	Normal
-	// Bulk is for requests that may take milliseconds, or much memory.
+	// Bulk is the priority of client requests that may take milliseconds, or much memory.
 	Bulk
 )
 
-// Admission decides when the node gets the messages of one client. The event loop calls its
-// methods, which must not block, for each message in the order of delivery.
+// Admission is the flow control for one client: it decides when the consensus node gets that
+// client's messages. The event loop calls its methods, which must not block, for each message in
+// the order of delivery.
 type Admission interface {
 	// Priority returns the priority of the client's next message. It may read the node, but must not
 	// change it.
@@ -58,12 +59,13 @@ type Link struct {
 
 	// inbox holds the client's messages that the event loop has not fetched yet.
 	inbox []protocols.Message
-	// scheduled is true while the link waits for the event loop or is being served by it.
+	// scheduled is true while this client's connection waits for its turn in the event loop or is
+	// being served.
 	scheduled bool
-	// changed is true if Deliver, Resume or Close was called since the event loop last fetched the
-	// link's messages.
+	// changed is true if the client has sent messages, been released by flow control, or
+	// disconnected since the event loop last fetched its messages.
 	changed bool
-	// closed is true once Close was called.
+	// closed is true once the client has disconnected (Close was called).
 	closed bool
 
 	// Only the loop uses the remaining fields.
@@ -81,19 +83,19 @@ type Link struct {
 	disconnected bool
 }
 
-// clientTable holds the connected clients by the peer IDs that were assigned to them.
+// clientTable holds the connected clients. Each has a temporary node ID, by which the consensus
+// node addresses it like a peer.
 type clientTable struct {
 	mu  sync.Mutex
 	all map[protocols.NodeID]Client
-	// lastID is the ID that was assigned last. IDs count down from 65535, and start there again when
-	// they
-	// reach protocols.MaxNodeID.
+	// lastID is the node ID that was last assigned to a client. These IDs count down from 65535,
+	// and start there again when they reach the highest ID that a server may have.
 	lastID protocols.NodeID
 }
 
-// Connect makes a client a peer of the node until the returned Link is closed. It returns ErrBusy
-// if
-// all client IDs are in use.
+// Connect registers a client under a temporary node ID, so that the consensus node can exchange
+// messages with it until the returned Link is closed. The second argument is the client's flow
+// control. Connect returns ErrBusy if all client IDs are in use.
 func (d *Driver) Connect(client Client, admission Admission) (*Link, error) {
 	c := &d.clients
 	c.mu.Lock()
@@ -129,9 +131,10 @@ func (l *Link) DeliverAhead(message protocols.Message) {
 	}})
 }
 
-// Charge shortens the event loop's current time slice by work, the time that another goroutine will
-// spend on the client, for example to write a large answer. This keeps the event loop from starting
-// such work faster than it gets done. It may be called only from a method of Client or Admission.
+// Charge deducts the given duration from the event loop's current time slice. The duration is the
+// time that another goroutine will spend on the client, for example to write a large answer. This
+// keeps the event loop from starting such work faster than it gets done. Charge may be called only
+// from a method of Client or Admission.
 func (l *Link) Charge(work time.Duration) { l.driver.scheduler.charged += work }
 
 // Close tells the node that the client has disconnected. The node first gets the client's queued
@@ -139,8 +142,8 @@ func (l *Link) Charge(work time.Duration) { l.driver.scheduler.charged += work }
 // ID.
 func (l *Link) Close() { l.driver.scheduler.wake(l, nil, true) }
 
-// disconnectClient passes protocols.Disconnected for a closed link to the node, and frees the
-// link's ID.
+// disconnectClient tells the consensus node that a client has disconnected, and frees the client's
+// ID for reuse.
 func (d *Driver) disconnectClient(l *Link) {
 	l.messages, l.disconnected = nil, true
 	d.step(protocols.Disconnected{Peer: l.id})

@@ -28,7 +28,7 @@ type Config struct {
 	Peers map[protocols.NodeID]string
 	// Links says whether the protocol expects reliable, ordered streams or datagrams between nodes.
 	Links protocols.LinkKind
-	// Node is the protocol's state machine, which Start runs. It must not have received any event.
+	// Node is the consensus node that the function Start runs. It must not have received any event.
 	Node protocols.Node
 	// Codec encodes and decodes messages. It must know every type that can occur in one.
 	Codec *codec.Codec
@@ -45,14 +45,13 @@ type Config struct {
 	// require.
 	// Its origin does not matter. The default is BootTime.
 	Clock func() time.Duration
-	// WallClockCommand, if not nil, creates the command that tells the node by how much the wall clock,
-	// counted from 1970, is ahead of Clock. The node gets the command at its start and whenever the
-	// offset
-	// changes.
+	// WallClockCommand, if not nil, creates a state machine command that tells the node what time
+	// it is. The argument is the wall-clock time since 1970 minus the reading of the node's
+	// monotonic clock. The node gets such a command at its start and whenever that offset changes.
 	WallClockCommand func(offset time.Duration) protocols.Command
-	// Observers are called by the event loop after every step of the protocol's node, in order, before
-	// any
-	// effect is carried out. They may keep the event and the effects, but not the slice of effects.
+	// Observers are called in order each time the consensus node has handled an event, before the
+	// actions that it requests (its effects) are carried out. They may keep the event and the
+	// individual effects, but not the slice that holds the effects.
 	Observers []func(Step)
 	// Limits bounds the memory and the time that peers and clients can use.
 	Limits Limits
@@ -63,16 +62,17 @@ type Config struct {
 // Step describes to an observer, such as a trace recorder, how the consensus node has handled one
 // event.
 type Step struct {
-	// Now is the reading of Config.Clock that the node was given.
+	// Now is the reading of the monotonic clock that the node was given with the event.
 	Now time.Duration
-	// At is the wall-clock time just before Now was read.
+	// At is the wall-clock time of the event. It is read just before the node's monotonic clock.
 	At time.Time
-	// Event is the input of the step.
+	// Event is the input that the node has handled, such as a message or a timer.
 	Event protocols.Event
 	// Effects are the actions that the node requests in response to the event, such as sending
 	// messages and writing to disk. They have not been carried out yet.
 	Effects protocols.Effects
-	// Node is the node after the step. The observer must not change or keep it.
+	// Node is the consensus node after it has handled the event. The observer must not change or
+	// keep it.
 	Node protocols.Node
 }
 
@@ -93,9 +93,9 @@ type Limits struct {
 	MaxMailboxBytes int
 	// MaxRequests is how many client requests may be in flight. The default is 4096.
 	MaxRequests int
-	// MaxRequestBytes limits the total size of the commands in flight, including abandoned ones that
-	// the
-	// node may still hold. A single command may be larger. The default is DefaultMaxRequestBytes.
+	// MaxRequestBytes limits the total size of the client commands in flight. That includes
+	// commands whose clients have stopped waiting, which the node may still hold. A single command
+	// may exceed the limit. The default is DefaultMaxRequestBytes.
 	MaxRequestBytes int
 	// MaxUnauthenticated is how many incoming connections may be in their handshake. A further one
 	// closes
@@ -146,9 +146,9 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// validate returns an error if a field that the program supplies is invalid. The fields that an
-// operator writes are checked where they are read, so that the error can name their place in the
-// file.
+// validate returns an error if a field that the calling code fills in is invalid. Fields that come
+// from an operator's configuration file are checked when that file is read instead, so that the
+// error can name their place in it.
 func (c *Config) validate() error {
 	switch {
 	case c.Self == 0:
@@ -180,10 +180,11 @@ type Disk interface {
 	// means that the disk cannot be used, for example because it is locked or belongs to another
 	// node. Damaged records are not an error, but are reported in the content.
 	//
-	// From then on the disk calls report, from any goroutine. With a nil error, mark is the
-	// sequence number of a Persist request, and that request and all earlier ones are durable. Any
-	// other error means that the disk has failed, that the outcome of the remaining writes is
-	// unknown, and that no further call follows. report does not block.
+	// From then on the disk calls the given callback, which does not block, from any goroutine. A
+	// call with a nil error passes the sequence number of a Persist request, and means that this
+	// request and all earlier ones are durable. A call with an error means that the disk has
+	// failed, that the outcome of the remaining writes is unknown, and that no further call
+	// follows.
 	Recover(report func(mark uint64, err error)) (protocols.Disk, error)
 
 	// Persist queues writes behind all earlier ones. It never waits: if too much is queued, the disk

@@ -7,8 +7,8 @@ import "fmt"
 // the disk and the peers.
 
 const (
-	// reservedDescriptors are kept for the disk, the listeners, logs, certificates and the Go
-	// runtime.
+	// reservedDescriptors is the number of file descriptors that are set aside for the disk, the
+	// listeners, logs, certificates and the Go runtime.
 	reservedDescriptors = 40
 	// descriptorsPerPeer is the number of file descriptors that are reserved for each peer: for its
 	// connection, a replacement connection, a short query of its configuration, and a name lookup.
@@ -16,9 +16,11 @@ const (
 	// minReservedPeers is the least number of peers for which descriptors are kept, because peers
 	// can be added while the node runs.
 	minReservedPeers = 8
-	// minListenerDescriptors is the least number of descriptors that the listeners need together.
+	// minListenerDescriptors is the least number of file descriptors that must be left for incoming
+	// connections, at all of a node's listeners together.
 	minListenerDescriptors = 56
-	// maxAdminConnections is enough for all operators and monitors of a node.
+	// maxAdminConnections limits the open connections to a node's admin address. It is enough for
+	// all operators and monitoring systems.
 	maxAdminConnections = 128
 )
 
@@ -33,9 +35,10 @@ type ConnectionLimits struct {
 	Clients int
 }
 
-// DivideDescriptors returns connection limits under which a node with the given number of peers
-// never needs more than maxOpenFiles descriptors (see MaxOpenFiles). It returns an error if that
-// number is too small for any node.
+// DivideDescriptors divides a process's file descriptors among a node's listeners. The first
+// argument is how many files the process may have open, and the second is the number of the node's
+// peers. Under the returned limits the node never needs more descriptors than that.
+// DivideDescriptors returns an error if there are too few for a node to run.
 func DivideDescriptors(maxOpenFiles, peers int, limits Limits) (ConnectionLimits, error) {
 	reserved := reservedDescriptors + descriptorsPerPeer*max(peers, minReservedPeers)
 	shared := maxOpenFiles - reserved

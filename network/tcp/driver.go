@@ -17,14 +17,14 @@ import (
 
 // The errors in a Response. Each says whether the request's command may have been executed.
 var (
-	// ErrBusy means that too many requests, or too many bytes of requests, are in flight. The command
-	// was not executed.
+	// ErrBusy means that too many client requests, or too many bytes of requests, are in flight.
+	// The rejected request was not executed.
 	ErrBusy = errors.New("too many requests are in flight")
-	// ErrStopped means that the driver stopped before the node got the request. The command was not
-	// executed.
+	// ErrStopped means that the server stopped before the consensus node got a client's request.
+	// The request was not executed.
 	ErrStopped = errors.New("the node has stopped")
-	// ErrUnknown means that the driver stopped, or the caller gave up, while the request was in
-	// flight. The command may or may not be executed.
+	// ErrUnknown means that the server stopped, or the caller gave up, while a client's request was
+	// in flight. The request may or may not be executed.
 	ErrUnknown = errors.New("no answer: the request may have been executed, or may yet be")
 )
 
@@ -48,7 +48,8 @@ type Driver struct {
 	// processID is a random, nonzero number by which peers tell this driver from another process that
 	// uses the same node ID.
 	processID uint64
-	// peers points to a map that is never modified. Bootstrap replaces it once.
+	// peers holds the connection state of every other node, by ID. The map is never modified; it is
+	// replaced once, when the cluster's membership becomes known.
 	peers          atomic.Pointer[map[protocols.NodeID]*peer]
 	clients        clientTable
 	scheduler      scheduler
@@ -64,13 +65,15 @@ type Driver struct {
 
 	// The next fields are used only by the event loop.
 
-	// root receives all events and passes them on to the consensus node. It is the bootstrap.Node
-	// if there is one, and otherwise an observedNode.
+	// root is the outermost wrapper around the consensus node, and receives all events first. It is
+	// the bootstrap.Node, which forms the cluster, if there is one. Otherwise it is the wrapper
+	// that only reports events to observers.
 	root protocols.Node
 	// bootstrap wraps the consensus node in order to form the cluster and detect rolled-back disks.
 	// It is nil if the driver was created by Start.
 	bootstrap *bootstrap.Node
-	// node is the protocol's node. With Bootstrap it is nil until newNode has created it.
+	// node is the consensus node. If the driver was started by the function Bootstrap, it is nil
+	// until the cluster's membership is known.
 	node    protocols.Node
 	newNode NodeFactory
 	// stopping is true once the protocol's node must get no more events.
@@ -83,10 +86,12 @@ type Driver struct {
 	// last told.
 	wallOffset time.Duration
 	timers     timerSet
-	// effects and nodeEffects are reused buffers for the actions (sends, writes, timers) that the
-	// fields root and node request in one step.
+	// effects and nodeEffects are reused buffers for the actions (sends, writes, timers) that are
+	// requested in response to one event. The first is for the outermost wrapper around the
+	// consensus node, and the second for that node itself.
 	effects, nodeEffects protocols.Effects
-	// waiters holds the channels of the callers of Request, by the request that they wait for.
+	// waiters maps each client request in flight to the channels on which callers wait for its
+	// response.
 	waiters map[requestID][]chan Response
 	// unflushed holds the peers and clients with newly queued messages whose writing goroutines
 	// have not been woken yet.
@@ -175,7 +180,7 @@ func (d *Driver) hasStarted() bool {
 	}
 }
 
-// onSynced tells the node that its disk writes up to the sequence number mark are durable. If err
+// onSynced tells the node that its disk writes up to the given sequence number are durable. If err
 // is not nil, the disk has failed, and the driver stops instead.
 func (d *Driver) onSynced(mark uint64, err error) {
 	if err != nil {
@@ -197,11 +202,10 @@ func (d *Driver) Close() error {
 	return d.err
 }
 
-// Inspect has the event loop call inspect between two steps, with the protocol's node and the
-// current
-// reading of its clock. inspect must not change the node or keep references into it. Inspect
-// reports
-// whether inspect was called; it is not if the driver stops or ctx ends first.
+// Inspect has the event loop call the given function between two events, with the consensus node
+// and the current reading of its clock. The function must not change the node or keep references
+// into it. Inspect reports whether the function was called, which it is not if the driver stops or
+// ctx ends first.
 func (d *Driver) Inspect(ctx context.Context, inspect func(node protocols.Node, now time.Duration)) (called bool) {
 	var once sync.Once
 	finished := make(chan struct{})
@@ -305,8 +309,9 @@ func (d *Driver) drainMailbox() bool {
 	return true
 }
 
-// wallClockTolerance is how far the wall clock may move against the node's clock before the node is
-// told. It must exceed the time between the readings of the two clocks.
+// wallClockTolerance is how much the offset between the wall clock and the monotonic clock may
+// change before the consensus node is told the new offset. It must exceed the time between the
+// readings of the two clocks.
 const wallClockTolerance = 5 * time.Millisecond
 
 // reportWallClock tells the node by how much the wall clock is ahead of its monotonic clock, if the
@@ -322,8 +327,8 @@ func (d *Driver) reportWallClock() {
 // following events.
 func (d *Driver) readClock() { d.wallTime, d.now = time.Now(), d.config.Clock() }
 
-// waitForWork blocks until work is posted, the next timer is due, or the driver stops. alarm is a
-// reusable timer.
+// waitForWork blocks the event loop until another goroutine queues work for it, the node's next
+// timer is due, or the driver stops. The argument is a Go timer that is reused for the wait.
 func (d *Driver) waitForWork(alarm *time.Timer) {
 	if _, first := d.timers.earliest(); first != never {
 		alarm.Reset(first - d.config.Clock())
@@ -361,8 +366,8 @@ func (d *Driver) fail(reason error) { d.mailbox.post(mailboxEntry{do: func() { d
 type observedNode struct{ driver *Driver }
 
 // Step passes an event to the consensus node, which it creates if necessary, and then calls the
-// observers. That happens before the node's messages and writes are carried out, so a trace records
-// a step before anybody else can learn of it.
+// configured observers. They are called before the node's messages are sent and its writes are
+// made, so a trace records the event before anybody else can learn of it.
 func (o observedNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	d := o.driver
 	if e, ok := event.(protocols.Disconnected); d.stopping || ok && d.config.Links == protocols.Datagram && e.Peer <= protocols.MaxNodeID {
@@ -385,8 +390,8 @@ func (o observedNode) Step(now time.Duration, event protocols.Event, out *protoc
 }
 
 // step passes an event to the node and carries out the sends, disk writes, timer changes and
-// replies that the node requests. The clock was read after the event arrived, so a lease that is
-// valid in this step was also valid when the client sent its request.
+// replies that the node requests. The time that the node is given was read after the event arrived.
+// So if the node finds its lease valid, the lease was also valid when the client sent its request.
 func (d *Driver) step(event protocols.Event) {
 	isFirst := d.steps.Load() == 0
 	d.effects = d.effects[:0]

@@ -85,9 +85,11 @@ type probeReply struct {
 	Nodes []protocols.NodeID
 }
 
-// refusal is the answer of a node that does not accept a connection.
+// refusal is the handshake frame with which a node rejects an incoming connection. It also serves
+// as an error.
 type refusal struct {
-	// Code is one of the refuse constants. A node that does not know the code only logs Text.
+	// Code says why the connection was refused, such as refuseVersion. A node that does not know
+	// the code only logs Text.
 	Code byte
 	// Text explains the refusal to an operator.
 	Text string
@@ -117,21 +119,25 @@ var errNoHandshake = errors.New("the other end is not a quorumlab node")
 // errNoAddress is the result of dialing a former node of the cluster that is no longer configured.
 var errNoAddress = errors.New("the configuration does not list it among the peers")
 
-// fields returns pointers to the fields of a hello in their order on the wire.
+// fields returns pointers to the fields of a dialer's first handshake frame, in their order on the
+// wire.
 func (h *hello) fields() []any {
 	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID}
 }
 
-// fields returns pointers to the fields of a welcome in their order on the wire.
+// fields returns pointers to the fields of the handshake frame that accepts a connection, in their
+// order on the wire.
 func (w *welcome) fields() []any { return []any{&w.Version, &w.ProcessID} }
 
-// fields returns pointers to the fields of a refusal in their order on the wire.
+// fields returns pointers to the fields of the handshake frame that refuses a connection, in their
+// order on the wire.
 func (r *refusal) fields() []any { return []any{&r.Code, &r.Text} }
 
 // fields returns pointers to the fields of a probe reply in their order on the wire.
 func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes} }
 
-// encode returns the payload of the frame that carries the hello or probe.
+// encode returns the wire form of a dialer's first handshake frame. That frame either opens a
+// lasting connection or makes a one-off query (a probe).
 func (h hello) encode() []byte {
 	if h.IsProbe {
 		return encodeHandshake(kindProbe, h.fields())
@@ -139,13 +145,14 @@ func (h hello) encode() []byte {
 	return encodeHandshake(kindHello, h.fields())
 }
 
-// encode returns the payload of the frame that carries the welcome.
+// encode returns the wire form of the handshake frame that accepts a connection.
 func (w welcome) encode() []byte { return encodeHandshake(kindWelcome, w.fields()) }
 
-// encode returns the payload of the frame that carries the refusal.
+// encode returns the wire form of the handshake frame that refuses a connection.
 func (r *refusal) encode() []byte { return encodeHandshake(kindRefusal, r.fields()) }
 
-// encode returns the payload of the frame that carries the probe reply.
+// encode returns the wire form of the answer to a probe, a peer's one-off query for known nodes and
+// duplicate IDs.
 func (r probeReply) encode() []byte { return encodeHandshake(kindProbeReply, r.fields()) }
 
 // maxTextBytes is the length at which a text in a handshake is cut off.
@@ -173,8 +180,9 @@ func encodeHandshake(kind byte, fields []any) []byte {
 	return b
 }
 
-// decodeFields fills in the fields from b, and reports whether b held a valid value for each. It
-// ignores further bytes, which a later version may have appended.
+// decodeFields decodes the bytes of a handshake frame into the given field pointers, and reports
+// whether b held a valid value for each. It ignores further bytes, which a later version may have
+// appended.
 func decodeFields(b []byte, fields []any) bool {
 	r, ok := bytes.NewReader(b), true
 	get := func(into any) { ok = ok && binary.Read(r, binary.BigEndian, into) == nil }
@@ -202,7 +210,8 @@ func decodeFields(b []byte, fields []any) bool {
 	return ok
 }
 
-// parseHandshake returns the hello, welcome, *refusal or probeReply that a frame holds.
+// parseHandshake decodes the payload of a handshake frame. Depending on the frame's kind, the
+// result has the type hello, welcome, *refusal or probeReply.
 func parseHandshake(frame []byte) (parsed any, err error) {
 	rest, hasMagic := bytes.CutPrefix(frame, []byte(magic))
 	if !hasMagic || len(rest) == 0 {
@@ -246,7 +255,7 @@ func readHandshake(r io.Reader) (any, error) {
 	return parseHandshake(frame)
 }
 
-// writeHandshake writes payload as one frame.
+// writeHandshake writes an encoded handshake message to w as one checksummed frame.
 func writeHandshake(w io.Writer, payload []byte) error {
 	_, err := w.Write(network.AppendFrame(nil, payload))
 	return err
@@ -287,8 +296,9 @@ func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 	return nil, 0, err
 }
 
-// dialAndGreet dials a peer and sends it h. It returns the connection, wrapped in TLS if that is
-// configured, and the peer's answer. A refusal is returned as the error.
+// dialAndGreet dials a peer and sends it h, the first handshake frame. It returns the connection,
+// wrapped in TLS if that is configured, and the peer's answer. If the peer refuses the connection,
+// its refusal is returned as the error.
 func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
 	if address == "" {
 		return nil, nil, errNoAddress
@@ -308,8 +318,9 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address 
 	return agreed, answer, err
 }
 
-// exchangeHello completes the handshake frame h with the versions, the IDs and the cluster, sends
-// it over conn to the node with the given ID, and reads the answer.
+// exchangeHello sends h, the first handshake frame, over conn to the node with the given ID, and
+// reads the answer. It first fills in the frame's protocol versions, node IDs and description of
+// the cluster.
 func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
 		conn = tls.Client(conn, c.TLS.clientConfig(id, c.Cluster)) // The TLS handshake happens with the first write.

@@ -40,7 +40,8 @@ func LimitListener(listener net.Listener, maxConnections int) net.Listener {
 	return &limitedListener{Listener: listener, maxConnections: maxConnections}
 }
 
-// limitedListener is the listener that LimitListener returns.
+// limitedListener is a listener that keeps a bounded number of connections open. To make room for a
+// new one, it closes the one that has been silent longest.
 type limitedListener struct {
 	net.Listener
 	maxConnections int
@@ -61,8 +62,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// limitedConn is a connection of a limitedListener. It keeps its place in the listener's eviction
-// order up to date.
+// limitedConn is a connection whose listener closes the longest-silent connection when too many are
+// open. It keeps its own place in that eviction order up to date.
 type limitedConn struct {
 	net.Conn
 	open    *connectionList

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// logWindow is the period in which a LimitedLog counts its lines.
+// logWindow is the period over which a rate-limited log counts its lines. The count starts again
+// with each period.
 const logWindow = 5 * time.Second
 
 // LimitedLog writes one kind of log line at a bounded rate, for events that come in floods. In each
@@ -17,16 +18,17 @@ type LimitedLog struct {
 	log     *slog.Logger
 	level   slog.Level
 	message string
-	// burst is the maximum number of events that are logged in one window.
+	// burst is the maximum number of events that are logged in one window of 5 s.
 	burst int
 
 	mu sync.Mutex
-	// count is the number of events in the current window, or 0 if none is open.
+	// count is the number of events, logged or not, in the current window of 5 s. It is 0 if no
+	// window has begun.
 	count int
 }
 
-// NewLimitedLog returns a LimitedLog that writes lines with the given level and message, at most
-// burst of them in 5 s.
+// NewLimitedLog returns a rate-limited log whose lines all have the given level and message. The
+// argument burst is the maximum number of lines in 5 s.
 func NewLimitedLog(log *slog.Logger, level slog.Level, message string, burst int) *LimitedLog {
 	return &LimitedLog{log: log, level: level, message: message, burst: burst}
 }
@@ -45,7 +47,8 @@ func (l *LimitedLog) Log(attributes ...any) {
 	}
 }
 
-// Flush ends the current window, and logs how many of its events were left out.
+// Flush ends the current period of rate limiting early, and logs how many events of that period
+// were left out.
 func (l *LimitedLog) Flush() {
 	l.mu.Lock()
 	suppressed := l.count - l.burst

@@ -10,7 +10,8 @@ import (
 // call.
 type mailboxEntry struct {
 	event protocols.Event
-	// do, if not nil, is called instead of passing event to the node.
+	// do, if not nil, is a function that the event loop calls instead of passing an event to the
+	// node.
 	do func()
 }
 
@@ -30,16 +31,16 @@ type mailbox struct {
 	wake chan struct{}
 }
 
-// newMailbox returns a mailbox in which the messages of peers may take up the given number of
-// bytes.
+// newMailbox returns an empty work queue for the event loop. The argument limits the total size of
+// the peers' messages that may wait in it.
 func newMailbox(maxBytes int) *mailbox {
 	m := &mailbox{maxBytes: maxBytes, wake: make(chan struct{}, 1)}
 	m.hasRoom.L = &m.mu
 	return m
 }
 
-// deliver waits for room and then posts a peer's messages, of the given size in bytes. It
-// reports false if the mailbox is closed.
+// deliver queues a peer's messages for the event loop, and first waits until the queue has room.
+// The last argument is their total encoded size. It reports false if the queue is closed.
 func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, bytes int) bool {
 	m.mu.Lock()
 	for !m.closed && m.bytes > 0 && m.bytes+bytes > m.maxBytes {
@@ -58,7 +59,8 @@ func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, b
 	return true
 }
 
-// post adds an entry without waiting for room. It reports false if the mailbox is closed.
+// post queues one piece of work for the event loop, without waiting for room. It reports false if
+// the queue is closed.
 func (m *mailbox) post(l mailboxEntry) bool {
 	m.mu.Lock()
 	if m.closed {
@@ -80,8 +82,8 @@ func notify(wake chan<- struct{}) {
 	}
 }
 
-// take empties the mailbox and returns its entries. The parameter used is the slice that the
-// previous call returned; its memory is reused for the next entries.
+// take removes and returns all work that is queued for the event loop. The argument is the slice
+// that the previous call returned, whose memory is reused.
 func (m *mailbox) take(used []mailboxEntry) []mailboxEntry {
 	clear(used) // This lets the garbage collector free the old events.
 	m.mu.Lock()

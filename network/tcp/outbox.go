@@ -78,8 +78,8 @@ func (o *outbox) newFrame() []byte {
 	return make([]byte, network.FrameHeader, 4<<10)
 }
 
-// take empties the outbox and returns its frames. The parameter used is the slice that the previous
-// call returned; its memory is reused for the next frames.
+// take removes and returns all frames that are queued for the peer. The argument is the slice that
+// the previous call returned, whose memory is reused.
 func (o *outbox) take(used [][]byte) [][]byte {
 	taken := o.frames
 	o.frames, o.bytes, o.messages = used[:0], 0, 0

@@ -65,7 +65,8 @@ type peer struct {
 	// not handled yet. Until it has, its messages to the peer are dropped, so the peer never sees a
 	// gap in a stream.
 	pendingDisconnects int
-	// receivedSinceDisconnect is true if messages have arrived since the last Disconnected was posted.
+	// receivedSinceDisconnect is true if messages have arrived from the peer since the last notice
+	// of a broken connection was queued for the consensus node.
 	receivedSinceDisconnect bool
 	// cancelDial cancels this node's latest dial.
 	cancelDial context.CancelFunc
@@ -147,9 +148,9 @@ func (p *peer) abortConnecting() {
 	p.state = stateIdle
 }
 
-// dropQueueAndDisconnect discards the queued messages and posts protocols.Disconnected for the
-// node. It posts nothing if such an event is already pending and no message has arrived since. The
-// caller holds p.mu.
+// dropQueueAndDisconnect discards the messages that are queued for the peer, and queues an event
+// that tells the consensus node that the connection broke. It queues none if such an event is
+// already pending and no message has arrived since. The caller holds p.mu.
 func (p *peer) dropQueueAndDisconnect() {
 	p.stats.Lost += uint64(p.out.messages)
 	p.out.recycle(p.out.take(nil))
@@ -182,11 +183,9 @@ func (p *peer) onFrameReceived(messages, bytes int) {
 	p.mu.Unlock()
 }
 
-// ErrDuplicateID stops a driver when a peer is connected to another process with the same node ID.
-// If
-// both processes continued, each could complete a quorum of its own. When the node is started
-// again,
-// Bootstrap waits until the other process has ended.
+// ErrDuplicateID is the error with which a node stops when a peer is connected to another process
+// with the same node ID. If both processes continued, each could complete a quorum of its own. When
+// the node is started again, it waits until the other process has ended.
 var ErrDuplicateID = errors.New("another process has this node's id")
 
 // dial starts a goroutine that connects to the peer after the current backoff. The caller holds
@@ -217,8 +216,9 @@ func (p *peer) dial() {
 	})
 }
 
-// unlessCanceled runs step with p.mu held and reports true, unless the dial with the given context
-// has been canceled. Everything else that changes the peer's state cancels the dial first.
+// unlessCanceled calls the given function with p.mu held and reports true, unless ctx, the context
+// of an attempt to dial the peer, has been canceled. Everything else that changes the peer's state
+// cancels that attempt first, so the function never acts on outdated state.
 func (p *peer) unlessCanceled(ctx context.Context, step func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -253,7 +253,8 @@ func dialErrorLevel(reason error) slog.Level {
 }
 
 // startStream makes conn, whose handshake has succeeded, the connection with the peer, and starts
-// to read and write. The parameter dialed is true if this node opened conn. The caller holds p.mu.
+// to read and write. The argument processID is the random number that identifies the peer's
+// process. The last argument is true if this node opened the connection. The caller holds p.mu.
 func (p *peer) startStream(conn net.Conn, processID uint64, dialed bool) {
 	p.state = stateConnected
 	p.stats.Connects++

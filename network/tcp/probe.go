@@ -21,18 +21,21 @@ const (
 	// slow link.
 	probeTimeout = 4 * time.Second
 	// minStragglerWait is the least time that a node waits for the remaining peers once the first
-	// has answered its query for duplicate IDs and known nodes. On slow links it waits twice as
-	// long as that answer took.
+	// has answered a probe. A probe is a one-off query for the nodes that a peer knows and for
+	// another process with the asker's ID. On slow links the node waits twice as long as the first
+	// answer took.
 	minStragglerWait = 500 * time.Millisecond
-	// probeRetryInterval is the pause before a peer that is down is asked again for its known nodes
-	// and for duplicate IDs.
+	// probeRetryInterval is the pause before a node repeats a probe of a peer that is down. A probe
+	// is a one-off query for the nodes that the peer knows and for another process with the asker's
+	// ID.
 	probeRetryInterval = 50 * time.Millisecond
 )
 
-// awaitUniqueID waits until no peer is connected to another process with this node's ID, or until the
-// driver stops. A peer that has no connection to the other process could not tell the two apart: it
-// would count the votes of both, and take the other's disk for an older copy. The node waits rather
-// than fails, because the other process may be its own predecessor on a machine that has just crashed.
+// awaitUniqueID waits until no peer is connected to another process with this node's ID, or until
+// the driver stops. If both processes ran, some peers could not tell them apart: they would count
+// the votes of both, and take one's disk for an older copy of the other's. The node waits rather
+// than fails, because the other process may be its own predecessor on a machine that has just
+// crashed.
 func (d *Driver) awaitUniqueID() {
 	for warned := false; ; warned = true {
 		replies := d.config.probePeers(d.ctx, probeTimeout)
@@ -78,9 +81,10 @@ func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []pr
 	return slices.Compact(nodes)
 }
 
-// FindMissingAddress asks the peers for their configurations, and returns one of the given nodes
-// together with another one whose address it lacks. Such a node would have to stop if all the given
-// nodes became members. Both results are 0 if every node that answers knows all addresses.
+// FindMissingAddress checks that each of the given nodes has the addresses of all the others, by
+// asking the peers for their configurations. A node that lacked one would have to stop if all of
+// them became members. The first result is such a node, and the second is the node whose address it
+// lacks. Both are 0 if every node that answers knows all addresses.
 func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeID) (node, missing protocols.NodeID) {
 	replies := d.config.probePeers(ctx, probeTimeout)
 	for _, id := range nodes {

@@ -9,12 +9,13 @@ import (
 	"quorumlab/protocols"
 )
 
-// Response is the outcome of a request.
+// Response is the outcome of a client's request that the node execute a state machine command.
 type Response struct {
-	// Result is the result of the command, if it was executed.
+	// Result is what the state machine returned for the client's command, if the command was
+	// executed.
 	Result protocols.Result
-	// Refusal is the reason why the node declined to execute the command, such as the lack of a
-	// quorum, or "".
+	// Refusal is the reason why the node declined to execute the client's command, such as the lack
+	// of a quorum. It is "" if the node did not decline.
 	Refusal string
 	// Err is ErrBusy, ErrStopped or ErrUnknown if the node gave no usable reply, and otherwise nil.
 	Err error
@@ -26,9 +27,10 @@ type requestID struct {
 	request uint64
 }
 
-// Request asks the node to execute a client's command, and waits for the reply. If ctx ends first,
-// the response's error is ErrUnknown. The same request may be submitted several times, even
-// concurrently, and each call gets the reply.
+// Request asks the node to execute a client's command, and waits for the reply. The client's ID and
+// the request number together identify the request. It may be submitted several times, even
+// concurrently, and each call gets the reply. If ctx ends first, the response's error is
+// ErrUnknown.
 func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) Response {
 	bytes := 0
 	if sized, ok := command.(protocols.Sized); ok {
@@ -84,14 +86,15 @@ func (d *Driver) reply(e protocols.Reply) {
 	delete(d.waiters, name)
 }
 
-// requestLimiter counts the requests in flight and the bytes of their commands.
+// requestLimiter counts the client requests in flight and their total size in bytes, so that both
+// can be limited.
 type requestLimiter struct {
 	mu              sync.Mutex
 	requests, bytes int
 }
 
-// acquire counts one more request with a command of the given size and reports true, unless that
-// would exceed the limits. A command of any size is admitted if no other bytes are counted.
+// acquire counts one more client request of the given size as in flight and reports true, unless
+// that would exceed the limits. A request of any size is admitted if no other bytes are counted.
 func (b *requestLimiter) acquire(bytes int, limits *Limits) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,7 +105,8 @@ func (b *requestLimiter) acquire(bytes int, limits *Limits) bool {
 	return true
 }
 
-// release stops counting the given numbers of requests and bytes.
+// release subtracts the given numbers of client requests and bytes from those that count as in
+// flight.
 func (b *requestLimiter) release(requests, bytes int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

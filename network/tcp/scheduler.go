@@ -14,7 +14,8 @@ import (
 // can starve another.
 
 const (
-	// timeSlice is how long the loop works on one kind of input before it turns to the others.
+	// timeSlice is how long the event loop works on one kind of input, such as peers' messages or
+	// clients' requests, before it turns to the others.
 	timeSlice = 2 * time.Millisecond
 	// maxMessagesPerTurn is how many cheap messages of one client are handled before the next
 	// client's turn.
@@ -34,7 +35,8 @@ type scheduler struct {
 
 	// Only the loop uses the remaining fields.
 
-	// spare is an unused slice whose memory becomes the next value of the field woken.
+	// spare is an empty slice that is kept to avoid allocations. It takes the place of the list of
+	// clients with new work (woken) when the event loop fetches that list.
 	spare []*Link
 	// queues holds the client connections that wait to be served, by the priority of their next
 	// message.
@@ -46,7 +48,7 @@ type scheduler struct {
 
 // linkQueue is a first-in, first-out queue of client connections.
 type linkQueue struct {
-	// links[head:] are the links in the queue.
+	// links holds the queued client connections, from the index head onward.
 	links []*Link
 	head  int
 }
@@ -120,8 +122,8 @@ func (s *scheduler) collect(node protocols.Node) {
 	s.spare = woken
 }
 
-// prioritize sets l.priority to that of the link's next message or of its pending disconnection. It
-// reports false if the link has neither.
+// prioritize sets l.priority to the priority of the client's next message, or of its pending
+// disconnection. It reports false if the client has neither.
 func (l *Link) prioritize(node protocols.Node) bool {
 	if l.next == len(l.messages) {
 		l.priority = Normal
@@ -132,7 +134,7 @@ func (l *Link) prioritize(node protocols.Node) bool {
 }
 
 // serveClients passes clients' messages to the node. Each priority gets one time slice, from the
-// highest down to the one given as lowest. It reports whether any client was served.
+// highest priority down to the given one. It reports whether any client was served.
 func (d *Driver) serveClients(lowest Priority) (served bool) {
 	if d.err != nil {
 		return false

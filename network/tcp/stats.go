@@ -19,7 +19,8 @@ type Stats struct {
 	Mailbox int
 	// Requests is the number of client requests in flight.
 	Requests int
-	// RequestBytes is the size of the commands that count against Limits.MaxRequestBytes.
+	// RequestBytes is the total size of the client commands in flight, as counted against
+	// Limits.MaxRequestBytes.
 	RequestBytes int
 	// Peers holds the counters of each peer, in increasing order of ID.
 	Peers []PeerStats

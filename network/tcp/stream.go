@@ -43,7 +43,8 @@ type stream struct {
 	cancel context.CancelCauseFunc
 }
 
-// newStream returns a stream for an established connection. It does nothing until run is called.
+// newStream wraps an established connection with a peer. The last argument is true if this node
+// opened the connection. Nothing is read or written until the method run is called.
 func newStream(p *peer, conn net.Conn, peerProcessID uint64, dialed bool) *stream {
 	s := &stream{peer: p, conn: conn, peerProcessID: peerProcessID, startTime: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
@@ -108,7 +109,8 @@ func (s *stream) writeLoop() error {
 	}
 }
 
-// takeFrames recycles the frames that have been written, and returns those that are queued now.
+// takeFrames returns the frames that are queued for the peer. The argument holds the frames from
+// the previous call, which have been written and whose memory is reused.
 func (s *stream) takeFrames(used [][]byte) [][]byte {
 	s.peer.mu.Lock()
 	defer s.peer.mu.Unlock()
@@ -150,8 +152,8 @@ func (s *stream) readLoop() error {
 	}
 }
 
-// decodeFrame appends the messages in a frame's payload to messages. It skips messages whose type
-// only a newer version knows.
+// decodeFrame decodes the messages in a frame's payload and appends them to the given slice. It
+// skips messages whose type only a newer version knows.
 func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]protocols.Message, error) {
 	for len(frame) > 0 {
 		if len(frame) < lengthBytes {

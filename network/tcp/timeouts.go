@@ -7,9 +7,10 @@ import (
 )
 
 // WithTimeouts returns limits under which the transport never gives up on a peer before the
-// protocol does. The parameter failure is how long the protocol waits for a silent peer, and the
-// parameter connect is how long it lets a peer take to join. Shorter timeouts leave the defaults in
-// place: a protocol that gives up early can use the same connection again.
+// consensus protocol does. The first argument is how long the protocol waits for a silent peer. The
+// second is how long it lets a peer take to join. Timeouts that are shorter than the transport's
+// defaults change nothing, because a protocol that gives up early can use the same connection
+// again.
 func (l Limits) WithTimeouts(failure, connect time.Duration) Limits {
 	l = l.withDefaults()
 	// An idle peer may have been quiet for two keep-alive intervals before it was paused.
@@ -68,8 +69,8 @@ func (c progressConn) Read(b []byte) (int, error) {
 	return c.conn.Read(b)
 }
 
-// maxWriteBytes is how many bytes progressConn writes under one deadline. It covers an ordinary
-// full frame.
+// maxWriteBytes is how many bytes are written to a peer's socket before the write deadline is
+// renewed. It covers an ordinary full frame.
 const maxWriteBytes = 2 * fullFrameBytes
 
 // Write implements io.Writer.

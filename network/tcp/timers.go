@@ -61,7 +61,8 @@ func (t *timerSet) earliest() (at int, when time.Duration) {
 	return at, when
 }
 
-// popDue removes and returns the earliest timer if it is due at now, and otherwise reports false.
+// popDue removes and returns the earliest timer if it is due at the given time. Otherwise it
+// reports false.
 func (t *timerSet) popDue(now time.Duration) (protocols.Timer, bool) {
 	at, when := t.earliest()
 	if at < 0 || when > now {

@@ -19,12 +19,10 @@ import (
 )
 
 // TLSIdentity holds the certificate and key with which a node proves its ID to its peers, and the
-// certificate authority against which it checks theirs. A node's certificate must contain its
-// PeerName.
-//
-// The files are read again for every handshake, so a certificate is renewed by replacing them, and
-// existing connections continue. If the new files are unusable, that is logged and the previous
-// content stays in use.
+// certificate authority against which it checks theirs. A node's certificate must contain the DNS
+// name that the function PeerName returns for it. The files are read again for every handshake, so
+// a certificate is renewed by replacing them, and existing connections continue. If the new files
+// are unusable, that is logged and the previous content stays in use.
 type TLSIdentity struct {
 	certificateFile, keyFile, authorityFile string
 	log                                     *slog.Logger
@@ -41,7 +39,8 @@ func NewTLSIdentity(certificateFile, keyFile, authorityFile string, log *slog.Lo
 	return i, i.load()
 }
 
-// load reads the three files. If any of them is unusable, it returns an error and changes nothing.
+// load reads the files of the certificate, its key and the certificate authority. If any of them is
+// unusable, it returns an error and changes nothing.
 func (i *TLSIdentity) load() error {
 	public, noPublic := ReadConfigFile(i.certificateFile)
 	private, noPrivate := ReadConfigFile(i.keyFile)
@@ -61,8 +60,8 @@ func (i *TLSIdentity) load() error {
 	return nil
 }
 
-// reload reads the files again, and returns the certificate and authority from their last usable
-// content.
+// reload reads the certificate files again, and returns the node's certificate and the certificate
+// authority. If the files are unusable, it returns their last usable content.
 func (i *TLSIdentity) reload() (*tls.Certificate, *x509.CertPool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -96,8 +95,8 @@ func (i *TLSIdentity) ServerConfig() *tls.Config {
 }
 
 // Authority is a private certificate authority for the nodes of one cluster. It is a convenience
-// for clusters that a single operator sets up: certificates from any other source work too, if they
-// contain the PeerName of their node.
+// for clusters that a single operator sets up. Certificates from any other source work too, if they
+// contain the DNS name that the function PeerName returns for their node.
 type Authority struct {
 	cluster     string
 	certificate *x509.Certificate

@@ -11,18 +11,20 @@ import (
 // them.
 const FormatVersion = 6
 
-// frameKind says what the payload of a frame is. The values are part of the format on disk.
+// frameKind says what the payload of a frame is. A frame is one checksummed entry in a file of the
+// write-ahead log. The values are part of the format on disk.
 type frameKind byte
 
 const (
-	// kindSegmentStart is the first frame of a segment file, and holds the format version and the
-	// name of the cluster and node that own the log. The current metadata and snapshot pointer
-	// follow it, so older segments are needed only for their records.
+	// kindSegmentStart marks the first frame of a segment, one file of the write-ahead log. It
+	// holds the format version and names the cluster and node that own the log. The next frames
+	// repeat the node's metadata (such as its term and vote) and the reference to its snapshot, so
+	// older segments are needed only for their log records.
 	kindSegmentStart frameKind = 1
 	// kindTruncate marks a frame that removes records from the end of the log. It has no payload,
 	// because its header holds the log's new range of indices.
 	kindTruncate frameKind = 2
-	// kindRecord holds one log record.
+	// kindRecord marks a frame that holds one record of the consensus log.
 	kindRecord frameKind = 3
 	// kindMeta marks a frame that holds the node's metadata, such as its term and vote.
 	kindMeta frameKind = 4
@@ -33,7 +35,8 @@ const (
 	kindMetaDamaged frameKind = 6
 	// kindSnapshotDamaged records that the snapshot was found damaged and has not been replaced.
 	kindSnapshotDamaged frameKind = 7
-	// kindRecordsDamaged holds the indices, of 8 bytes each, of log records that were found damaged.
+	// kindRecordsDamaged marks a frame that lists the indices, of 8 bytes each, of log records that
+	// were found damaged.
 	kindRecordsDamaged frameKind = 8
 	// kindMetaCopy marks a second copy of the node's metadata, such as its term and vote. No peer
 	// can restore those promises, so one damaged frame must not lose them (Alagappan et al.,
@@ -41,8 +44,9 @@ const (
 	kindMetaCopy frameKind = 9
 )
 
-// frame is one write in a segment. Its header has its own checksum, so that a damaged
-// payload can still be identified.
+// frame is one checksummed entry in a file of the write-ahead log, such as a log record or the
+// node's term and vote. Its header has its own checksum, so that a frame with a damaged payload can
+// still be identified.
 type frame struct {
 	kind frameKind
 	// sequence is the frame's position among all frames ever written to the store, starting at 1.
@@ -70,8 +74,9 @@ const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// append appends the frame's bytes to dst. The header's checksum also covers its segment's
-// number, so leftovers of another file are not taken for frames of this one.
+// append appends the encoded frame to dst. The last argument is the number of the segment file that
+// will hold the frame. The header's checksum covers that number, so leftovers of another file are
+// not taken for frames of this one.
 func (f *frame) append(dst []byte, segment uint64) []byte {
 	at := len(dst)
 	dst = append(dst, 0, 0, 0, 0, byte(f.kind))
@@ -115,8 +120,8 @@ func parseFrame(b []byte, segment uint64) (f frame, size int) {
 
 // snapshotPointer identifies a snapshot file and lets recovery verify its content.
 type snapshotPointer struct {
-	// file is the number in the file's name: the next frame sequence number when the snapshot was
-	// requested.
+	// file is the number in the name of the snapshot file. It is the sequence number that the next
+	// frame of the write-ahead log was to get when the snapshot was requested.
 	file uint64
 	// bytes is the size of the file.
 	bytes uint64
@@ -146,12 +151,13 @@ func encodeUint64s(all ...uint64) (b []byte) {
 	return b
 }
 
-// encodeIdentity returns the payload of the first frame of a segment: the format version, followed
-// by identity, the text that names the cluster and node that own the log.
+// encodeIdentity returns the payload of the first frame of a segment file: the format version,
+// followed by the given text, which names the cluster and node that own the log.
 func encodeIdentity(identity string) []byte { return append(encodeUint64s(FormatVersion), identity...) }
 
-// checkIdentity returns an error unless payload holds this program's format version, followed by
-// want, the text that names the cluster and node that should own the log.
+// checkIdentity checks the payload of the first frame of a segment file. It returns an error unless
+// the payload holds this program's format version and the expected text that names the log's
+// cluster and node.
 func checkIdentity(payload []byte, want string) error {
 	if len(payload) < 8 {
 		return errors.New("the folder was written by another program")
@@ -176,7 +182,8 @@ type syncMarker struct {
 	bounds
 }
 
-// syncMarkerBytes is the size of an encoded syncMarker: four numbers and their checksum.
+// syncMarkerBytes is the size of the file that records how far the log was synced. It holds four
+// numbers and their checksum.
 const syncMarkerBytes = 4*8 + 4
 
 // encode returns the content of the file that records how far the log was synced.

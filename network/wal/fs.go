@@ -17,7 +17,7 @@ type FS interface {
 	Create(name string) (File, error)
 	// Open opens an existing file for reading and writing.
 	Open(name string) (File, error)
-	// Rename gives the file old the new name, atomically replacing any file of that name.
+	// Rename moves a file from the first path to the second, atomically replacing any file there.
 	Rename(old, name string) error
 	// Remove deletes a file.
 	Remove(name string) error
@@ -68,7 +68,7 @@ func openOSFile(name string, flags int) (File, error) {
 	return osFile{f}, nil
 }
 
-// Rename gives the file old the new name, atomically replacing any file of that name.
+// Rename moves a file from the first path to the second, atomically replacing any file there.
 func (OS) Rename(old, name string) error { return os.Rename(old, name) }
 
 // Remove deletes a file.

@@ -38,8 +38,8 @@ func (s *Store) loadLabel() (protocols.Record, error) {
 }
 
 // findLabel returns the encoded label, the record that identifies this disk and its cluster. It
-// reads the label's file or, if that is unusable, its copy. exists is false if the store is new. A
-// log without a label file is an error.
+// reads the label's file or, if that is unusable, its copy. The second result is false if the store
+// is new. A log without a label file is an error.
 func (s *Store) findLabel() (payload []byte, exists bool, err error) {
 	payload, err = s.readLabelFile(labelName)
 	if err == nil {
@@ -86,13 +86,14 @@ func (s *Store) readLabelFile(name string) ([]byte, error) {
 }
 
 // labelTrailer returns the last line of the file that identifies the disk and its cluster. The line
-// holds the checksum of payload, the record in that file.
+// holds the checksum of the given payload, which is the encoded record in that file.
 func labelTrailer(payload []byte) string {
 	return fmt.Sprintf("\n%08x\n", crc32.Checksum(payload, castagnoli))
 }
 
 // setLabel durably replaces the label, the record that identifies this disk and its cluster. It
-// first syncs the earlier frames, so that a crash keeps a prefix of the writes.
+// first syncs the write-ahead log, so that a crash cannot keep the new label but lose an earlier
+// write.
 func (s *Store) setLabel(label protocols.Record) error {
 	payload, err := s.options.Codec.AppendCanonical(nil, label)
 	if err != nil {

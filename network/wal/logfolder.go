@@ -16,7 +16,8 @@ import (
 // in the store's folder also names the folder of the log. A store therefore never mistakes a
 // changed setting or an unmounted disk for an empty log.
 
-// logLocationName is the file that names the folder of the log.
+// logLocationName is the name of a file in the data folder. That file records in which folder the
+// write-ahead log is kept.
 const logLocationName = "location-of-log"
 
 // ErrLogMisplaced means that the log is not in the folder that the options name. Nothing was changed.
@@ -25,8 +26,8 @@ var ErrLogMisplaced = errors.New("the log is not where the configuration says")
 // logDir returns the folder that holds the log's segment files.
 func (s *Store) logDir() string { return cmp.Or(s.options.LogDir, s.dir) }
 
-// isSegmentName reports whether name is that of a segment, including one that was renamed to
-// *.damaged.
+// isSegmentName reports whether a file name is that of a segment of the write-ahead log, including
+// one that was renamed to *.damaged.
 func isSegmentName(name string) bool { return strings.HasPrefix(name, "log-") }
 
 // hasSegments reports whether a folder, which need not exist, holds a part of a log.
@@ -56,8 +57,9 @@ func (s *Store) readLogLocation() (folder string, separate bool, err error) {
 	return strings.TrimSpace(string(text)), true, errors.Join(err, file.Close())
 }
 
-// checkLogLocation returns an error that wraps ErrLogMisplaced if a log exists, or has existed, in
-// another folder than logDir, or has vanished from logDir.
+// checkLogLocation returns an error that wraps ErrLogMisplaced if the write-ahead log is not in the
+// configured folder. That is so if a log exists or has existed in another folder, or has vanished
+// from the configured one.
 func (s *Store) checkLogLocation() error {
 	last, separate, err := s.readLogLocation()
 	if err != nil || !separate && s.options.LogDir == "" {
@@ -92,8 +94,9 @@ func absolutePath(folder string) string {
 	return folder
 }
 
-// recordLogLocation updates the file that names the folder of the log. The caller must have synced a
-// segment there, or else a crash would leave a store that refuses to start.
+// recordLogLocation updates the file that records in which folder the write-ahead log is kept. The
+// caller must already have synced a log file in that folder, or else a crash would leave a store
+// that refuses to start.
 func (s *Store) recordLogLocation() error {
 	last, separate, err := s.readLogLocation()
 	switch {

@@ -49,7 +49,8 @@ type DiskStats struct {
 	Outstanding time.Duration
 	// File is the path of the file or folder that the oldest outstanding call concerns.
 	File string
-	// Stalled is true if Outstanding has reached the warning threshold.
+	// Stalled is true if a file system call has been in progress for long enough to deserve a
+	// warning.
 	Stalled bool
 	// SlowCalls counts the file system calls that have reached the warning threshold so far.
 	SlowCalls uint64
@@ -60,8 +61,8 @@ func (s DiskStats) Describe() string {
 	return fmt.Sprintf("the disk is stalled: an fsync of %s has been outstanding for %v", s.File, s.Outstanding.Round(100*time.Millisecond))
 }
 
-// NewMonitor returns a Monitor that warns about calls that take as long as the threshold.
-// A threshold of 0 stands for DefaultFsyncWarning.
+// NewMonitor returns a Monitor that warns about file system calls that take at least the given
+// time. A threshold of 0 stands for DefaultFsyncWarning.
 func NewMonitor(threshold time.Duration, log *slog.Logger) *Monitor {
 	return &Monitor{threshold: cmp.Or(threshold, DefaultFsyncWarning), log: log, inFlight: map[*fileCall]struct{}{}}
 }
@@ -91,7 +92,8 @@ func (m *Monitor) Stats() DiskStats {
 	return stats
 }
 
-// oldestCall returns the call that has been in flight longest, or nil. The caller holds the lock.
+// oldestCall returns the file system call that has been in progress longest, or nil, together with
+// the current statistics of the disk. The caller holds the monitor's mutex.
 func (m *Monitor) oldestCall() (oldest *fileCall, stats DiskStats) {
 	for call := range m.inFlight {
 		age := time.Since(call.start)
@@ -124,8 +126,8 @@ func (m *Monitor) takeWarning() bool {
 	return true
 }
 
-// warnIfStalled logs a warning if the oldest outstanding call has reached the threshold, at most
-// once in warningInterval.
+// warnIfStalled logs a warning if a file system call has been in progress for too long. It logs at
+// most once per warningInterval.
 func (m *Monitor) warnIfStalled() {
 	m.mu.Lock()
 	call, stats := m.oldestCall()
@@ -141,8 +143,8 @@ func (m *Monitor) warnIfStalled() {
 	}
 }
 
-// measure runs do, a file system call that concerns the given file, and tracks how long it takes. A
-// nil Monitor only runs do.
+// measure runs the given function, a file system call on the named file, and tracks how long it
+// takes. A nil Monitor only runs the function.
 func (m *Monitor) measure(file string, do func() error) error {
 	if m == nil {
 		return do()

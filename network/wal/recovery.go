@@ -20,7 +20,8 @@ import (
 // damage, because another version of the program may have written them: unknown fields are ignored,
 // and anything else that this version does not understand makes Recover fail.
 
-// replayState is the content of a store after some of its frames have been replayed.
+// replayState is the node's stored data as recovery has rebuilt it so far, by replaying the entries
+// (frames) of the write-ahead log.
 type replayState struct {
 	// sequence is the number of the last replayed frame, and writes is the node's count of writes
 	// at that frame.
@@ -43,7 +44,8 @@ type replayState struct {
 	// hasNewDamage is true if recovery has found unreadable data that the log does not yet record
 	// as damaged. The store then continues in a new segment, as it does after a torn write.
 	hasNewDamage bool
-	// damagedSegments holds the numbers of the segments that lack synced frames.
+	// damagedSegments holds the numbers of the log's segment files from which frames are missing
+	// although they had been synced.
 	damagedSegments []uint64
 }
 
@@ -101,7 +103,8 @@ func (s *Store) load() (protocols.Disk, error) {
 	return disk, errors.Join(err, s.currentFailure())
 }
 
-// listFiles fills s.segments and s.snapshots with the files that are in the folders.
+// listFiles scans the store's folders, and records the segment files of the log and the snapshot
+// files that it finds.
 func (s *Store) listFiles() error {
 	names, err := s.fs.List(s.dir)
 	if err == nil && s.options.LogDir != "" {
@@ -160,8 +163,9 @@ func (s *Store) reportDamage(name, problem string) {
 	}
 }
 
-// readFrames returns all frames of a segment, skipping any other bytes between them. torn is true
-// if there are such bytes before the final zeros, or if there is no frame.
+// readFrames returns all frames of the segment file with the given number, skipping any other bytes
+// between them. It reports the file as torn if it has no frame, or has such bytes anywhere except
+// in the zero padding at its end.
 func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 	file, err := s.fs.Open(s.path(fmt.Sprintf(segmentName, segment)))
 	if err != nil {
@@ -187,10 +191,11 @@ func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 	return all, torn || len(all) == 0, nil
 }
 
-// replaySegments replays all segment files and returns the resulting state. A synced frame that is
-// missing counts as damage. Of the unsynced frames, those before the first torn one are kept.
-// marker says how far the log was synced. If it is not valid, a torn end cannot be told from
-// damage, so the whole disk then counts as damaged.
+// replaySegments replays all files of the write-ahead log and returns the resulting state. The
+// first argument says how far the log was synced. A frame that is missing up to that point counts
+// as damage. Of the later frames, those before the first torn one are kept. If the second argument
+// is false, that point is unknown. A torn end then cannot be told from damage, so the whole disk
+// counts as damaged.
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
 	state, syncedSequence, last := &replayState{}, marker.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))
@@ -230,8 +235,8 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 	return state, s.removeEmptySegments(state.sequence)
 }
 
-// removeEmptySegments removes the segments whose first sequence number is greater than the
-// parameter after. A crash leaves such a segment if it happens right after the segment was created.
+// removeEmptySegments removes the log's segment files whose first sequence number is greater than
+// the given one. A crash leaves such an empty file if it happens right after the file was created.
 func (s *Store) removeEmptySegments(after uint64) error {
 	for len(s.segments) > 0 && s.segments[len(s.segments)-1].first > after {
 		last := s.segments[len(s.segments)-1].first
@@ -243,8 +248,9 @@ func (s *Store) removeEmptySegments(after uint64) error {
 	return nil
 }
 
-// replaySegment applies the frames of the segment s.segments[index] to state. syncedSequence is the
-// number of the last frame that is known to have been durable.
+// replaySegment applies the frames of one segment file to the state that recovery is rebuilding.
+// The argument index is the file's position in s.segments. The last argument is the sequence number
+// of the last frame that is known to have been durable.
 func (s *Store) replaySegment(state *replayState, index int, frames []frame, syncedSequence uint64) error {
 	current, end, intact := &s.segments[index], uint64(math.MaxUint64), true
 	defer func() {
@@ -294,7 +300,7 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 	return nil
 }
 
-// applyFrame replays one frame.
+// applyFrame applies one entry of the write-ahead log to the state that recovery is rebuilding.
 func (r *replayState) applyFrame(f *frame) {
 	r.sequence, r.writes, r.hasNewDamage, r.lastKind = f.sequence, f.writes, r.hasNewDamage || f.damaged, f.kind
 	r.resizeLog(f.bounds)
@@ -332,10 +338,10 @@ func (r *replayState) resizeLog(b bounds) {
 	r.bounds = b
 }
 
-// skipMissingFrames accounts for the frames that are missing before f. If the log has grown by one
-// record for each of them, they were just those records. Otherwise they may have changed the
-// metadata and the snapshot, or truncated and rewritten the end of the log, so all of these count
-// as damaged.
+// skipMissingFrames works out what was lost with the frames that are missing before f in the
+// write-ahead log. If the log has grown by one record for each missing frame, only those records
+// are lost. Otherwise the frames may have changed the node's metadata (such as its term and vote)
+// and its snapshot, or rewritten the end of the log, so all of these count as damaged.
 func (r *replayState) skipMissingFrames(f *frame) {
 	r.hasNewDamage = true
 	missing, next := f.sequence-r.sequence-1, f.next
@@ -378,13 +384,14 @@ func (s *Store) markFileDamaged(name string) error {
 	return s.fs.Rename(s.path(name), s.path(name+".damaged"))
 }
 
-// newDecodeError returns the error for data that has a valid checksum but cannot be decoded. part
-// names the data, such as "the metadata".
+// newDecodeError returns the error for data that has a valid checksum but cannot be decoded. The
+// first argument names the data, such as "the metadata".
 func newDecodeError(part string, err error) error {
 	return fmt.Errorf("%s cannot be decoded: %w\n  hint: another version of quorumlab wrote it; run that version or a newer one", part, err)
 }
 
-// decodeDisk decodes the replayed records, and reads the snapshot that state points to.
+// decodeDisk turns the result of replaying the write-ahead log into the disk content that the node
+// starts with. It decodes the records and reads the current snapshot file.
 func (s *Store) decodeDisk(state *replayState) (disk protocols.Disk, err error) {
 	disk = protocols.Disk{First: state.first, MetaDamaged: state.metaDamaged, SnapshotDamaged: state.snapshotDamaged}
 	if state.meta != nil {

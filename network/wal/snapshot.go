@@ -28,7 +28,8 @@ type snapshotJob struct {
 	// pointer holds the number of the snapshot's file, and the size and checksum of what has been
 	// written so far.
 	pointer snapshotPointer
-	// logIsWaiting is closed when the writer goroutine waits for this snapshot.
+	// logIsWaiting is closed when the goroutine that writes the log begins to wait for this
+	// snapshot. The snapshot is then written without pauses.
 	logIsWaiting chan struct{}
 	err          error
 }
@@ -36,9 +37,9 @@ type snapshotJob struct {
 // errStopping aborts a snapshot because the store was closed or has failed.
 var errStopping = errors.New("the store is closed")
 
-// saveSnapshot starts to write a snapshot in the background. A redundant snapshot, which only
-// compacts the log, is left to finish there. For any other, saveSnapshot waits for the file and
-// makes it the current snapshot.
+// saveSnapshot starts to write a snapshot in the background. If the snapshot only serves to compact
+// the log, saveSnapshot returns at once. Otherwise it waits for the file and makes it the current
+// snapshot.
 func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
 	if err := s.installSnapshot(); err != nil {
 		return err

@@ -28,18 +28,18 @@ type Options struct {
 	LogDir string
 	// FS is the file system. If it is nil, the store uses OS.
 	FS FS
-	// BeforeSync, if not nil, is called before each batch is handed to the file system. It lets
-	// tests inject faults: it may block like a slow disk, or return an error. A process that is
-	// killed meanwhile loses the batch, which it would not once the kernel had the data.
+	// BeforeSync, if not nil, is called before each batch of writes is handed to the file system.
+	// It lets tests inject faults: it may block like a slow disk, or return an error. A process
+	// that is killed meanwhile loses the batch, which it would not once the kernel had the data.
 	BeforeSync func() error
 	// SegmentBytes is the size at which the log continues in a new segment. The default is 4 MiB.
 	SegmentBytes int
-	// OnSync, if not nil, is called with the time that each batch took from its first byte to the
-	// end of its fsync. It must not block.
+	// OnSync, if not nil, is called with the time that each batch of writes took from its first
+	// byte to the end of its fsync. It must not block.
 	OnSync func(took time.Duration)
-	// OnDamage, if not nil, is called by Recover for each file that differs from what was written.
-	// problem completes a sentence about the file, such as "is damaged". The recovered
-	// protocols.Disk shows which data is affected.
+	// OnDamage, if not nil, is called during recovery for each file that differs from what was
+	// written. The second argument completes a sentence about the file, such as "is damaged". The
+	// recovered protocols.Disk shows which data is affected.
 	OnDamage func(file, problem string)
 	// Monitor, if not nil, measures how long the store waits for the file system.
 	Monitor *Monitor
@@ -66,7 +66,8 @@ type Store struct {
 	snapshots   []uint64
 	segmentFile File
 	markerFile  File
-	// frameBytes is the number of bytes of segmentFile that hold frames.
+	// frameBytes is how many bytes of the open segment file hold data (frames) rather than
+	// preallocated zeros.
 	frameBytes int
 	// fileBytes is the size of segmentFile, including the zeros after the frames.
 	fileBytes int
@@ -108,7 +109,8 @@ type Store struct {
 	// queuedBounds is the range of record indices that the log will have when all queued writes are
 	// done.
 	queuedBounds bounds
-	// snapshotDone is true when snapshotJob has ended, with or without an error.
+	// snapshotDone is true when the background writing of a snapshot has ended, with or without an
+	// error.
 	snapshotDone bool
 	// failure is the error after which nothing is written or reported.
 	failure   error
@@ -135,11 +137,10 @@ func New(dir string, options Options) *Store {
 	return s
 }
 
-// Recover opens the folder and returns its content. Damaged data is reported in the returned Disk;
-// an error means that the folder cannot be used at all.
-//
-// From then on the store calls report, from any goroutine. It passes as mark the sequence number of
-// the latest durable Persist request, or passes once the error that ends all writing.
+// Recover opens the store's folder and returns the node's data. Damaged data is reported in the
+// returned Disk; an error means that the folder cannot be used at all. From then on the store calls
+// the given callback, from any goroutine. Each call passes the sequence number of the latest
+// Persist request that is durable. If the disk fails, one last call passes the error.
 func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, error) {
 	if s.recovered || s.closing {
 		return protocols.Disk{}, errors.New("wal: Recover was called twice, or after Close")
@@ -206,7 +207,8 @@ func (s *Store) lockFolder(folder string) (io.Closer, error) {
 	return lock, err
 }
 
-// describeFolderError replaces err by a clearer error if the cause is that folder names a file.
+// describeFolderError replaces err by a clearer error if its cause is that the given path is a file
+// rather than a folder.
 func describeFolderError(folder string, err error) error {
 	if errors.Is(err, fs.ErrExist) || errors.Is(err, syscall.ENOTDIR) {
 		return fmt.Errorf("%s is not a folder, so it cannot hold a node's data\n  hint: name a folder, which need not exist", folder)
@@ -296,7 +298,8 @@ func (s *Store) fail(err error) {
 	s.failLocked(err)
 }
 
-// failLocked is like fail, for a caller that holds s.mu.
+// failLocked ends all writing because of err, and reports the error to the node if it is the first.
+// The caller holds s.mu.
 func (s *Store) failLocked(err error) {
 	if s.failure != nil {
 		return

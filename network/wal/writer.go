@@ -20,9 +20,10 @@ const (
 	defaultSegmentBytes = 4 << 20
 	// maxBufferBytes is how many bytes of frames are collected before they are written to the file.
 	maxBufferBytes = 512 << 10
-	// maxPreallocateBytes is the most zeros that are written ahead of the frames. An fsync after a
-	// write that extends the file must also sync the file system's own metadata, which takes about
-	// 50% longer and waits for other writers, such as a snapshot.
+	// maxPreallocateBytes limits how many zero bytes are written past the end of the log's data, so
+	// that most appends do not extend the file. An fsync after a write that extends the file must
+	// also sync the file system's own metadata, which takes about 50% longer and waits for other
+	// writers, such as a snapshot.
 	maxPreallocateBytes = 256 << 10
 )
 
@@ -72,7 +73,7 @@ func (s *Store) nextBatch() (batch []protocols.Persist, saved bool) {
 // isStopping reports whether the store is closed or has failed. The caller holds s.mu.
 func (s *Store) isStopping() bool { return s.closing || s.failure != nil }
 
-// reportDurable tells the node that all its write requests up to the sequence number mark are
+// reportDurable tells the node that all its write requests up to the given sequence number are
 // durable, unless the store has been closed or has failed meanwhile.
 func (s *Store) reportDurable(mark uint64) {
 	s.mu.Lock()
@@ -82,8 +83,9 @@ func (s *Store) reportDurable(mark uint64) {
 	}
 }
 
-// writeBatch writes a batch of requests and waits until it is durable. The parameter saved is true
-// if a background snapshot has just been completed, which is then first made the current snapshot.
+// writeBatch writes a batch of requests and waits until it is durable. The last argument is true if
+// a snapshot has just been completed in the background. That snapshot is then made the current one
+// before the batch is written.
 func (s *Store) writeBatch(batch []protocols.Persist, saved bool) error {
 	if s.options.BeforeSync != nil {
 		if err := s.options.Monitor.measure(s.dir, s.options.BeforeSync); err != nil {
@@ -117,7 +119,8 @@ func (s *Store) writeBatch(batch []protocols.Persist, saved bool) error {
 	return nil
 }
 
-// applyWrite carries out one write of the node. Its frames become durable with the next sync.
+// applyWrite adds one write of the node, such as appended log records or a new term and vote, to
+// the store. The write becomes durable with the next fsync.
 func (s *Store) applyWrite(write protocols.Write) (err error) {
 	switch w := write.(type) {
 	case protocols.SaveSnapshot:
@@ -146,15 +149,16 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 	return s.appendFrame(kindTruncate, nil)
 }
 
-// truncateSegments records in memory that the log was truncated: the records whose index is at
-// least the parameter from no longer keep their segment files from being removed.
+// truncateSegments records in memory that the log was truncated at the given index. The records at
+// that index and above no longer keep their segment files from being removed.
 func (s *Store) truncateSegments(from uint64) {
 	for i := range s.segments {
 		s.segments[i].end = min(s.segments[i].end, from)
 	}
 }
 
-// appendMetaFrames appends the current metadata twice, so that one damaged frame cannot lose it.
+// appendMetaFrames appends two copies of the node's metadata, such as its term and vote, to the
+// write-ahead log, so that damage to one cannot lose it.
 func (s *Store) appendMetaFrames() error {
 	return errors.Join(s.appendFrame(kindMeta, s.meta), s.appendFrame(kindMetaCopy, s.meta))
 }
@@ -182,9 +186,10 @@ func (s *Store) flush() error {
 	return err
 }
 
-// startSegment closes the open segment file and starts a new one. The new segment repeats the name
-// of the log's owner, the metadata and the snapshot pointer, and lists the indices of the damaged
-// records.
+// startSegment closes the open file of the write-ahead log and starts a new one. The new file
+// repeats which cluster and node own the log, the node's metadata (such as its term and vote), and
+// the reference to its snapshot. The arguments are the indices of damaged log records, which the
+// file lists too.
 func (s *Store) startSegment(damaged ...uint64) error {
 	if s.segmentFile != nil {
 		if err := s.segmentFile.Close(); err != nil {

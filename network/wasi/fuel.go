@@ -18,11 +18,13 @@ import (
 // The format is that of the WebAssembly Core Specification 2.0, chapter 5.
 
 const (
-	// fuelName is the export name of the WebAssembly global that holds the remaining fuel, the
-	// budget of calls and loop iterations that a program may use before it waits.
+	// fuelName is the export name of the WebAssembly global that holds a program's remaining fuel.
+	// Fuel is the budget of calls and loop iterations that the program may use before it must wait
+	// for input or a timer.
 	fuelName = "quorumlab.fuel"
 	// fuelAtStart is the budget of calls and loop iterations that a program may use before it first
-	// waits. It is larger than later budgets, because the program may have to load an interpreter.
+	// waits for input or a timer. It is larger than later budgets, because the program may have to
+	// load an interpreter.
 	fuelAtStart = 4 * external.MaxWork
 )
 
@@ -35,8 +37,8 @@ const (
 	codeSection   = 10
 )
 
-// cursor reads the binary encoding of a module. After the first error, which it keeps in err, it
-// has no input left.
+// cursor reads the binary encoding of a WebAssembly module. It keeps the first error that occurs,
+// and has no input left after that.
 type cursor struct {
 	rest []byte
 	err  error
@@ -71,20 +73,21 @@ func (c *cursor) number() (n uint64) {
 	}
 }
 
-// skipNumbers skips count LEB128 numbers.
+// skipNumbers skips the given number of LEB128-encoded integers.
 func (c *cursor) skipNumbers(count uint64) {
 	for ; count > 0 && c.err == nil; count-- {
 		c.number()
 	}
 }
 
-// appendSized appends the length of content as LEB128, followed by content.
+// appendSized appends the second slice to the first, preceded by its length in LEB128 encoding.
 func appendSized(to, content []byte) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(content))), content...)
 }
 
-// extendVector appends count encoded entries to a WebAssembly vector. It returns the new vector and
-// the previous number of entries.
+// extendVector appends entries, which are already encoded, to an encoded WebAssembly vector. The
+// argument count says how many there are. It returns the new vector and the previous number of
+// entries.
 func extendVector(vector []byte, count uint64, entries []byte) (longer []byte, had uint64) {
 	c := cursor{rest: vector}
 	had = c.number()
@@ -132,8 +135,8 @@ func addFuelMetering(module []byte) ([]byte, error) {
 }
 
 // meterFunctions returns a module's code section with instructions added at every function entry
-// and loop header. They decrement the program's budget of work, and trap when it runs out. fuel is
-// the index of the global that holds the budget.
+// and loop header. They decrement the program's budget of work, and trap when it runs out. The last
+// argument is the index of the WebAssembly global that holds the budget.
 func meterFunctions(c *cursor, fuel uint64) []byte {
 	get := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x23}, global) }
 	set := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x24}, global) }
@@ -169,9 +172,9 @@ func meterFunctions(c *cursor, fuel uint64) []byte {
 	return out
 }
 
-// instruction reads one WebAssembly instruction with its immediate arguments. It returns the
-// opcode, and as sub the secondary opcode after the prefix 0xfc. The opcode may be 0 for
-// instructions that do not matter for counting a program's work.
+// instruction reads one WebAssembly instruction with its immediate arguments. It returns the opcode
+// and, if that is the prefix 0xfc, the secondary opcode. The opcode may be 0 for instructions that
+// do not matter for counting a program's work.
 func (c *cursor) instruction() (opcode byte, sub uint64) {
 	switch op := c.bytes(1)[0]; {
 	case op <= 0x01, op == 0x05, op == 0x0b, op == 0x0f, op == 0x1a, op == 0x1b, op >= 0x45 && op <= 0xc4, op == 0xd1:
@@ -204,8 +207,8 @@ func (c *cursor) instruction() (opcode byte, sub uint64) {
 	return 0, 0
 }
 
-// skipSIMDArguments skips the immediate arguments of the SIMD instruction with the secondary opcode
-// sub.
+// skipSIMDArguments skips the immediate arguments of the WebAssembly SIMD instruction with the
+// given secondary opcode.
 func (c *cursor) skipSIMDArguments(sub uint64) {
 	lane := sub >= 84 && sub <= 91
 	if sub <= 11 || lane || sub == 92 || sub == 93 { // loads and stores

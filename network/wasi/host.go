@@ -34,8 +34,8 @@ type Host struct {
 	opened map[string]external.Program
 }
 
-// Open returns the program in a file. The file must be a WASI module, or a native executable that
-// was passed to Admit earlier.
+// Open returns the user's node program in the given file. The file must be a WASI module, or a
+// native executable that the user has explicitly allowed by an earlier call of Admit.
 func (h *Host) Open(file string) (external.Program, error) { return h.open(file, false) }
 
 // Admit loads a program that the user named explicitly, and reports whether it is a native
@@ -47,7 +47,8 @@ func (h *Host) Admit(file string) (isNative bool, err error) {
 	return isNative, err
 }
 
-// open returns the program in a file, and loads it on first use. trusted allows native executables.
+// open returns the user's node program in the given file, and loads it on first use. A native
+// executable, which runs outside the sandbox, is loaded only if the last argument is true.
 func (h *Host) open(file string, trusted bool) (p external.Program, err error) {
 	h.lock.Lock()
 	defer h.lock.Unlock()
@@ -70,8 +71,8 @@ func (h *Host) open(file string, trusted bool) (p external.Program, err error) {
 // buildHint is appended to errors about files that are not usable WASI modules.
 const buildHint = "\n  hint: build it with `GOOS=wasip1 GOARCH=wasm go build` or `cargo build --target wasm32-wasip1`"
 
-// load reads a file and compiles it if it is WebAssembly. Any other file is accepted only if it is
-// executable and trusted is true.
+// load reads a user's node program from a file, and compiles it if it is WebAssembly. Any other
+// file must be a native executable, and is accepted only if the last argument is true.
 func (h *Host) load(file string, trusted bool) (external.Program, error) {
 	info, err := os.Stat(file)
 	if errors.Is(err, fs.ErrNotExist) && !trusted && !filepath.IsAbs(file) { // The path probably comes from a trace.
@@ -168,8 +169,8 @@ type outputBuffers struct{ stdout, stderr []byte }
 // error while it handles one event. At least as many are kept from the end.
 const logKeepBytes = 32 << 10
 
-// print appends to standard output. It returns false, and appends nothing, if the total would
-// exceed external.MaxOutput.
+// print adds text to the collected standard output of a program. It returns false, and adds
+// nothing, if the total would exceed external.MaxOutput.
 func (s *outputBuffers) print(text []byte) bool {
 	if len(s.stdout)+len(text) > external.MaxOutput {
 		return false
@@ -178,7 +179,8 @@ func (s *outputBuffers) print(text []byte) bool {
 	return true
 }
 
-// log appends to standard error, and drops the middle when the text grows long.
+// log adds text to the collected standard error of a program, and drops the middle of what is
+// collected when that grows long.
 func (s *outputBuffers) log(text []byte) {
 	if s.stderr = append(s.stderr, text[:min(len(text), logKeepBytes)]...); len(text) > logKeepBytes {
 		s.stderr = append(s.stderr, '\n')
@@ -188,8 +190,9 @@ func (s *outputBuffers) log(text []byte) {
 	}
 }
 
-// takeOutput returns the collected output and empties the buffers. It adds wake, the uptime at
-// which the program must run again, and failure, the reason why the program has ended, if any.
+// takeOutput returns a program's collected output and empties the buffers. Both arguments are
+// copied into the result. The first is the program's uptime at which it must run again. The second
+// is the reason why it has ended, or "".
 func (s *outputBuffers) takeOutput(wake time.Duration, failure string) external.Output {
 	out := external.Output{Stdout: string(s.stdout), Stderr: string(s.stderr), Wake: wake, Failure: failure}
 	s.stdout, s.stderr = s.stdout[:0], s.stderr[:0]

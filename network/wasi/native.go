@@ -37,9 +37,11 @@ const (
 	// reactionTime is how long the simulator waits for a native process's output after writing a
 	// line of input to it.
 	reactionTime = 2 * time.Millisecond
-	// pollInterval is the time between two checks for output when there is no input.
+	// pollInterval is the time between two checks for output of a native process while it gets no
+	// input.
 	pollInterval = 10 * time.Millisecond
-	// stdinTimeout is how long a write to a full input pipe may block.
+	// stdinTimeout is how long a write to the standard input of a native process may block when the
+	// pipe is full.
 	stdinTimeout = 5 * time.Second
 	// maxResidentMemory limits the process's memory in bytes. It allows for a runtime such as the JVM.
 	maxResidentMemory = 4 * external.MaxMemory
@@ -126,7 +128,8 @@ func (p *nativeProcess) Step(in external.Input) external.Output {
 	return p.written.takeOutput(in.Uptime.Truncate(pollInterval)+pollInterval, p.failure)
 }
 
-// writeInput writes a line to standard input and waits up to reactionTime for output.
+// writeInput writes a line to the process's standard input, and waits briefly for the process to
+// write some output.
 func (p *nativeProcess) writeInput(line string) {
 	select {
 	case <-p.wrote:

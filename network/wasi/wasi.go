@@ -48,26 +48,29 @@ type instance struct {
 	// uptime is the simulated time since the program started. skew is the node's wall clock minus
 	// uptime.
 	uptime, skew time.Duration
-	yields       int // calls of sched_yield in the current step
-	failure      string
+	// yields counts the program's calls of sched_yield since the simulator last resumed it.
+	yields  int
+	failure string
 }
 
 const (
-	// epoch is the real-time clock at the start of a run: 2020-01-01, as time since 1970.
+	// epoch is the date that a program's real-time clock shows at the start of a simulation:
+	// 2020-01-01, as time since 1970.
 	epoch = 1_577_836_800 * time.Second
 	// monotonicStart is the monotonic clock at the start of a process. It is not 0, because
 	// programs subtract durations from it.
 	monotonicStart = 24 * time.Hour
 	// clockReadTime is how far each reading advances the clocks. Go's runtime spins until they move.
 	clockReadTime = time.Microsecond
-	// maxTimeout is the uptime beyond which a timeout counts as infinite.
+	// maxTimeout is the latest deadline, as time since a program's start, that is honored. A later
+	// one counts as infinite.
 	maxTimeout = 10 * 365 * 24 * time.Hour
 	// callFuel is how much one WASI call takes from the program's budget of work, in which a loop
 	// iteration costs 1.
 	callFuel = 50
 )
 
-// These are the values of external.Output.Failure for a process that exceeds a limit.
+// These texts say why the simulator has stopped a user's program that exceeded a limit.
 const (
 	neverWaits    = "never waits for input or a timer: it is still computing after 100 million calls and loop iterations"
 	tooMuchOutput = "floods its output: it writes more than 16 MiB at once"
@@ -163,14 +166,15 @@ func (p *instance) Reallocate(size uint64) []byte {
 // Free releases the program's linear memory, on behalf of wazero.
 func (p *instance) Free() { p.memory = nil }
 
-// abort ends the program from within a host function. It panics, and wazero recovers.
+// abort ends the program, for the given reason, from within a WASI call. It does so by a panic,
+// which the WebAssembly runtime (wazero) recovers.
 func (p *instance) abort(failure string) {
 	p.failure = failure
 	panic(sys.NewExitError(1))
 }
 
-// wait suspends the program and returns control to the simulator, until the next call of Step. wake
-// is the uptime at which the program wants to run again, or 0 if it waits only for input.
+// wait suspends the program until the simulator next resumes it. The argument is the time since the
+// program's start at which it wants to run again, or 0 if it waits only for input.
 func (p *instance) wait(wake time.Duration) {
 	if !p.yield(wake) {
 		p.abort("is stopped")
@@ -191,7 +195,8 @@ func (p *instance) spendFuel(fuel uint64) {
 	p.fuel.Set(uint64(left))
 }
 
-// randomGet implements random_get(address, length) with the seeded generator.
+// randomGet implements WASI's random_get(address, length). It fills the program's buffer from a
+// seeded generator, so that simulations are repeatable.
 func (p *instance) randomGet(args []uint64) errno {
 	_, _ = p.random.Read(p.memoryAt(args[0], args[1])) // ChaCha8.Read never fails.
 	return success
@@ -271,7 +276,8 @@ func (p *instance) clockOrigin(clock uint64) time.Duration {
 	return monotonicStart
 }
 
-// clockTimeGet implements clock_time_get(clock, precision, resultAddress).
+// clockTimeGet implements WASI's clock_time_get(clock, precision, resultAddress). It gives the
+// program the simulated time.
 func (p *instance) clockTimeGet(args []uint64) errno {
 	p.uptime += clockReadTime
 	littleEndian.PutUint64(p.memoryAt(args[2], 8), uint64(p.clockOrigin(args[0])+p.uptime))
@@ -279,8 +285,8 @@ func (p *instance) clockTimeGet(args []uint64) errno {
 }
 
 // These are the file descriptors of a program. The root folder is always empty, and every file that
-// the program creates is an alias of its log. Many programs write a log under /tmp and exit if they
-// cannot.
+// the program creates is an alias of its standard error. Creating files is allowed because many
+// programs write a log under /tmp and exit if they cannot.
 const (
 	stdin, stdout, stderr, rootFolder, createdFile = 0, 1, 2, 3, 4
 
@@ -296,7 +302,8 @@ func (p *instance) prestatGet(args []uint64) errno {
 	return success
 }
 
-// prestatName implements fd_prestat_dir_name(fd, nameAddress, length).
+// prestatName implements WASI's fd_prestat_dir_name(fd, nameAddress, length). It gives the program
+// the name of its only preopened directory, "/".
 func (p *instance) prestatName(args []uint64) errno {
 	copy(p.memoryAt(args[1], 1), "/")
 	return success
@@ -336,9 +343,10 @@ func (p *instance) fdstatSetFlags(args []uint64) errno {
 	return success
 }
 
-// forEachBuffer calls move with each I/O vector of an fd_read or fd_write, and stores the total of
-// the byte counts that move returns. args holds the descriptor, the address and number of the
-// vectors, and the result address.
+// forEachBuffer calls the given function with each buffer of a WASI fd_read or fd_write call. It
+// stores the sum of the byte counts that the function returns as the call's result. The slice args
+// holds the call's arguments: the descriptor, the address and number of the I/O vectors, and the
+// result address.
 func (p *instance) forEachBuffer(args []uint64, move func(buffer []byte) int) errno {
 	moved := 0
 	for list := p.memoryAt(args[1], 8*args[2]); len(list) > 0; list = list[8:] {
@@ -420,8 +428,9 @@ func (p *instance) poll(args []uint64) errno {
 	}
 }
 
-// deadline returns the program's uptime at which a clock subscription of poll_oneoff expires. The
-// parameter called is the uptime at the time of that call.
+// deadline returns when a clock subscription of WASI's poll_oneoff expires, as time since the
+// program's start. The last argument is the time, on the same scale, at which the program called
+// poll_oneoff.
 func (p *instance) deadline(subscription []byte, called time.Duration) time.Duration {
 	timeout := time.Duration(min(littleEndian.Uint64(subscription[24:]), uint64(epoch+2*maxTimeout)))
 	if absolute := subscription[40]&1 != 0; absolute {

@@ -6,10 +6,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// advanceBootstrap takes the next step in agreeing on the disks with which a new cluster starts.
-// The node adopts a peer's decision, or proposes the members' current disks once all have answered,
-// or decides once all have made the same proposal. It reports whether its durable state (Label) has
-// changed, in which case the caller must save it.
+// advanceBootstrap moves a new cluster toward its first start, for which all initial members must
+// agree on the list of their disks' serial numbers. The node adopts a list that a peer has already
+// decided on. Otherwise it proposes one once all members have answered, and decides once all have
+// proposed the same. It reports whether the node's durable state has changed, in which case the
+// caller must save it.
 func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	for i := range n.Peers {
 		if hello := &n.Peers[i].Hello; hello.Complete {
@@ -44,8 +45,8 @@ func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	return unanimous
 }
 
-// completeBootstrap records the decision that the cluster starts with the given disks of its
-// initial members. The caller saves it to disk.
+// completeBootstrap records, in memory, that the initial members have agreed to start a new cluster
+// with the given disks. The caller must make that decision durable.
 func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
 	n.Label.InitialDisks, n.Label.Complete = disks, true
 	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})

@@ -9,9 +9,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// invariants returns the two properties that this package guarantees: all nodes agree on the disks
-// with which the cluster started, and a rollback of a disk is detected if a peer has evidence of
-// it.
+// invariants returns the two properties that this package guarantees. First, all nodes agree on
+// which disks the members had when the cluster first started. Second, a disk that was replaced by
+// an older copy is detected if a peer has seen a newer state of it.
 func invariants() []protocols.Invariant {
 	return []protocols.Invariant{
 		{
@@ -38,11 +38,11 @@ func invariants() []protocols.Invariant {
 // InitialDisksWatcher checks the invariant "bootstrap-once": all nodes agree on the disks with
 // which the cluster started, unless every member that knew them has lost its disk.
 type InitialDisksWatcher struct {
-	// InitialDisks are the members' disks with which the cluster started, according to the first
-	// node that decided. It is nil until then.
+	// InitialDisks identifies the disks that the members had when the cluster first started, as
+	// reported by the first node that decided on them. It is nil until that report.
 	InitialDisks []InitialDisk
-	// Holders maps each member that has saved which disks the cluster started with to the
-	// simulator's ID of the disk on which it saved that.
+	// Holders has an entry for each member that has durably recorded the cluster's first start. The
+	// value is the simulator's ID of the disk that holds the record.
 	Holders map[protocols.NodeID]uint64
 	// Entropy holds the simulator's ID of the disk with which each node last started. The ID
 	// changes when the disk is wiped or rolled back.
@@ -52,9 +52,10 @@ type InitialDisksWatcher struct {
 	Forgotten bool
 }
 
-// Observe takes a node's report of a start or of a decision on the cluster's initial disks. It
-// returns a violation if the decision differs from an earlier one. exercised is true if there was
-// an earlier one to compare with.
+// Observe checks that all nodes agree on which disks the members had when the cluster first
+// started. The event is a node's report that it has booted or has decided on those disks. Observe
+// returns a violation if a decision differs from an earlier one. The result exercised is true if
+// there was an earlier one to compare with.
 func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	switch value := event.Value.(type) {
 	case Boot:
@@ -84,10 +85,10 @@ func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool
 	return exercised, violation
 }
 
-// RollbackWatcher checks the invariant "rollback-detected": no node uses a rolled-back disk to talk
-// to a peer that has recorded what the disk lost, and no node reports a rollback falsely. It
-// reconstructs the true history of every disk from the nodes' reports of their starts, including
-// the starts that a rollback has erased.
+// RollbackWatcher checks the invariant "rollback-detected", which concerns disks that were replaced
+// by an older copy. A node with such a disk must not talk to a peer that has seen a newer state of
+// it, and no node may report a rollback that did not happen. The watcher reconstructs the true
+// history of every disk from the nodes' reports of their starts.
 type RollbackWatcher struct {
 	// Nodes holds the history of each node that has booted.
 	Nodes map[protocols.NodeID]NodeHistory
@@ -103,9 +104,10 @@ type NodeHistory struct {
 	Evidence []Observation
 }
 
-// Observe takes one report of a node. It returns a violation if the node talks to a peer that has
-// evidence of a rollback of the node's disk, or reports a rollback that did not happen. exercised
-// is true if the report put the invariant to the test.
+// Observe checks one report that a node makes about itself for errors in detecting a rolled-back
+// disk (one replaced by an older copy). It returns a violation if the node talks to a peer that has
+// seen a newer state of the node's disk, or if it reports a rollback that did not happen. The
+// result exercised is true if either check applied to the report.
 func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	history := w.Nodes[event.Node]
 	switch value := event.Value.(type) {

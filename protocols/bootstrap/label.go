@@ -10,15 +10,14 @@ const (
 	// maxIncarnations is how many of a node's latest starts its disk remembers. If a peer last saw
 	// an even earlier start, the disk counts as rolled back, which is safe.
 	maxIncarnations = 1000
-	// maxDisksPerPeer is for how many different disks of one peer a node remembers the last state
-	// that it saw. More than one is needed because an operator may put back a disk that had been
-	// replaced.
+	// maxDisksPerPeer limits how many different disks of one peer a node keeps records of. More
+	// than one is needed because an operator may put back a disk that had been replaced.
 	maxDisksPerPeer = 8
 )
 
-// Label is the record on a node's disk that identifies the disk and the cluster. It also holds what
-// the node has seen of its peers' disks, from which those peers can tell that they were rolled
-// back.
+// Label is the record on a node's disk that identifies the disk and the cluster. It also holds the
+// latest state that the node has seen of each peer's disk, so that a peer can find out that its
+// disk was replaced by an older copy.
 type Label struct {
 	// Serial is a random number that identifies this disk. It is never 0, and it changes when the
 	// disk turns out to have lost data.
@@ -26,7 +25,8 @@ type Label struct {
 	// InitialDisks identifies the disks that the cluster's initial members had when it first
 	// started, ordered by node. Until Complete is true it is only this node's proposal, or nil.
 	InitialDisks []InitialDisk
-	// Complete is true once the node knows that the cluster was bootstrapped with InitialDisks.
+	// Complete is true once the node knows that all initial members have agreed to start the
+	// cluster with the disks in InitialDisks.
 	Complete bool
 	// Incarnations lists the node's latest starts since the disk got its current serial number. The
 	// current start is last.
@@ -40,8 +40,8 @@ type Label struct {
 	// Nodes lists, in increasing order, every node that this node or one of its peers has ever had
 	// in its configuration. The replicated log may still name them as former members.
 	Nodes []protocols.NodeID
-	// Draws counts the IDs that were generated for this disk and for the node's starts. It is mixed
-	// into each new ID to make it unique.
+	// Draws counts the random IDs that the node has generated, for its disk and for each of its
+	// starts. The count is mixed into each new ID to make it unique.
 	Draws uint64
 }
 
@@ -67,10 +67,11 @@ type Observation struct {
 	Node protocols.NodeID
 	// Serial is the random number that identifies the observed disk.
 	Serial uint64
-	// Incarnation is the random ID of the latest known start of the observed node with this disk.
+	// Incarnation is the random ID that the observed node drew when it last booted from this disk,
+	// as far as the observer knows.
 	Incarnation uint64
-	// Writes is the highest number of durable writes that the observed node has reported since that
-	// start.
+	// Writes is the highest number of durable disk writes that the observed node has reported since
+	// its latest known boot.
 	Writes uint64
 }
 
@@ -86,8 +87,8 @@ func nodesOf(disks []InitialDisk) []protocols.NodeID {
 	return nodes
 }
 
-// clone returns a copy of the label that can be changed independently. InitialDisks and Nodes are
-// shared, because they are only ever replaced as a whole.
+// clone returns a copy of the record that can be changed without affecting the original. The slices
+// InitialDisks and Nodes are shared, because they are only ever replaced as a whole.
 func (l Label) clone() Label {
 	l.Incarnations, l.Observations = slices.Clone(l.Incarnations), slices.Clone(l.Observations)
 	return l
@@ -102,9 +103,10 @@ func (l *Label) currentIncarnation() Incarnation {
 	return l.Incarnations[len(l.Incarnations)-1]
 }
 
-// isBehind reports whether o, a peer's record of this disk, proves that the disk was rolled back.
-// That is so if the peer saw a start of this node that the disk does not list, or more writes than
-// the disk held at the end of that run. writes is the number of writes that the disk holds now.
+// isBehind reports whether o, a peer's record of this disk, proves that the disk was replaced by an
+// older copy. That is so if the peer saw a start of this node that the disk does not list, or saw
+// more writes after that start than the disk accounts for. The argument writes is the number of
+// writes that the disk holds now.
 func (l *Label) isBehind(o Observation, writes uint64) bool {
 	if o.Serial != l.Serial {
 		return false
@@ -132,8 +134,8 @@ func (l *Label) observationsOf(peer protocols.NodeID) (start, end int) {
 	return start, end
 }
 
-// observeIncarnation records o as the latest known disk and start of a peer. It reports false, and
-// changes nothing, if both are already the latest known.
+// observeIncarnation records which disk a peer is using and the ID of the peer's latest boot, both
+// given in o. It reports false, and changes nothing, if both are already recorded as the latest.
 func (l *Label) observeIncarnation(o Observation) bool {
 	start, end := l.observationsOf(o.Node)
 	if start < end && l.Observations[start].Serial == o.Serial && l.Observations[start].Incarnation == o.Incarnation {
@@ -160,7 +162,8 @@ func (l *Label) observeWrites(peer protocols.NodeID, writes uint64) bool {
 	return true
 }
 
-// addNodes adds nodes to Label.Nodes, and reports whether any of them was new.
+// addNodes adds the given IDs to the durable list of all nodes that the cluster has ever had. It
+// reports whether any of them was new.
 func (l *Label) addNodes(nodes []protocols.NodeID) bool {
 	union := slices.Concat(l.Nodes, nodes)
 	slices.Sort(union)

@@ -6,12 +6,12 @@ import "quorumlab/protocols"
 // the first message in each direction of every connection, and it is sent again when its content
 // has changed or the receiver needs a fresh answer.
 type Hello struct {
-	// Round is a version number of the sender's Serial and InitialDisks. It is 1 after each start
-	// of the sender, and grows whenever they change.
+	// Round is a version number for the fields Serial and InitialDisks of this message. It is 1
+	// after each start of the sender, and grows whenever either field changes.
 	Round uint64
-	// Echo is the Round of the last Hello that the sender has received on this connection, or 0. A
-	// nonzero Echo also confirms that the sender has used that Hello to check its own disk for a
-	// rollback.
+	// Echo acknowledges the last Hello that the sender has received on this connection, by
+	// repeating its version number (Round). It is 0 if none has arrived. A nonzero value also
+	// confirms that the sender has used that Hello to check that its own disk is not an older copy.
 	Echo uint64
 	// Serial is the random number that identifies the sender's disk.
 	Serial uint64
@@ -22,7 +22,8 @@ type Hello struct {
 	// InitialDisks identifies the disks with which the cluster first started. Unless Complete is
 	// true, it is only the sender's proposal.
 	InitialDisks []InitialDisk
-	// Complete is true if the sender knows that the members have agreed on InitialDisks.
+	// Complete is true if the sender knows that all initial members have agreed to start the
+	// cluster with the disks in InitialDisks.
 	Complete bool
 	// Running is true if the sender has started its consensus protocol.
 	Running bool
@@ -32,9 +33,9 @@ type Hello struct {
 	Nodes []protocols.NodeID
 }
 
-// Progress tells a peer that the sender's disk holds more writes than it last reported, so that the
-// peer can detect a later rollback. It precedes every consensus message that could depend on those
-// writes.
+// Progress is a message that tells a peer how many durable writes the sender's disk now holds. With
+// it, the peer can later detect that this disk was replaced by an older copy. It precedes every
+// consensus message that could depend on those writes.
 type Progress struct {
 	// Writes is the number of durable writes on the sender's disk.
 	Writes uint64
@@ -43,37 +44,46 @@ type Progress struct {
 // The kinds of note that this package emits. A note is a node's report about itself, for logs and
 // invariant checks.
 const (
-	// Booted reports a start of the node. The note's value is a Boot.
+	// Booted is the kind of note (a node's report about itself) that a node emits when it starts.
+	// The note's value is a Boot, which describes the node's disk.
 	Booted protocols.NoteKind = "booted"
-	// Waiting reports that the cluster cannot be bootstrapped yet. The note's value lists the
-	// members that have not answered.
+	// Waiting is the kind of note (a node's report about itself) which says that a new cluster
+	// cannot start yet. The note's value lists the initial members that have not answered.
 	Waiting protocols.NoteKind = "awaiting-members"
-	// Bootstrapped reports that the node has decided or learned with which disks of its members the
-	// cluster first started. The note's value lists those disks.
+	// Bootstrapped is the kind of note (a node's report about itself) which says that the node now
+	// knows which disks the members had when the cluster first started. The note's value lists
+	// those disks.
 	Bootstrapped protocols.NoteKind = "bootstrapped"
-	// Linked reports that consensus messages can now pass to and from a peer, because both nodes
-	// have checked their disks for a rollback. The note's value is a Link.
+	// Linked is the kind of note (a node's report about itself) which says that consensus messages
+	// can now pass to and from a peer. Both nodes have then checked that their disks are not older
+	// copies. The note's value is a Link, which names the peer.
 	Linked protocols.NoteKind = "linked"
-	// Observed reports that the node has durably saved what it has seen of its peers' disks. The
-	// note's value is the saved []Observation.
+	// Observed is the kind of note (a node's report about itself) which says that the node has
+	// durably saved what it has seen of its peers' disks. The note's value is the saved
+	// []Observation.
 	Observed protocols.NoteKind = "observed"
-	// RolledBack reports that the node's disk has turned out to be an older copy. The note's text
-	// is BeforeStart or WhileRunning.
+	// RolledBack is the kind of note (a node's report about itself) which says that the node's disk
+	// has turned out to be an older copy. The note's text, BeforeStart or WhileRunning, says
+	// whether the consensus protocol had already used the disk.
 	RolledBack protocols.NoteKind = "rolled-back"
-	// OtherMembers reports that a peer proposes a cluster with other initial members than this
-	// node is configured with. The note's value lists that one peer.
+	// OtherMembers is the kind of note (a node's report about itself) which says that a peer wants
+	// to start the cluster with different initial members than this node does. The note's value is
+	// a list that holds just that peer.
 	OtherMembers protocols.NoteKind = "other-members"
-	// OtherCluster reports that a peer belongs to another cluster, which first started with
-	// different disks. The note's value lists that one peer.
+	// OtherCluster is the kind of note (a node's report about itself) which says that a peer
+	// belongs to another cluster, one that first started with different disks. The note's value is
+	// a list that holds just that peer.
 	OtherCluster protocols.NoteKind = "other-cluster"
 )
 
-// The texts of a RolledBack note.
+// These texts say when a node found out that its disk is an older copy. They appear in the node's
+// report of that discovery (RolledBack).
 const (
-	// BeforeStart means that the rollback was found before the consensus protocol used the disk.
+	// BeforeStart means that a node found its disk to be an older copy before the consensus
+	// protocol had used the disk.
 	BeforeStart = "before the protocol started"
-	// WhileRunning means that the rollback was found after the consensus protocol had started, so
-	// the node may have voted with the outdated disk.
+	// WhileRunning means that a node found its disk to be an older copy only after the consensus
+	// protocol had started, so the node may have voted with outdated state.
 	WhileRunning = "while the protocol was running"
 )
 
@@ -81,8 +91,8 @@ const (
 // invariant checks.
 type Boot struct {
 	// Entropy is the random number that the node was given at this start (protocols.Disk.Serial).
-	// In the simulator it changes exactly when the disk was replaced, which the invariants use as
-	// the ground truth.
+	// In the simulator it changes exactly when the node's disk is wiped or rolled back, so the
+	// invariant checks use it to know what really happened.
 	Entropy uint64
 	// Incarnation is the random ID of this start of the node.
 	Incarnation uint64
@@ -95,8 +105,8 @@ type Boot struct {
 	Complete bool
 }
 
-// Link describes a connection that a node has just opened to consensus messages. The node reports
-// it for the invariant checks.
+// Link describes a connection over which a node has just begun to allow consensus messages. The
+// node reports it for the invariant checks.
 type Link struct {
 	// Peer is the node at the other end.
 	Peer protocols.NodeID
@@ -104,7 +114,8 @@ type Link struct {
 	Serial uint64
 }
 
-// Types returns the types that a codec needs for a bootstrap node, by their stable names.
+// Types returns the types of this package's messages and disk records, keyed by the stable names
+// under which they are serialized.
 func Types() protocols.Types {
 	return protocols.Types{
 		"bootstrap.Node":         (*Node)(nil),

@@ -40,8 +40,9 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// ignoreCompletedBootstrap injects a bug. A node with an empty disk takes the answers of peers
-// whose cluster already runs for agreement with its own proposal to start a new cluster.
+// ignoreCompletedBootstrap injects a bug, to test the checkers. A node with an empty disk proposes
+// to start a new cluster. With the bug, it counts peers whose cluster is already running as
+// agreeing to that proposal.
 func ignoreCompletedBootstrap(n *Node, event protocols.Event) protocols.Event {
 	if n.Label.Complete {
 		return event

@@ -10,22 +10,23 @@ import (
 )
 
 const (
-	// maxStartDelay is how long a starting node waits to hear from its peers whether its disk was
-	// rolled back, if none answers or refuses the connection. It allows for several round trips on
-	// a very slow link.
+	// maxStartDelay is the longest time that a starting node waits for silent peers, which might
+	// tell it that its disk is an older copy. It allows for several round trips on a very slow
+	// link.
 	maxStartDelay = 4 * time.Second
 	// minStragglerDelay is the least time that a starting node waits for its remaining peers once
 	// the first has answered. On slow links it waits twice as long as that answer took.
 	minStragglerDelay = 500 * time.Millisecond
-	// retryInterval is the shortest pause before a node that waits for the bootstrap contacts an
-	// unreachable peer again. The longest pause is twice as long.
+	// retryInterval is the shortest pause before a node that is waiting for a new cluster to form
+	// contacts an unreachable peer again. The longest pause is twice as long.
 	retryInterval = 200 * time.Millisecond
 	// saveDelay is the longest time that a node waits before it saves a peer's reported number of
 	// disk writes to its own disk.
 	saveDelay = 10 * time.Second
 )
 
-// The timers of a bootstrap node. All other timers belong to the wrapped node.
+// The timers that this package sets: to stop waiting for peers at a start, to contact peers again,
+// and to save what was seen of their disks. All other timers belong to the wrapped consensus node.
 var (
 	startTimer = protocols.Timer{Name: "bootstrap-start"}
 	retryTimer = protocols.Timer{Name: "bootstrap-retry"}
@@ -36,7 +37,7 @@ var (
 // halted.
 type Phase string
 
-// The phases of a bootstrap node, in the order in which they occur.
+// The phases of the wrapped consensus node, in the order in which they occur.
 const (
 	// Starting means that the wrapped consensus node has not been started yet.
 	Starting Phase = "starting"
@@ -47,17 +48,19 @@ const (
 	Halted Phase = "halted"
 )
 
-// Node wraps the node of another protocol. It starts that node once the cluster is bootstrapped,
-// and lets it talk only to peers that have no evidence of a rollback of its disk.
+// Node wraps a consensus node, and starts it once the initial members have agreed to form the
+// cluster. It also protects against a disk that was replaced by an older copy: the wrapped node may
+// talk only to peers that have seen no newer state of its disk.
 type Node struct {
 	// Inner is the wrapped node, which runs the consensus protocol.
 	Inner protocols.Node
 	// Self is the ID of this node.
 	Self protocols.NodeID
 	// Members are the initial voters according to the configuration, in increasing order. They
-	// matter only until the bootstrap is complete.
+	// matter only until the cluster has first formed.
 	Members []protocols.NodeID
-	// Phase says whether Inner is running.
+	// Phase says whether the wrapped consensus node is yet to start, is running, or has been
+	// halted.
 	Phase Phase
 	// Label is the node's durable state: the identity of its disk and cluster, and what it has seen
 	// of its peers' disks. Its latest changes may not be on disk yet.
@@ -67,15 +70,17 @@ type Node struct {
 	// Round is the version number that the node sends in its Hello messages. It grows whenever the
 	// disk's serial number or the proposal for the cluster's initial disks changes.
 	Round uint64
-	// Entropy is the random number that the node was given at its start. The IDs of the disk and of
-	// the start derive from it.
+	// Entropy is the random number that the node was given when it booted. The node derives from it
+	// the ID of this boot and any new serial number for its disk.
 	Entropy uint64
 
-	// Recovered is the content of the disk, which is kept until Inner is started with it.
+	// Recovered is what the node read from its disk when it booted. It is kept until the wrapped
+	// consensus node is started with it.
 	Recovered protocols.Disk
 	// BootTime is the clock reading at which the node booted.
 	BootTime time.Duration
-	// StartDelayOver is true if the node no longer waits for peers that could reveal a rollback.
+	// StartDelayOver is true if the starting node has stopped waiting for peers that might tell it
+	// that its disk is an older copy.
 	StartDelayOver bool
 	// MissingMembers lists the initial members that had not answered at the last attempt to form
 	// the cluster.
@@ -87,11 +92,12 @@ type Node struct {
 	Pending []PendingPersist
 	// LastMark is the sequence number of the latest request to write to disk.
 	LastMark uint64
-	// BarrierMark is the sequence number of a write of Label that must be durable before the node
-	// sends another Hello or takes another decision. It is 0 if there is no such write.
+	// BarrierMark is the sequence number of a disk write for which the node is waiting, or 0 if
+	// there is none. That write saves the node's own state (Label). Until it is durable, the node
+	// neither describes its disk to peers nor decides anything further about forming the cluster.
 	BarrierMark uint64
-	// LabelDirty is true if Label holds news about the peers' disks that has not been handed to the
-	// disk.
+	// LabelDirty is true if the node has learned something about its peers' disks that it has not
+	// yet asked its own disk to save.
 	LabelDirty bool
 }
 
@@ -108,7 +114,8 @@ type PendingPersist struct {
 	Observations []Observation
 }
 
-// New returns a node that wraps inner, which must not have received any event. It reads only Self,
+// New returns a node that forms the cluster and checks for a rolled-back disk before it starts the
+// given consensus node. That node must not have received any event. New reads only the fields Self,
 // Nodes and Members of the configuration.
 func New(config protocols.Config, inner protocols.Node) *Node {
 	n := &Node{Inner: inner, Self: config.Self, Members: slices.Clone(config.Voters()), Phase: Starting}
@@ -134,9 +141,9 @@ func (n *Node) IsSavingLabel() bool {
 	return slices.ContainsFunc(n.Pending, func(p PendingPersist) bool { return p.IsLabel })
 }
 
-// Step handles one event. It handles the messages and timers that form the cluster and detect
-// rollbacks itself, and passes all others to the wrapped consensus node if that is running. Until
-// then, client requests are refused.
+// Step handles one event, such as a message or a timer. Events that serve to form the cluster or to
+// detect a rolled-back disk are handled here. All others go to the wrapped consensus node if it is
+// running. While it is not, client requests are refused.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Persisted); ok {
 		n.onPersisted(now, e.Mark, out)
@@ -206,15 +213,17 @@ func (n *Node) drawID() uint64 {
 	return max(1, (bits.RotateLeft64(n.Entropy, 20)+n.Label.Draws)&math.MaxInt64)
 }
 
-// changeSerial gives the disk a new serial number, so that it counts as a new disk. No peer can
-// have evidence that this disk was rolled back, so the node need not delay its start any longer.
+// changeSerial gives the node's disk a new serial number, so that peers treat it as a new disk. No
+// peer can have seen a newer state of a new disk, so the node also stops waiting for its peers'
+// answers before it starts.
 func (n *Node) changeSerial() {
 	n.Label.Serial = n.drawID()
 	n.Label.Incarnations = []Incarnation{n.Label.currentIncarnation()}
 	n.StartDelayOver = true
 }
 
-// onTimer handles the bootstrap node's own timers. It reports false for a timer of the wrapped node.
+// onTimer handles a timer that this package has set. It reports false if the timer belongs to the
+// wrapped consensus node instead.
 func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.Effects) bool {
 	switch timer {
 	case startTimer:
@@ -248,15 +257,16 @@ func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// mayStart reports whether the node has waited long enough for evidence of a rollback: every peer
-// has answered or was unreachable, or the start delay is over.
+// mayStart reports whether the starting node has waited long enough for peers that might tell it
+// that its disk is an older copy. That is so when every peer has answered or was unreachable, or
+// when the wait has timed out.
 func (n *Node) mayStart() bool {
 	return n.StartDelayOver || !slices.ContainsFunc(n.Peers, func(p Peer) bool { return !p.HasAnswered && !p.WasUnreachable })
 }
 
-// startInner starts the wrapped consensus node with the content of the disk. It passes the serial
-// number 0 if the cluster first started with this disk; any other number tells that node that its
-// disk is a replacement.
+// startInner starts the wrapped consensus node with the content of the disk. If the node has had
+// this disk since the cluster first started, it is told that the disk's serial number is 0. Any
+// other number tells it that the disk is a replacement.
 func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	disk := n.Recovered
 	if !slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial}) {
@@ -272,9 +282,10 @@ func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 }
 
 // stepInner passes an event to the wrapped consensus node, if that is running, and adapts its
-// output in place. Disk writes are renumbered into this node's sequence. A message to a server is
-// held back until both ends have checked for a rollback, and is preceded by the disk's count of
-// writes if that has changed.
+// output in place. Its disk writes get new sequence numbers, because they share the disk with the
+// wrapper's own writes. Its messages to a peer are held back until both nodes have checked that
+// their disks are not older copies. If the disk's count of writes has changed, the new count is
+// sent to the peer first.
 func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Phase != Running {
 		return
@@ -306,8 +317,9 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 	}
 }
 
-// countWrites returns how many of the writes count toward the disk's total, by which peers detect a
-// rollback. All do, except snapshots that only compact the log.
+// countWrites returns how many of the given writes add to a disk's running count of writes, by
+// which peers detect that the disk was replaced by an older copy. All do, except snapshots that
+// only compact the log.
 func countWrites(writes []protocols.Write) (count uint64) {
 	for _, write := range writes {
 		if snapshot, ok := write.(protocols.SaveSnapshot); !ok || !snapshot.Redundant {
@@ -331,17 +343,19 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
 }
 
-// saveLabelAndWait saves the node's durable state after a start, a change of the disk's serial
-// number, or a change of the cluster's initial disks. Peers hear of the change only when it is
-// durable, in a Hello with a higher Round.
+// saveLabelAndWait requests a write of the node's durable state, and keeps the node from describing
+// its disk to peers until that write is done. It is called when the node boots, when its disk gets
+// a new serial number, and when the list of the cluster's initial disks changes. Peers then learn
+// of the change from a Hello with a higher version number.
 func (n *Node) saveLabelAndWait(out *protocols.Effects) {
 	n.saveLabel(out)
 	n.BarrierMark = n.LastMark
 	n.Round++
 }
 
-// onPersisted handles the news that all disk writes up to the sequence number mark are durable. It
-// tells the wrapped node about its own writes, and resumes whatever waited for the others.
+// onPersisted handles the news that all disk writes up to the given sequence number are durable. It
+// tells the wrapped consensus node which of its writes are among them, and resumes any work that
+// was waiting for the wrapper's own writes.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	completed := len(n.Pending) - int(n.LastMark-mark)
 	var innerMark uint64

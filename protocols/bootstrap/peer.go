@@ -7,8 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// maxHeldMessages is how many messages of the wrapped node may wait for the link to one peer. If
-// there are more, all of them are dropped, and the wrapped node is told that the link broke.
+// maxHeldMessages is how many consensus messages may wait for the handshake with one peer to
+// finish. If there are more, all of them are dropped, and the consensus node is told that the
+// connection broke.
 const maxHeldMessages = 256
 
 // Peer is the state of a bootstrap node's connection with another node. A broken connection resets
@@ -16,14 +17,16 @@ const maxHeldMessages = 256
 type Peer struct {
 	// ID identifies the other node.
 	ID protocols.NodeID
-	// HasAnswered is true if a Hello of the peer arrived while this node was starting.
+	// HasAnswered is true if the peer's handshake message (Hello) arrived while this node was
+	// starting.
 	HasAnswered bool
 	// WasUnreachable is true if a connection to the peer failed while this node was starting.
 	WasUnreachable bool
 	// NeedsContact is true if the peer must be sent a Hello, which describes this node's disk,
 	// whenever that description changes.
 	NeedsContact bool
-	// Hello is the last Hello from the peer. Its Round is 0 if none has arrived.
+	// Hello is the last handshake message from the peer, which describes both nodes' disks. Its
+	// Round is 0 if none has arrived.
 	Hello Hello
 	// SentRound is the version number (Hello.Round) of the last Hello that was sent to the peer, or
 	// 0.
@@ -31,15 +34,15 @@ type Peer struct {
 	// SentEcho is the version number of the peer's Hello that this node has last acknowledged, or
 	// 0.
 	SentEcho uint64
-	// SentRunning is true if the peer was told that the wrapped node is running.
+	// SentRunning is true if the peer was told that this node has started its consensus protocol.
 	SentRunning bool
 	// ReportedWrites is the number of this node's durable writes that the peer was last told.
 	ReportedWrites uint64
 	// IsOpen is true if consensus messages may pass in both directions, because both nodes are
-	// running and have checked their disks for a rollback.
+	// running and have checked that their disks are not older copies.
 	IsOpen bool
-	// Held holds the consensus messages for the peer that wait until both nodes have checked their
-	// disks for a rollback.
+	// Held holds the consensus messages for the peer that wait until both nodes have checked that
+	// their disks are not older copies.
 	Held []protocols.Message
 }
 
@@ -55,9 +58,10 @@ func (n *Node) peer(id protocols.NodeID) *Peer {
 	return &n.Peers[len(n.Peers)-1]
 }
 
-// onReceived handles an incoming message. It handles Hello and Progress itself, and passes other
-// messages to the wrapped node if they come from a client or from a peer that has passed the
-// rollback check. It takes the event as an interface value so that passing it on allocates nothing.
+// onReceived handles an incoming message. It handles the messages that describe a peer's disk
+// (Hello and Progress) itself. Any other message goes to the wrapped consensus node, if it comes
+// from a client or from a peer that has checked that its disk is not an older copy. The event is an
+// interface value so that passing it on allocates nothing.
 func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received := event.(protocols.Received)
 	if received.From > protocols.MaxNodeID { // The sender is a client.
@@ -130,8 +134,8 @@ func (n *Node) onRollback(out *protocols.Effects) {
 	n.saveLabelAndWait(out)
 }
 
-// observeWrites records how many writes a peer's disk holds. The number changes with every fsync
-// of the peer, so it is saved only after saveDelay.
+// observeWrites records how many writes a peer's disk holds. The number changes with every fsync of
+// the peer, so this node saves it to its own disk only after a delay.
 func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocols.Effects) {
 	if n.Label.observeWrites(peer, writes) && !n.LabelDirty {
 		n.LabelDirty = true
@@ -162,8 +166,8 @@ func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *
 }
 
 // updatePeer sends the peer a description of this node's disk (Hello) if it needs one. It lets
-// consensus messages pass once both nodes are running and each has checked its own disk for a
-// rollback against the other's records.
+// consensus messages pass once both nodes are running and each has checked, against the other's
+// records, that its own disk is not an older copy.
 func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	if !p.NeedsContact {
 		return
@@ -196,15 +200,15 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	p.Held = nil
 }
 
-// reportProgress returns the effect that tells a peer the current number of durable writes, and
-// records that the peer has been told.
+// reportProgress returns an action that sends a peer the current number of durable writes on this
+// node's disk. It records that the peer has been told.
 func (n *Node) reportProgress(p *Peer) protocols.Effect {
 	p.ReportedWrites = n.Writes
 	return protocols.Send{To: p.ID, Message: Progress{Writes: n.Writes}}
 }
 
 // connectForHeldMessages starts the handshake with each peer for which consensus messages are
-// waiting, and drops those messages if there are too many. To the wrapped node, that looks like a
+// waiting. If too many are waiting, it drops them, which looks to the wrapped consensus node like a
 // failed attempt to connect.
 func (n *Node) connectForHeldMessages(now time.Duration, out *protocols.Effects) {
 	for i := range n.Peers {
