@@ -14,12 +14,15 @@ type collisionAudit struct {
 	words   []uint32
 }
 
+// newCollisionAudit returns an empty store of full states, for detecting hash collisions. Each
+// state is a vector of uint32 values, and the argument is its length.
 func newCollisionAudit(width int) *collisionAudit {
 	return &collisionAudit{width: width, offsets: map[uint64]int{}}
 }
 
-// check records a state. It panics if another state has the same fingerprint, or if the fingerprint
-// table is wrong about whether the state is new.
+// check stores a full copy of a state under its hash, and panics if a different state has the same
+// hash. The argument isNew is whether the visited set took the state to be new. If that is wrong,
+// check panics too.
 func (a *collisionAudit) check(hash uint64, state []uint32, isNew bool) {
 	at, known := a.offsets[hash]
 	if known == isNew {

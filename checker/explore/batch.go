@@ -26,7 +26,8 @@ type Batch struct {
 	// parents holds, for each successor, the position of its parent among the states that are
 	// expanded into this batch. It is filled only if trackParents is set.
 	parents []uint32
-	// labels identifies the step that leads to each successor, if keepLabels is set.
+	// labels identifies the transition that leads to each successor. It is filled only if
+	// keepLabels is set.
 	labels []Label
 	// footprints holds, for each step, the process that takes it and those that it affects, if
 	// keepLabels is set.
@@ -46,7 +47,8 @@ type Batch struct {
 	// nextFootprint holds the process that takes the next added step and those that the step
 	// affects, as SetActor declared them.
 	nextFootprint footprint
-	// nextDischarged holds the obligations that SetDischarged declared for the next successor.
+	// nextDischarged is a bit mask of the fairness constraints that the next added transition
+	// fulfills.
 	nextDischarged uint64
 
 	wide, keepLabels bool
@@ -90,11 +92,12 @@ type Batch struct {
 	isSorted    bool
 }
 
-// initialBatchCapacity is the number of successor states for which a new Batch has room.
+// initialBatchCapacity is the number of successor states for which a new successor buffer has room.
 const initialBatchCapacity = 64
 
-// newBatch returns an empty buffer for successor states, each a vector of width uint32 values. If
-// canonical is not nil, Add calls it to replace every state with its representative under symmetry.
+// newBatch returns an empty buffer for successor states. Each state is a vector of uint32 values,
+// and the first argument is its length. The last argument may be nil. Otherwise it replaces each
+// added state with its representative under symmetry reduction.
 func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
 	return &Batch{
 		width: width, seed: o.Seed, wide: o.WideFingerprints, canonical: canonical, nextFootprint: globalFootprint, actorsToExpand: allActors,
@@ -103,8 +106,8 @@ func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
 	}
 }
 
-// reset removes all states from the batch, but keeps the running count of generated steps of each
-// kind.
+// reset empties this buffer of successor states. It keeps the running count of generated
+// transitions of each kind.
 func (b *Batch) reset() {
 	b.words, b.fingerprints, b.secondHashes = b.words[:0], b.fingerprints[:0], b.secondHashes[:0]
 	b.parentLinks, b.parents, b.sleepSets = b.parentLinks[:0], b.parents[:0], b.sleepSets[:0]
@@ -113,8 +116,9 @@ func (b *Batch) reset() {
 	b.count, b.isSorted, b.parent, b.nextIndex = 0, false, 0, 0
 }
 
-// beginParent tells the batch that the states added next are successors of another state. The
-// argument is that state's position among the states that are expanded into this batch.
+// beginParent declares that the states added next are successors of a different parent state. One
+// buffer receives the successors of several parents, and the argument is the new parent's index
+// among them.
 func (b *Batch) beginParent(parent int) { b.parent, b.nextIndex = uint32(parent), 0 }
 
 // Reserve returns the slice into which the caller writes the next successor state. The caller must
@@ -166,10 +170,10 @@ func (b *Batch) Add(label Label) {
 	b.kinds[label&0xff]++
 }
 
-// state returns the i'th successor.
+// state returns the i'th successor state in this buffer.
 func (b *Batch) state(i int) []uint32 { return b.words[i*b.width : (i+1)*b.width] }
 
-// sortByShard groups the batch's states by the shard of the visited set to which their hashes
+// sortByShard groups the buffered states by the shard of the visited set to which their hashes
 // belong, so that shards can be filled in parallel. The sort is stable, and a second call does
 // nothing.
 func (b *Batch) sortByShard() {
@@ -199,18 +203,19 @@ func (b *Batch) sortByShard() {
 	}
 }
 
-// addInitial fills the batch with the model's initial states, and leaves them out of the count of
-// generated steps.
+// addInitial fills this buffer with a model's initial states, which e generates. They are not
+// counted as generated transitions.
 func (b *Batch) addInitial(e Expander) {
 	e.Initial(b)
 	b.kinds = [256]uint64{}
 }
 
-// Len returns the number of successors.
+// Len returns the number of successor states in this buffer.
 func (b *Batch) Len() int { return b.count }
 
-// HasChange reports whether any of the batch's states at index from or later differs from the given
-// state. It tells whether the steps that were just added do anything.
+// HasChange reports whether any recently added successor differs from the given state. The first
+// argument is the index of the first successor to compare. A model uses it to tell whether the
+// transitions that it just added change anything.
 func (b *Batch) HasChange(from int, state []uint32) bool {
 	for i := from; i < b.count; i++ {
 		if !slices.Equal(b.state(i), state) {
@@ -220,7 +225,7 @@ func (b *Batch) HasChange(from int, state []uint32) bool {
 	return false
 }
 
-// bytes returns the memory that the batch's buffers use.
+// bytes returns the memory that this buffer of successor states uses.
 func (b *Batch) bytes() uint64 {
 	return uint64(4*(cap(b.words)+cap(b.parents)+cap(b.order)+cap(b.sleepSets)) +
 		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.secondHashes)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))

@@ -18,7 +18,8 @@ type CheckpointOptions struct {
 	// IsDue reports whether a checkpoint should be written now. The search calls it every few
 	// thousand states, or more often.
 	IsDue func() bool
-	// Write must call write with the destination, and store the output atomically.
+	// Write stores one checkpoint atomically. It must call its argument with the destination, to
+	// which that function writes the checkpoint's contents.
 	Write func(write func(io.Writer) error) error
 	// Subject identifies the model and its parameters. Resume requires the same subject.
 	Subject string
@@ -65,9 +66,9 @@ func (s *search) checkArchivable() error {
 	return nil
 }
 
-// saveCheckpoint writes a checkpoint if one is due or the search has reached a limit. The argument
-// holds the states of the current search depth that are not yet expanded, and is nil if that depth
-// is finished.
+// saveCheckpoint saves the search to a checkpoint file if one is due, or if the search has reached
+// a resource limit. The argument holds the states of the current search depth that are not yet
+// expanded. It is nil if that depth is finished.
 func (s *search) saveCheckpoint(rest []*block) {
 	c := s.options.Checkpoint
 	if c == nil || s.checkpointErr != nil || s.bound == Unbounded && !c.IsDue() {
@@ -87,9 +88,11 @@ func (s *search) saveCheckpoint(rest []*block) {
 	})
 }
 
-// archive saves the search's progress and the model's interned values in a checkpoint file, or
-// loads them from one if a is a reader. The last two arguments hold the states of the current
-// search depth that still await their first expansion, and a second one without partial-order
+// archive saves the search's progress and the model's interned values in a checkpoint file. If the
+// first argument is open for reading, it loads them instead.
+//
+// The argument rest holds the states of the current search depth that are not yet expanded. The
+// argument proviso holds those that must be expanded a second time, without partial-order
 // reduction.
 func (s *search) archive(a *intern.Archive, rest *[]*block, proviso *provisoQueue) {
 	if kept, ok := s.model.(intern.Archivable); ok {
@@ -165,8 +168,8 @@ func (s *search) restore(from io.Reader) error {
 	return nil
 }
 
-// countStepsByKind returns how many steps of each kind were generated, including those before the
-// search resumed.
+// countStepsByKind returns how many transitions of each kind the search has generated. If it was
+// resumed from a checkpoint, the earlier transitions are included.
 func (s *search) countStepsByKind() []uint64 {
 	kinds := make([]uint64, len(s.model.Kinds()))
 	copy(kinds, s.restoredStepsByKind)

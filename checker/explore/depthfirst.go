@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// RunDepthFirst explores a model depth first, on one worker. It needs less memory than Run, because
-// it stores full states only along the current path. The counts and verdicts are those of Run, but
-// counterexamples are not the shortest, and Result.Depth is the depth of the longest path that it
-// followed.
+// RunDepthFirst explores a model depth first, on one goroutine. It needs less memory than
+// breadth-first search, because it stores full states only along the current path. The state counts
+// and verdicts are the same, but counterexamples may not be the shortest. The reported depth is
+// that of the longest path that it followed.
 func RunDepthFirst(ctx context.Context, model Model, options Options) (*Result, error) {
 	started := time.Now()
 	options.Workers = 1
@@ -68,7 +68,7 @@ type frame struct {
 	next  int
 }
 
-// descend visits states until the stack is empty or a limit is reached.
+// descend runs the depth-first search until its stack is empty or a resource limit is reached.
 func (d *depthFirstSearch) descend(ctx context.Context) {
 	d.pushFrame().batch.addInitial(d.expander)
 	d.generated += uint64(d.frames[0].batch.count)
@@ -94,7 +94,8 @@ func (d *depthFirstSearch) descend(ctx context.Context) {
 	}
 }
 
-// pushFrame pushes an empty frame onto the stack and returns it.
+// pushFrame pushes an entry onto the stack of the depth-first search, and returns it. The entry is
+// empty, and will hold the successors of one state.
 func (d *depthFirstSearch) pushFrame() *frame {
 	if d.depth == len(d.frames) {
 		d.frames = append(d.frames, &frame{batch: newBatch(d.width, &d.options, d.canonicalizer(0))})
@@ -106,8 +107,8 @@ func (d *depthFirstSearch) pushFrame() *frame {
 	return f
 }
 
-// visit checks the properties in a new state, and pushes its successors unless the state is at
-// MaxDepth.
+// visit checks the model's properties in a newly found state. Unless the state is at the depth
+// limit, it also pushes the state's successors onto the stack of the depth-first search.
 func (d *depthFirstSearch) visit(state []uint32) {
 	for i := range d.found {
 		if d.found[i] == nil && d.undiscovered>>i&1 != 0 && d.expander.Matches(state)>>i&1 != 0 {
@@ -139,8 +140,8 @@ func (d *depthFirstSearch) currentPath() *Path {
 	return d.replayIndexes(indexes)
 }
 
-// countFrontier returns the number of states that were generated but not expanded: the successors
-// still on the stack, and the states at MaxDepth.
+// countFrontier returns the number of states that the depth-first search has generated but not
+// expanded: the successors still on its stack, and the states at the depth limit.
 func (d *depthFirstSearch) countFrontier() uint64 {
 	n := d.tooDeep
 	for _, f := range d.frames[:d.depth] {

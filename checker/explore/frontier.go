@@ -28,7 +28,8 @@ type stateQueue struct {
 	_         intern.CacheLinePad
 }
 
-// at returns the queue's n'th group of states, or nil if it has fewer groups.
+// at returns the n'th group of states in this search queue, or nil if it has fewer groups. The
+// queue stores its states in groups of a fixed maximum size, each a unit of work for one goroutine.
 func (l *stateQueue) at(n int) *block {
 	if n < len(l.blocks) {
 		return l.blocks[n]
@@ -61,8 +62,8 @@ func (l *stateQueue) add(state []uint32, at stateID) {
 // small because most models have few states at most depths.
 const firstBlockCapacity = 32
 
-// newBlock returns an empty buffer for a group of queued states, each a vector of width uint32
-// values. It reuses a recycled buffer if there is one.
+// newBlock returns an empty buffer for a group of queued states, reusing an old buffer if there is
+// one. Each state is a vector of uint32 values, and the argument is its length.
 func (l *stateQueue) newBlock(width int) *block {
 	if n := len(l.spare); n > 0 {
 		b := l.spare[n-1]
@@ -109,5 +110,6 @@ func (l *stateQueue) bytes() uint64 {
 // bytes returns the memory that this group of queued states uses.
 func (b *block) bytes() uint64 { return 4*uint64(cap(b.words)) + 8*uint64(cap(b.ids)) }
 
-// state returns the i'th of these queued states, each of which is a vector of width uint32 values.
+// state returns the i'th state of this group of queued states. The second argument is the length of
+// each state vector.
 func (b *block) state(i, width int) []uint32 { return b.words[i*width : (i+1)*width] }

@@ -9,9 +9,12 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// stateGraph stores a model's reachable states in full, without reductions, for the checks that
-// follow the main search: liveness, and simulated runs that continue from explored states. As edges
-// it keeps only the steps between two states in which the liveness property being checked is false.
+// stateGraph stores a model's reachable states in full, without reductions. Two checks need it
+// after the main search: the check of liveness properties, and the check that runs a simulation
+// onward from explored states.
+//
+// As edges it keeps only the transitions between two states in which the goal of the liveness
+// property being checked is false.
 type stateGraph struct {
 	stepper *Stepper
 	// fair is nil if the model declares no fairness.
@@ -103,9 +106,9 @@ func (g *stateGraph) explore(ctx context.Context, o *Options, m Model) Bound {
 	return Unbounded
 }
 
-// expand adds the successors of state number at to the graph. It reports whether that state is a
-// counterexample to the liveness property: it has no successor, and the property's goal is false in
-// it.
+// expand adds to the graph the successors of the state with the given number. It reports whether
+// that state is a counterexample to the liveness property being checked: it has no successor, and
+// the property's goal is false in it.
 func (g *stateGraph) expand(at uint32) (final bool) {
 	here := g.state(at)
 	isUnsatisfied := !g.satisfies(here)
@@ -140,8 +143,9 @@ func (g *stateGraph) bytes() uint64 {
 	return g.numbers.bytes() + uint64(4*(cap(g.words)+cap(g.parents)+cap(g.starts))+8*(cap(g.labels)+cap(g.obligations))+24*cap(g.steps))
 }
 
-// addState returns the number of a state in the graph. If the state is new, it is added, together
-// with its parent's number and the identifier (label) of the step from that parent.
+// addState returns the number of a state in the graph, and adds the state if it is new. A new state
+// is stored with the last two arguments: its parent's number, and the identifier of the transition
+// from that parent.
 func (g *stateGraph) addState(state []uint32, parent uint32, label Label) uint32 {
 	slot, isNew := g.numbers.insert(max(fingerprint.Hash(state, 0), 1), fingerprint.SecondHash(state, 0))
 	number := slotIn(g.numbers.numbers, slot)

@@ -1,7 +1,7 @@
 package explore
 
-// insertAll inserts the successor states in all the batches into the visited set. Those of
-// batches[i] that must be expanded are appended to queues[i].
+// insertAll inserts the successor states from all the given buffers into the visited set. The
+// states of batches[i] that must be expanded are appended to queues[i].
 func (s *search) insertAll(batches []*Batch, queues []stateQueue) {
 	n := 0
 	for _, b := range batches {
@@ -31,9 +31,10 @@ type insertOutcome uint64
 // id returns the ID that the inserted state has in the visited set. The outcome must not be 0.
 func (k insertOutcome) id() stateID { return stateID(k) &^ 1 }
 
-// insertShard fills the shard of the visited set that has the given number: it inserts the states
-// of all the batches that belong to it. In the batches, it overwrites each such state's hash with a
-// value that says whether the state must be expanded.
+// insertShard inserts successor states from the given buffers into one shard of the visited set. It
+// takes only the states that belong to that shard, whose index is the first argument. In the
+// buffers, it overwrites each such state's hash with a value that says whether the state must be
+// expanded.
 func (s *search) insertShard(number int, batches []*Batch) {
 	g := &s.shards[number]
 	if len(s.workers) > 1 {
@@ -53,19 +54,20 @@ func (s *search) insertShard(number int, batches []*Batch) {
 	}
 }
 
-// prefetch loads into the processor's cache the hash table slots that will be probed when the
-// batches' states are inserted into this shard of the visited set. The argument number is the
-// shard's index.
+// prefetch speeds up the insertion of the given buffers of states into this shard of the visited
+// set. It loads the hash table slots that will be probed into the processor's cache. The first
+// argument is this shard's index.
 func (g *shard) prefetch(number int, batches []*Batch) {
 	for _, batch := range batches {
 		g.prefetchSink += g.table.prefetch(batch.sortedFingerprints[batch.shardStart[number]:batch.shardStart[number+1]])
 	}
 }
 
-// insertEach inserts state hashes into this shard of the visited set, whose index is number, and
-// stores links[i] as the parent reference of each new state i. It overwrites each hash with 0 if
-// the state was known, and otherwise with its ID plus 1. It is the fast path for 64-bit hashes
-// without partial-order reduction or collision checks.
+// insertEach inserts state hashes into this shard of the visited set. The first argument is the
+// shard's index. If hashes[i] is new, links[i] is stored as the reference to that state's parent.
+// Each hash is overwritten with 0 if it was known, and otherwise with the new state's ID plus 1.
+//
+// This is the fast path for 64-bit hashes without partial-order reduction or collision checks.
 func (g *shard) insertEach(number int, hashes, links []uint64) {
 	g.newIndexes = g.table.insertEach(hashes, g.newIndexes[:0])
 	for _, i := range g.newIndexes {
@@ -74,9 +76,10 @@ func (g *shard) insertEach(number int, hashes, links []uint64) {
 	}
 }
 
-// insert adds the batch's state with index at to the shard of the visited set that has the given
-// number. If the state is new, link is stored as the reference to its parent. The result says
-// whether the state must be expanded, and gives its ID.
+// insert adds one successor state to the visited set. The first three arguments are the index of
+// the set's shard, a buffer of successors, and the state's index in that buffer. The last is a
+// reference to the state's parent, which is stored if the state is new. The result says whether the
+// state must be expanded, and gives its ID.
 func (s *search) insert(number int, batch *Batch, at uint32, link uint64) insertOutcome {
 	g := &s.shards[number]
 	slot, isNew := g.table.insertSuccessor(batch, int(at))
@@ -99,8 +102,8 @@ func (s *search) insert(number int, batch *Batch, at uint32, link uint64) insert
 	return insertOutcome(makeStateID(number, known)) | 1
 }
 
-// enqueue appends the successors that must be expanded to a queue, in the order in which they were
-// generated.
+// enqueue appends to a search queue those of the buffered successor states that still need to be
+// expanded. It keeps the order in which they were generated.
 func (b *Batch) enqueue(l *stateQueue) {
 	known := b.fingerprints // The fingerprints are no longer needed, so their space is reused.
 	for i, at := range b.order {

@@ -23,7 +23,8 @@ type Fair interface {
 }
 
 // SetDischarged declares which of the model's fairness constraints, such as "this message must be
-// delivered", are fulfilled by the step that is added next. Constraint i is bit i of the argument.
+// delivered", are fulfilled by the transition that is added next. Constraint i is bit i of the
+// argument.
 func (b *Batch) SetDischarged(classes uint64) { b.nextDischarged = classes }
 
 // A counterexample to an Eventually property ends in a terminal state, or is a lasso whose cycle
@@ -59,10 +60,13 @@ func (g *stateGraph) findFairLasso() *Path {
 	return nil
 }
 
-// buildLasso returns a path from an initial state to the state whose number is in first, followed
-// by a fair cycle back to it along the edges in out. The bit mask obligations lists the fairness
-// constraints that the cycle must meet. The cycle repeatedly takes a shortest path to a step that
-// fulfills a remaining constraint or makes it lapse.
+// buildLasso returns a counterexample to a liveness property: a path from an initial state to a
+// given state, followed by a fair cycle back to that state. The arguments are the edges that the
+// cycle may use, the given state's number, and a bit mask of the fairness constraints that the
+// cycle must meet.
+//
+// The cycle repeatedly takes a shortest path to a transition that fulfills a remaining constraint
+// or makes it lapse.
 func (g *stateGraph) buildLasso(out [][]edge, first uint32, obligations uint64) *Path {
 	path := g.pathTo(first)
 	path.Loop = len(path.States)

@@ -45,8 +45,8 @@ type Expander interface {
 	Matches(state []uint32) uint64
 }
 
-// Symmetric is an Expander that supports symmetry reduction, because its model has interchangeable
-// parts, such as identical servers.
+// Symmetric is implemented by a model's successor generator to support symmetry reduction. That
+// requires the model to have interchangeable parts, such as identical servers.
 type Symmetric interface {
 	Expander
 	// Canonical replaces a state with the representative of all states obtained from it by
@@ -58,7 +58,8 @@ type Symmetric interface {
 // the step, an index into Model.Kinds, and the model defines the other bits.
 type Label uint64
 
-// Kind returns the kind of the step, an index of Model.Kinds.
+// Kind returns which kind of transition (in TLA+, which action) this identifier stands for. The
+// result is an index into the model's list of kinds.
 func (l Label) Kind() int { return int(l & 0xff) }
 
 // Expectation is the kind of a property: an invariant (Always), a reachability goal (Sometimes) or
@@ -91,8 +92,8 @@ type Property struct {
 	CheckedOnSuffixes bool
 }
 
-// VacuityReporter is a Model that can tell when an invariant held only because the search never
-// exercised it.
+// VacuityReporter is a model that can tell when an invariant held vacuously: the search never
+// reached a situation in which the invariant could have failed.
 type VacuityReporter interface {
 	Model
 	// IsVacuous reports whether the search never exercised the named property. It is called after a

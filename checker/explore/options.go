@@ -6,7 +6,8 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Options configures a search. A limit of 0 means that there is no limit.
+// Options configures a search of a model's state space: its parallelism, reductions and resource
+// limits. A limit of 0 means that there is no limit.
 type Options struct {
 	// Workers is the number of goroutines that search. It must be at least 1.
 	Workers int
@@ -73,7 +74,8 @@ const (
 	Interrupted        Bound = "interrupted"
 )
 
-// Finding is the result of a search for one property.
+// Finding is the model checker's result for one property: a verdict, and the counterexample or
+// example if there is one.
 type Finding struct {
 	// Property is the property that was checked.
 	Property Property

@@ -8,10 +8,13 @@ type wordLog struct {
 	count  int
 }
 
-// These constants give the chunk sizes of a wordLog and the layout of a parent link, the 64-bit
-// value from which a counterexample is rebuilt. The link of a state holds its parent's shard of the
-// visited set, the parent's number in that shard, and the state's index among the parent's
-// successors. The widths of these fields limit the states per shard and the successors per state.
+// These constants give the chunk sizes of the append-only array that holds one value per visited
+// state. They also give the layout of a parent link, the 64-bit value from which a counterexample
+// is rebuilt.
+//
+// A state's link holds three fields: its parent's shard of the visited set, the parent's number in
+// that shard, and the state's index among the parent's successors. Their widths limit the states
+// per shard and the successors per state.
 const (
 	chunkWords      = 1 << 9
 	firstChunkWords = 1 << 4 // The first chunk starts small, for small models.
@@ -53,7 +56,8 @@ func splitLink(link uint64) (p stateID, index int, ok bool) {
 	return stateID(link &^ maxIndex), index, true
 }
 
-// add appends a value to the array.
+// add appends a value, such as the reference to a visited state's parent, to this append-only
+// array.
 func (o *wordLog) add(link uint64) {
 	at := o.count % chunkWords
 	if at == 0 && (o.count > 0 || len(o.chunks) == 0) {
@@ -76,7 +80,8 @@ func (o *wordLog) ref(number int) *uint64 {
 	return &o.chunks[number/chunkWords][number%chunkWords]
 }
 
-// bytes returns the log's memory use. All chunks except the first and the last are full.
+// bytes returns the memory that this chunked array uses. It relies on all chunks except the first
+// and the last being full.
 func (o *wordLog) bytes() uint64 {
 	n := len(o.chunks)
 	if n == 0 {

@@ -44,9 +44,9 @@ func (s *search) replayIndexes(indexes []int) *Path {
 	return path
 }
 
-// successor returns the successor of a state that has the given index. If the index has reducedFlag
-// set, it also encodes a process, and counts only that process's steps, as partial-order reduction
-// generated them.
+// successor returns one successor of a state, selected by its index in the order of generation. An
+// index with the bit reducedFlag set comes from partial-order reduction. It also encodes a process,
+// and counts only the successors that this process produces.
 func (s *Stepper) successor(state []uint32, index int) []uint32 {
 	if index&reducedFlag == 0 {
 		next, _ := s.Successors(state)
@@ -57,9 +57,11 @@ func (s *Stepper) successor(state []uint32, index int) []uint32 {
 }
 
 // Demonstrates reports whether a path is a counterexample to the model's property with the given
-// index or, for a reachability goal, an example of it. An invariant must be violated in the last
-// state, or in the simulated run that continues from there. The goal of a liveness property must be
-// false in the whole cycle at the end of the path, or in a last state that has no successor.
+// index. For a condition that should be reachable, it reports whether the path reaches it.
+//
+// An invariant must be violated in the path's last state, or in a simulation that continues from
+// there. The goal of a liveness property must be false throughout the cycle at the end of the path,
+// or in a last state that has no successor.
 func Demonstrates(m Model, path *Path, property int) bool {
 	expander := m.Expander()
 	matches := func(state []uint32) bool { return expander.Matches(state)>>property&1 != 0 }

@@ -37,8 +37,9 @@ type Reducible interface {
 	ExpandOthers(state []uint32, actor int, batch *Batch) (affected bool)
 }
 
-// Irreducible is a Model in which, for some parameters, every step may depend on every other. The
-// search then ignores Options.PartialOrder, and the expanders need not be Reducible.
+// Irreducible is a model to which partial-order reduction may not apply, because with some
+// parameter values every transition may depend on every other. The search then ignores a request
+// for that reduction, and the model need not support it.
 type Irreducible interface {
 	Model
 	// WhyIrreducible explains why partial-order reduction cannot skip any step. It returns the zero
@@ -50,9 +51,9 @@ type Irreducible interface {
 // say which process takes each step.
 var ErrNotReducible = errors.New("explore: this model does not support partial-order reduction")
 
-// These constants give the layout of a successor's index when partial-order reduction generated the
-// steps of only one process. The bit reducedFlag is then set, and the 6 bits from actorShift on
-// hold the number of that process.
+// These constants give the layout of the index that says which successor of its parent a state is.
+// They apply when partial-order reduction generated the transitions of only one process. The bit
+// reducedFlag is then set, and the 6 bits starting at actorShift hold the number of that process.
 const (
 	reducedFlag = 1 << (indexBits - 1)
 	actorShift  = indexBits - 7
@@ -86,8 +87,8 @@ const (
 	maxCachedAnswers = 1 << 14
 )
 
-// newReducer returns the helper that does partial-order reduction for one worker goroutine, for a
-// model whose states are vectors of width uint32 values.
+// newReducer returns the helper that does partial-order reduction for one worker goroutine. The
+// second argument is the length of the model's state vectors.
 func newReducer(d Reducible, width int) *reducer {
 	r := &reducer{
 		Reducible: d, actorBatch: newBatch(width, &Options{}, nil), othersBatch: newBatch(width, &Options{}, nil),
@@ -99,9 +100,9 @@ func newReducer(d Reducible, width int) *reducer {
 	return r
 }
 
-// chooseActor returns the process (actor) whose enabled steps form the smallest persistent set for
-// partial-order reduction, or -1 if no process's steps form one. It skips the processes in the bit
-// mask asleep, the state's sleep set.
+// chooseActor returns the process whose enabled transitions form the smallest persistent set for
+// partial-order reduction, or -1 if those of no process form one. The last argument is the state's
+// sleep set, a bit mask of the processes to skip.
 func (r *reducer) chooseActor(state []uint32, asleep uint32) int {
 	best, least := -1, 0
 	for actor := range r.affectedCache {
@@ -118,9 +119,9 @@ func (r *reducer) chooseActor(state []uint32, asleep uint32) int {
 	return best
 }
 
-// expand adds a state's successors to the batch under partial-order reduction. If the steps of some
-// process form a persistent set, it adds only the smallest such set and returns true. Otherwise it
-// adds all successors and returns false.
+// expand adds a state's successors to the given buffer, under partial-order reduction. If the
+// transitions of some process form a persistent set, it adds only the smallest such set and returns
+// true. Otherwise it adds all successors and returns false.
 func (r *reducer) expand(state []uint32, batch *Batch) (reduced bool) {
 	best := r.chooseActor(state, 0)
 	if best < 0 {
@@ -131,9 +132,9 @@ func (r *reducer) expand(state []uint32, batch *Batch) (reduced bool) {
 	return true
 }
 
-// addActorSteps adds to the batch the successors for the enabled steps of one process (actor). It
-// encodes the process in each successor's index, so that the step can be found again when a path is
-// rebuilt.
+// addActorSteps adds to the given buffer the successors that one process (actor) can produce from a
+// state. With each successor it records that process, so that the transition can be found again
+// when a counterexample is rebuilt.
 func (r *reducer) addActorSteps(state []uint32, actor int, batch *Batch) {
 	batch.nextIndex = reducedFlag | uint32(actor)<<actorShift
 	r.ExpandActor(state, actor, batch)
@@ -157,9 +158,9 @@ func (r *reducer) canBeAffected(state []uint32, actor int) bool {
 	return found
 }
 
-// searchOthers looks ahead from the state in r.words, depth first, along the steps of all processes
-// except the given one (actor). It reports whether those steps may enable, disable or change a step
-// of that process.
+// searchOthers reports, for partial-order reduction, whether the other processes may enable,
+// disable or change a transition of the given process (actor). It explores their transitions depth
+// first, starting from the state in r.words. The second argument is the length of a state vector.
 func (r *reducer) searchOthers(actor, width int) (affected bool) {
 	clear(r.visited)
 	var buffer [keyBufferSize]byte
@@ -193,7 +194,8 @@ func (r *reducer) searchOthers(actor, width int) (affected bool) {
 // map key. It suffices for most models.
 const keyBufferSize = 128
 
-// appendKey appends a state vector to key as bytes, so that the state can be used as a map key.
+// appendKey appends the bytes of a state vector to a byte slice, so that the state can be used as a
+// map key.
 func appendKey(key []byte, words []uint32) []byte {
 	for _, word := range words {
 		key = binary.LittleEndian.AppendUint32(key, word)
@@ -230,9 +232,10 @@ type provisoQueue struct {
 // concurrently.
 func (b *Batch) markNewSuccessor(parent uint32) { atomic.StoreUint32(&b.hasNewSuccessor[parent], 1) }
 
-// trackProviso checks whether the batch's successor with index at belongs to the next search depth.
-// If so, it records that the parent does not close a cycle, and so need not be expanded again
-// without partial-order reduction (the cycle proviso).
+// trackProviso checks whether a successor state lies at the next depth of the breadth-first search.
+// If so, it records that the parent need not be expanded again without partial-order reduction (the
+// cycle proviso). The arguments are the successor's shard of the visited set, the buffer that holds
+// it, its index there, and whether it was unvisited.
 func (s *search) trackProviso(g *shard, batch *Batch, at uint32, isNew bool) {
 	if isNew {
 		g.nextLevel[batch.fingerprints[at]] = struct{}{}
@@ -242,9 +245,9 @@ func (s *search) trackProviso(g *shard, batch *Batch, at uint32, isNew bool) {
 	}
 }
 
-// resetProviso prepares the batch for expanding the given number of states under partial-order
-// reduction. It clears the record of which were expanded only in part, and which have a successor
-// at the next search depth.
+// resetProviso prepares this buffer to receive the successors of the given number of states under
+// partial-order reduction. It clears the record of which of those states were expanded only in
+// part, and which have a successor at the next search depth.
 func (b *Batch) resetProviso(parents int) {
 	b.reduced = b.reduced[:0]
 	if cap(b.hasNewSuccessor) < parents {
@@ -254,9 +257,10 @@ func (b *Batch) resetProviso(parents int) {
 	clear(b.hasNewSuccessor)
 }
 
-// collect queues those states of b that partial-order reduction expanded only in part, and that
-// have no successor at the next search depth. They must be expanded again in full, or a step could
-// be postponed forever.
+// collect queues the states that must be expanded again in full, so that partial-order reduction
+// postpones no transition forever. These are the states in b that were expanded only in part, and
+// have no successor at the next search depth. The first argument holds their successors, and the
+// last is the length of a state vector.
 func (a *provisoQueue) collect(batch *Batch, b *block, width int) {
 	for _, i := range batch.reduced {
 		if batch.hasNewSuccessor[i] == 0 {
@@ -276,8 +280,9 @@ func provisoQueueOf(blocks []*block) (a provisoQueue) {
 	return a
 }
 
-// takeBlocks empties the queue, and returns its states in groups of the size that a worker expands
-// at a time. Each state is a vector of width uint32 values.
+// takeBlocks empties this queue of states that must be expanded again without partial-order
+// reduction. It returns them in groups of the size that a worker goroutine expands at a time. The
+// argument is the length of a state vector.
 func (a *provisoQueue) takeBlocks(width int) []*block {
 	var all []*block
 	for from := 0; from < len(a.ids); from += blockStates {

@@ -44,8 +44,8 @@ type waiter struct {
 	_      [64]byte // The padding keeps two waiters out of one cache line.
 }
 
-// A waiter yields the processor spinYields times before it blocks, and polls its condition
-// pollsPerYield times before each yield.
+// These constants say how long a waiting goroutine spins. It yields the processor spinYields times
+// before it blocks, and polls its condition pollsPerYield times before each yield.
 const (
 	spinYields    = 200
 	pollsPerYield = 100

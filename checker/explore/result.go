@@ -40,8 +40,9 @@ func (s *search) result() *Result {
 }
 
 // collisionBound returns an upper bound on the probability that two of n states have the same hash:
-// the number of pairs divided by the number of possible hashes. Hashes have 128 bits if wide is
-// set, and otherwise 64. States of at most two 32-bit words (width) never collide.
+// the number of pairs divided by the number of possible hashes. The second argument selects 128-bit
+// instead of 64-bit hashes. The third is the size of a state in 32-bit words; states of at most two
+// words never collide.
 func collisionBound(n uint64, wide bool, width int) float64 {
 	if width <= 2 || n < 2 {
 		return 0 // the fingerprints are one to one

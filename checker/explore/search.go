@@ -10,18 +10,19 @@ import (
 	"quorumlab/checker/explore/intern"
 )
 
-// search holds the state of one breadth-first search.
+// search holds the state of one parallel breadth-first search of a model.
 //
-// The search proceeds level by level, and the states of a level are stored in blocks. In each
-// round, the workers first expand up to roundBlocks blocks, each into its own batch. They then
-// insert the successors shard by shard, in block order within a shard. Finally they append the new
-// states to the queue for the block's position in the round. The states, their order and their
-// parents are therefore the same for any number of workers. A single worker does all this block by
-// block, while the block is in its cache. Limits are checked between rounds.
+// The states of one depth are stored in fixed-size groups (blocks), and expanded in rounds. In each
+// round, the worker goroutines first expand up to roundBlocks blocks, each into its own buffer of
+// successors. They then insert the successors into the visited set shard by shard, in block order
+// within a shard. Finally they append the new states to the queue for the block's position in the
+// round. The states, their order and their parents are therefore the same for any number of
+// workers. A single worker does all this block by block, while the block is in its cache. Resource
+// limits are checked between rounds.
 //
 // A state stays with the worker that generated it, because reading another core's data can cost as
-// much as computing it. Only fingerprints, parent links and the outcomes of insertion move between
-// cores.
+// much as computing it. Only hashes, references to parents and the outcomes of insertion move
+// between cores.
 type search struct {
 	model   Model
 	options Options
@@ -101,9 +102,11 @@ type discovery struct {
 }
 
 // Run explores a model breadth first and checks its properties. It returns a partial result if the
-// context is canceled or a limit in the options is reached. It returns an error if the options are
-// invalid for the model, if a checkpoint cannot be written, or if a simulated run that continues
-// from an explored state fails.
+// context is canceled or a limit in the options is reached.
+//
+// It returns an error if the options are invalid for the model, or if a checkpoint cannot be
+// written. Some models check properties by running a simulation onward from explored states; an
+// error in such a simulation is returned too.
 func Run(ctx context.Context, model Model, options Options) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {
@@ -114,8 +117,9 @@ func Run(ctx context.Context, model Model, options Options) (*Result, error) {
 	return s.run(ctx)
 }
 
-// run continues the breadth-first search to its end and returns the result. Before returning, it
-// checks the liveness properties, and those that need a simulated run from an explored state.
+// run continues the breadth-first search to its end and returns the result. It then also checks the
+// liveness properties, and any properties that the model checks by running a simulation onward from
+// explored states.
 func (s *search) run(ctx context.Context) (*Result, error) {
 	for s.bound == Unbounded && s.checkpointErr == nil && s.advanceLevel() {
 		s.expandLevel(ctx)
@@ -206,8 +210,8 @@ func (s *search) canonicalizer(worker int) func([]uint32) {
 	return s.workers[worker].expander.(Symmetric).Canonical
 }
 
-// emptyBatch empties and returns the search's i'th buffer for successor states, set up for use by
-// the worker goroutine with the given number.
+// emptyBatch empties and returns the search's i'th buffer for successor states. The first argument
+// is the index of the worker goroutine that will fill it.
 func (s *search) emptyBatch(number, i int) *Batch {
 	b := s.batches[i]
 	if b == nil {
@@ -244,7 +248,7 @@ func (s *search) expandLevel(ctx context.Context) {
 }
 
 // expandBlocks expands the given groups of states, several groups at a time. In between, it checks
-// the resource limits and writes a checkpoint if one is due. If reduce is set, it applies
+// the resource limits and writes a checkpoint if one is due. The last argument turns on
 // partial-order reduction with persistent sets.
 func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool) {
 	for from := 0; from < len(blocks); from += roundBlocks {
@@ -268,7 +272,7 @@ func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool)
 }
 
 // expandRound expands several groups of states in parallel, and appends the new successors of
-// round[i] to queues[i]. If reduce is set, it applies partial-order reduction with persistent sets.
+// round[i] to queues[i]. The last argument turns on partial-order reduction with persistent sets.
 func (s *search) expandRound(round []*block, queues []stateQueue, reduce bool) {
 	s.runParallel(len(round), func(number, i int) { s.expandBlock(number, s.emptyBatch(number, i), round[i], reduce) })
 	s.insertAll(s.batches[:len(round)], queues)
@@ -289,8 +293,10 @@ func (s *search) expandRound(round []*block, queues []stateQueue, reduce bool) {
 	}
 }
 
-// checkBounds reports progress, and sets s.bound if a limit is reached. MaxDepth applies only if
-// breadthFirst is set, because only then are all remaining states at least as deep as p.Depth.
+// checkBounds reports the search's progress. If the search must end, because it was canceled or
+// reached a resource limit, it records the reason in s.bound. The depth limit ends only a
+// breadth-first search, because only there are all remaining states at least as deep as the current
+// one.
 func (s *search) checkBounds(ctx context.Context, p Progress, breadthFirst bool) {
 	o := &s.options
 	s.peakBytes = max(s.peakBytes, p.Bytes)
@@ -345,8 +351,9 @@ func (s *search) size() (distinct, bytes uint64) {
 	return distinct, bytes + s.model.Bytes()
 }
 
-// runParallel calls do for each job on the available workers, in any order, and waits for all
-// calls.
+// runParallel runs the given number of jobs on the search's worker goroutines, in any order, and
+// waits for them. For each job it calls the given function with the worker's index and the job's
+// index.
 func (s *search) runParallel(jobs int, do func(number, job int)) {
 	if len(s.workers) == 1 || jobs == 1 {
 		s.runSerial(jobs, do)
@@ -358,17 +365,17 @@ func (s *search) runParallel(jobs int, do func(number, job int)) {
 	s.pool.run(jobs, do)
 }
 
-// runSerial calls do for each job in order, on the calling goroutine. It passes 0 as the worker's
-// number.
+// runSerial runs the given number of jobs in order, on the calling goroutine. For each job it calls
+// the given function with the worker index 0 and the job's index.
 func (s *search) runSerial(jobs int, do func(number, job int)) {
 	for job := range jobs {
 		do(0, job)
 	}
 }
 
-// expandBlock checks the properties in a group of states, on the worker with the given number.
-// Unless a resource limit has been reached, it also adds the states' successors to the batch, with
-// partial-order reduction if reduce is set.
+// expandBlock checks the model's properties in the group of states b. Unless a resource limit has
+// been reached, it also adds their successors to the given buffer. The first argument is the index
+// of the calling worker goroutine, and the last turns on partial-order reduction.
 func (s *search) expandBlock(number int, batch *Batch, b *block, reduce bool) {
 	w := &s.workers[number]
 	if s.options.PartialOrder {

@@ -43,9 +43,10 @@ func (b *Batch) takeFootprint() footprint {
 	return owner
 }
 
-// admitStep reports whether the search must explore a step, which it need not if the process that
-// takes the step is in the sleep set or was explored earlier. If it must, admitStep also records
-// the successor's sleep set.
+// admitStep reports whether a transition must be explored under partial-order reduction with sleep
+// sets. It need not be if its process is in the sleep set, or if that process's transitions from
+// this state were explored earlier. If it must, the successor's sleep set is recorded. The argument
+// gives the transition's process and the processes that it affects.
 func (b *Batch) admitStep(o footprint) bool {
 	if b.actorsToExpand>>o.Actor&1 == 0 {
 		return false
@@ -72,18 +73,23 @@ const (
 	realActors = 1<<maxSleepActors - 1
 )
 
-// wokenShift returns a bit position in the per-state record for sleep sets. The field there holds
-// the processes that left the state's sleep set, and whose steps must be explored at the next even
-// (parity 0) or odd (parity 1) search depth.
+// wokenShift returns the bit position of a field in the 64-bit record that partial-order reduction
+// keeps for each state. The field holds the processes that were removed from the state's sleep set,
+// so that their transitions must still be explored. There are two such fields: for the next even
+// search depth (parity 0) and the next odd one (parity 1).
 func wokenShift(parity int) int { return recordWoken + parity*maxSleepActors }
 
-// queuedBit returns the bit, in the per-state record for sleep sets, that says that the state is
-// queued for expansion at an even (parity 0) or odd (parity 1) search depth.
+// queuedBit returns the flag that marks a state as queued for expansion at an even (parity 0) or
+// odd (parity 1) search depth. The flag is part of the 64-bit record in which partial-order
+// reduction keeps the state's sleep set.
 func queuedBit(parity int) uint64 { return 1 << (recordQueued + parity) }
 
-// mergeSleepSet stores the sleep set of the batch's successor with index at if the state is new,
-// and otherwise intersects it with the stored one. It returns the state's sequence number in the
-// shard g of the visited set, and whether the caller must queue the state for expansion.
+// mergeSleepSet stores a successor state's sleep set, for partial-order reduction. If the state was
+// visited before, it intersects that set with the stored one. It returns the state's sequence
+// number in its shard of the visited set, and whether the caller must queue it for expansion.
+//
+// The arguments are that shard, the buffer that holds the state, its index there, its hash table
+// slot, and whether it was unvisited.
 func (s *search) mergeSleepSet(g *shard, batch *Batch, at uint32, slot int, isNew bool) (number int, queued bool) {
 	asleep, next := uint64(batch.sleepSets[at]), 1-s.parity
 	if isNew {
@@ -104,10 +110,10 @@ func (s *search) mergeSleepSet(g *shard, batch *Batch, at uint32, slot int, isNe
 	return number, queued
 }
 
-// expandAwake adds a state's successors to the batch, skipping the steps of the processes in its
-// sleep set. If reduce is set, it adds only a persistent set where it finds one. If again is set,
-// it adds the steps that an earlier persistent set left out. It reports whether it used a
-// persistent set, and whether the state has no successor.
+// expandAwake adds a state's successors to the given buffer, skipping the transitions of the
+// processes in its sleep set. The flag "reduce" restricts them to a persistent set, if there is
+// one. The flag "again" asks for the transitions that an earlier persistent set left out. The
+// results say whether a persistent set was used, and whether the state has no successor.
 func (s *search) expandAwake(w *worker, state []uint32, p stateID, batch *Batch, reduce, again bool) (reduced, terminal bool) {
 	record := s.shards[p.shard()].sleepRecords.ref(p.number())
 	asleep := uint32((*record | *record>>wokenShift(1-s.parity)) & realActors) // This is the sleep set at the start of the level.

@@ -8,10 +8,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// SuffixSimulator is a Model with properties that only a complete run in simulated time can show,
-// such as "a write reaches every replica within a second". After the search, the model takes the
-// path to each state with no message in flight, continues it with one simulated run, called the
-// suffix, and checks these properties on that run.
+// SuffixSimulator is a model with properties that only a simulation with a clock can check, such as
+// "a write reaches every replica within a second". After the search, the model replays the path to
+// each state with no message in flight, and lets a simulation run on from there. That continuation
+// is called the suffix, and these properties are checked on it.
 type SuffixSimulator interface {
 	Model
 	// MaxSuffixes returns the maximum number of paths to continue with a simulated run.
@@ -23,9 +23,10 @@ type SuffixSimulator interface {
 	SimulateSuffix(ctx context.Context, path *Path) ([]verdict.Verdict, error)
 }
 
-// checkSuffixes checks the properties that need a complete run in simulated time, and updates their
-// verdicts in r. It continues a simulated run from each reachable state with no message in flight.
-// It visits these states breadth first, so the path before a violating run is a shortest one.
+// checkSuffixes checks the properties that need a simulation with a clock, such as "a write reaches
+// every replica within a second", and updates their verdicts in r. It runs a simulation onward from
+// each reachable state with no message in flight. It visits these states breadth first, so the path
+// before a violation is a shortest one.
 func (r *Result) checkSuffixes(ctx context.Context, model Model, o *Options) error {
 	open := func(f Finding) bool { return f.Property.CheckedOnSuffixes && f.Verdict != verdict.Violated }
 	m, hasSuffixes := model.(SuffixSimulator)
@@ -62,8 +63,8 @@ func (r *Result) checkSuffixes(ctx context.Context, model Model, o *Options) err
 	return nil
 }
 
-// checkSuffix continues one explored path with a simulated run, and merges that run's verdicts on
-// the properties into r.
+// checkSuffix runs a simulation onward from the end of a path that the model checker explored. This
+// checks the properties that need a clock, and their verdicts are merged into r.
 func (r *Result) checkSuffix(ctx context.Context, m SuffixSimulator, path *Path) error {
 	verdicts, err := m.SimulateSuffix(ctx, path)
 	r.Suffixes++
@@ -79,9 +80,9 @@ func (r *Result) checkSuffix(ctx context.Context, m SuffixSimulator, path *Path)
 	return err
 }
 
-// SuffixViolation continues an explored path with a simulated run, and describes how that run
-// violates the named property. It returns the zero Message if the property is not violated, or if
-// the model does not continue this path.
+// SuffixViolation runs a simulation onward from the end of a path that the model checker explored,
+// and describes how it violates the named property. It returns the zero Message if the property is
+// not violated, or if the model runs no simulation from this path.
 func SuffixViolation(model Model, path *Path, property string) i18n.Message {
 	m, hasSuffixes := model.(SuffixSimulator)
 	if !hasSuffixes || m.MaxSuffixes() == 0 {

@@ -48,8 +48,8 @@ type movingEntry struct {
 	home                 int
 }
 
-// The hash table of visited states grows by about 1/tableGrowth of its size when it is four-fifths
-// full. No probe begins in its last tailSlots slots, which only take the overflow of probes that
+// These constants tune the hash table of visited states. When it is four-fifths full, it grows by
+// about 1/tableGrowth of its size. Its last tailSlots slots only take the overflow of probes that
 // began earlier.
 const (
 	tableGrowth = 4
@@ -108,8 +108,8 @@ func (t *fingerprintTable) grow() {
 	}
 }
 
-// unstash puts back entries that were set aside while the table grows: those whose probe now begins
-// at slot index at or later.
+// unstash puts back some of the entries that were taken out of the hash table while it grows. It
+// puts back those whose probe sequence now begins at or after the given slot index.
 func (t *fingerprintTable) unstash(at int) {
 	kept := t.stash[:0]
 	for _, moved := range t.stash {
@@ -154,8 +154,9 @@ func (t *fingerprintTable) reinsert(moved movingEntry) {
 	}
 }
 
-// insert adds a state's hash to the table. If hashes have 128 bits, second is the other half. It
-// returns the slot, which is valid until the next insertion, and whether the hash is new.
+// insert adds a state's hash to the table. The second argument is the other half of a 128-bit hash,
+// if the table uses those. It returns the index of the slot, which is valid until the next
+// insertion, and whether the hash is new.
 func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
 	if t.used >= t.limit {
 		t.grow()
@@ -178,8 +179,9 @@ func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
 	}
 }
 
-// insertSuccessor adds the hash of the batch's state with index at to the table. It returns the
-// slot, which is valid until the next insertion, and whether the hash is new.
+// insertSuccessor adds to the table the hash of one state from the buffer b, selected by its index.
+// It returns the index of the slot, which is valid until the next insertion, and whether the hash
+// is new.
 func (t *fingerprintTable) insertSuccessor(b *Batch, at int) (slot int, isNew bool) {
 	var second uint64
 	if t.wide {
@@ -188,8 +190,9 @@ func (t *fingerprintTable) insertSuccessor(b *Batch, at int) (slot int, isNew bo
 	return t.insert(b.fingerprints[at], second)
 }
 
-// insertEach inserts many hashes into a table of 64-bit hashes. It overwrites those that were
-// already present with 0, appends the indexes of the others to isNew, and returns that slice.
+// insertEach inserts many 64-bit hashes into the table. In the first slice, it overwrites with 0
+// those that were already present. It appends the indexes of the new ones to the second slice, and
+// returns that.
 func (t *fingerprintTable) insertEach(hashes []uint64, isNew []uint32) []uint32 {
 next:
 	for i, hash := range hashes {

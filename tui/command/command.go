@@ -42,8 +42,8 @@ const gcPercent = 1600
 // gcPercent.
 const softMemoryLimit = 2 << 30
 
-// execute runs one command line with the given streams and returns its exit code. The commands know
-// the built-in protocols and those in own.
+// execute runs one command line with the given streams, and returns its exit code. The given
+// protocols are offered in addition to the built-in ones.
 func execute(ctx context.Context, args []string, s cli.Streams, own ...protocols.Protocol) int {
 	s.Progress = cli.NewProgress(s.Err, s.ErrIsTerminal)
 	signalStreams := s
@@ -97,9 +97,9 @@ func cancelOnInterrupt(ctx context.Context, s cli.Streams) (context.Context, con
 // arrive twice.
 const duplicateSignalWindow = 500 * time.Millisecond
 
-// runRecovering calls work and returns its exit code. If work panics because a protocol
-// implementation misused the node API, it explains the misuse and returns ExitUsage. For any other
-// panic it prints the stack and returns ExitInternal.
+// runRecovering calls the given function, which runs a command, and returns its exit code. If it
+// panics because a protocol implementation misused the node API, the misuse is explained and the
+// result is ExitUsage. For any other panic, the stack is printed and the result is ExitInternal.
 func runRecovering(s cli.Streams, args []string, work func() int) (code int) {
 	defer func() {
 		if r := recover(); runner.AsContractError(r) != nil {

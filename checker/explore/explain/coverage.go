@@ -23,7 +23,8 @@ type Branch struct {
 	Taken uint64 `json:"taken"`
 }
 
-// KindCount is the number of steps of one kind that a search generated.
+// KindCount says how many transitions of one kind (in TLA+, of one action) the model checker
+// generated.
 type KindCount struct {
 	// Kind is a name from Model.Kinds.
 	Kind string `json:"kind"`

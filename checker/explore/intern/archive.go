@@ -32,13 +32,15 @@ type Archive struct {
 // archiveBuffer is the size in bytes of the buffer for reading or writing a checkpoint file.
 const archiveBuffer = 1 << 16
 
-// NewArchiveWriter returns an Archive that writes to w. The caller must call Finish.
+// NewArchiveWriter returns an Archive that saves values to w, as a checkpoint of a search. The
+// caller must call Finish, which appends the checksum.
 func NewArchiveWriter(w io.Writer) *Archive {
 	sum := sha256.New()
 	return &Archive{to: bufio.NewWriterSize(io.MultiWriter(w, sum), archiveBuffer), sum: sum}
 }
 
-// NewArchiveReader returns an Archive that reads from r. The caller must call Finish.
+// NewArchiveReader returns an Archive that loads values from r, a checkpoint of a search. The
+// caller must call Finish, which verifies the checksum.
 func NewArchiveReader(r io.Reader) *Archive {
 	return &Archive{from: bufio.NewReaderSize(r, archiveBuffer), sum: sha256.New()}
 }
@@ -46,8 +48,9 @@ func NewArchiveReader(r io.Reader) *Archive {
 // Err returns the first error that occurred, or nil.
 func (a *Archive) Err() error { return a.err }
 
-// Finish ends the file and returns the first error that occurred. When writing, it appends the
-// checksum. When reading, it verifies the checksum and that no data follows it.
+// Finish ends the writing or reading of a checkpoint file, and returns the first error that
+// occurred. When writing, it appends the checksum. When reading, it verifies the checksum and that
+// no data follows it.
 func (a *Archive) Finish() error {
 	if !a.IsReading() {
 		if a.err == nil {
@@ -69,10 +72,12 @@ func (a *Archive) Finish() error {
 	return a.err
 }
 
-// IsReading reports whether the archive reads values rather than writes them.
+// IsReading reports whether values are being loaded from the checkpoint file, rather than saved to
+// it.
 func (a *Archive) IsReading() bool { return a.from != nil }
 
-// Bytes writes b, or fills b from the file. It does nothing after an error.
+// Bytes writes b to the checkpoint file or, when the file is being read, fills b from it. It does
+// nothing after an error.
 func (a *Archive) Bytes(b []byte) {
 	switch {
 	case a.err != nil:
@@ -86,8 +91,9 @@ func (a *Archive) Bytes(b []byte) {
 	}
 }
 
-// Value writes or reads the value that pointer points to. It supports numbers, booleans and
-// strings, and slices, arrays, structs and pointers made of them. It panics on other types.
+// Value saves a variable to the checkpoint file or, when the file is being read, loads it. The
+// argument must point to the variable. It supports numbers, booleans and strings, and slices,
+// arrays, structs and pointers made of them. It panics on other types.
 func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) }
 
 // value writes v to the checkpoint file, or fills it from the file, recursing into its fields and
@@ -154,13 +160,13 @@ func (a *Archive) slice(v reflect.Value) {
 	}
 }
 
-// Archive saves all interned keys and their values in a checkpoint file, or loads them from one if
-// a is a reader.
+// Archive saves all interned keys and their values in a checkpoint file. If the given file is open
+// for reading, it loads them instead.
 func (n *Interner[K, T]) Archive(a *Archive) { n.ArchiveKeys(a, nil) }
 
-// ArchiveKeys saves the interned keys in a checkpoint file in the order of their numbers, or loads
-// them if a is a reader. When loading, it calls content to rebuild each key's value. If content is
-// nil, the values are saved and loaded too.
+// ArchiveKeys saves the interned keys in a checkpoint file, in the order of their numbers. If the
+// given file is open for reading, it loads them instead, and calls the given function to rebuild
+// each key's value. If that function is nil, the values are saved and loaded too.
 func (n *Interner[K, T]) ArchiveKeys(a *Archive, content func(K) (T, error)) {
 	count := n.items.Len()
 	a.Value(&n.bytes)

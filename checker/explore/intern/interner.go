@@ -55,7 +55,8 @@ func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, 
 	}
 }
 
-// put stores the value slot, an encoded table entry, in the first free position for the given hash.
+// put stores an entry in the first free slot of the probe sequence for the given hash. The first
+// argument is the entry, which packs a key's number with part of its hash.
 func (t *internerTable) put(slot uint64, hash uint64) {
 	at := int(hash) & (len(t.slots) - 1)
 	for t.slots[at].Load() != 0 {
@@ -81,10 +82,11 @@ func (n *Interner[K, T]) tableWithRoom(t *internerTable) *internerTable {
 	return next
 }
 
-// Intern returns the number assigned to a key, and assigns the next one if the key is new. For a
-// new key it calls make to get the value to store with it, and adds size, the bytes that key and
-// value refer to, to the memory count. Concurrent callers may each call make, but only one result
-// is stored.
+// Intern returns the number assigned to a key, and assigns the next one if the key is new.
+//
+// For a new key, it calls the given function for the value to store with it. Concurrent callers may
+// each call that function, but only one result is stored. The argument size is the bytes that key
+// and value point to, and is added to the reported memory use.
 func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	t := n.current.Load()
 	var hash uint64
@@ -111,9 +113,9 @@ func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 	return id
 }
 
-// Bytes returns the number that n assigns to a key given as a byte slice, and copies the key only
-// if it is new. For a new key, it stores the result of make with it, and adds size bytes to n's
-// memory count.
+// Bytes interns a key that is given as a byte slice, and returns the number that n assigns to it.
+// Only a new key is copied. It is stored with the result of the given function, and the given size
+// in bytes is added to n's reported memory use.
 func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))
@@ -124,7 +126,7 @@ func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) u
 	return n.Intern(string(key), len(key)+size, make)
 }
 
-// At returns the value that is stored with the key to which Intern assigned the number id.
+// At returns the value that is stored with the key that has the given number.
 func (n *Interner[K, T]) At(id uint32) T { return *n.Ref(id) }
 
 // Key returns the key that was interned under a number.
@@ -133,7 +135,8 @@ func (n *Interner[K, T]) Key(id uint32) K { return n.items.At(id).key }
 // Ref returns a pointer to the value that is stored under a number. The value never moves.
 func (n *Interner[K, T]) Ref(id uint32) *T { return &n.items.At(id).content }
 
-// Bytes returns the interner's memory use. Call it only while no worker is running.
+// Bytes returns the memory that the interned keys, their values and the hash table use. Call it
+// only while no other goroutine uses the interner.
 func (n *Interner[K, T]) Bytes() uint64 {
 	sum := n.bytes.Load() + n.items.Bytes()
 	if t := n.current.Load(); t != nil {

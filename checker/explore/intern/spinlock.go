@@ -27,5 +27,6 @@ func (l *SpinLock) Unlock() { l.mutex.Unlock() }
 // neighbors.
 type CacheLinePad [64]byte
 
-// spinYields is how often Lock yields the processor before it blocks.
+// spinYields is how often a goroutine that waits for a SpinLock yields the processor before it
+// blocks.
 const spinYields = 200

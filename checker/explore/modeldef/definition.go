@@ -49,8 +49,8 @@ type Parameter struct {
 // Values maps the name of each parameter of a model to its value, as text.
 type Values map[string]string
 
-// Int returns the value of an integer parameter. It panics if the value is not an integer, which
-// Build rules out.
+// Int returns the value of the named integer parameter of a model. It panics if the value is not an
+// integer, which cannot happen once the values have been validated.
 func (v Values) Int(name string) int {
 	n, err := strconv.Atoi(v[name])
 	if err != nil {
@@ -127,8 +127,9 @@ func (w *ParameterError) Error() string {
 	return fmt.Sprintf("%s: %s=%s: found %s, expected %s", w.Model, w.Name, w.Value, w.Found, w.Expected)
 }
 
-// withChoices completes the error for a parameter name or value (word) that is not among the
-// allowed ones. It lists these, and suggests the closest.
+// withChoices completes and returns an error about an unknown parameter name or value, which is the
+// first argument. It adds the allowed names or values to the error, and suggests the most similar
+// one.
 func (w *ParameterError) withChoices(word string, allowed []string) error {
 	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
 		w.Expected = "no parameter, because this model has none"
@@ -139,8 +140,8 @@ func (w *ParameterError) withChoices(word string, allowed []string) error {
 	return w
 }
 
-// describe returns the parameter's name, help text and default as a hint. It returns "" for the
-// zero Parameter.
+// describe returns the parameter's name, help text and default, for the hint in an error message.
+// It returns "" for the zero Parameter.
 func (p Parameter) describe() string {
 	if p.Name == "" {
 		return ""

@@ -90,7 +90,8 @@ func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, 
 	return r, nil
 }
 
-// walker holds the random generator and the scheduler's state for the current walk.
+// walker takes random walks through a model's state space. It holds the random generator, and the
+// priorities and positions by which the current walk chooses its next transition.
 type walker struct {
 	options  Options
 	stepper  *explore.Stepper
@@ -145,9 +146,9 @@ func (w *walker) walk(r *explore.Result) {
 	}
 }
 
-// checkState evaluates the properties in the state now, the last state of path. For each invariant
-// that is violated or goal that is reached there, it stores the path in r, unless r already has one
-// that is at least as short.
+// checkState evaluates the model's properties in the given state, which is the last of the given
+// path. If an invariant is violated or a goal is reached there, it stores the path in r as a
+// counterexample or example. An earlier path for that property is kept if it is at least as short.
 func (w *walker) checkState(r *explore.Result, path *explore.Path, now []uint32) {
 	hits := w.expander.Matches(now)
 	for i := range r.Findings {
@@ -160,9 +161,9 @@ func (w *walker) checkState(r *explore.Result, path *explore.Path, now []uint32)
 	}
 }
 
-// pickStep returns the index of the step that the scheduling strategy chooses among the enabled
-// steps, which labels identifies. If change is set, the process that would run is first demoted or
-// skipped.
+// pickStep chooses the next transition of a random walk by the configured strategy. It takes the
+// identifiers of the enabled transitions, and returns an index into them. If the second argument is
+// true, the process that would run is first given the lowest priority or skipped.
 func (w *walker) pickStep(labels []explore.Label, change bool) int {
 	if w.options.Scheduler == Uniform {
 		return w.randomInt(len(labels))

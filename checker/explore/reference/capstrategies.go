@@ -9,15 +9,16 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// CapStrategies enumerates all strategies of the two nodes in the proof of the CAP theorem (Gilbert
-// and Lynch, 2002, as illustrated by Browne, 2009). N1 receives a write of V1, and N2 receives a
-// read. The message M tells N2 about the write, and N2 acknowledges M. For each situation in which
-// a node has an open request, a strategy says whether the node waits or answers, and with which
-// value.
+// CapStrategies is a model that checks the proof of the CAP theorem (Gilbert and Lynch, 2002, as
+// illustrated by Browne, 2009) by enumerating every way in which its two nodes could behave. Node
+// N1 receives a write of the value V1, and node N2 receives a read. The message M tells N2 about
+// the write, and N2 acknowledges M.
 //
-// Each strategy is an initial state, and there are no steps. A strategy is linearizable if all its
-// runs are, whichever messages arrive in whichever order. It is available if both requests are
-// answered when the link is cut before or after M.
+// A strategy says, for each situation in which a node has an open request, whether the node waits
+// or answers, and with which value. Each strategy is an initial state, and there are no
+// transitions. A strategy is linearizable if all its runs are, whichever messages arrive in
+// whichever order. It is available if both requests are answered when the link is cut before or
+// after M.
 type CapStrategies struct{ packedModel }
 
 // These are the decisions that a node can make about an open request in the model of the CAP proof:
@@ -64,11 +65,12 @@ func newCapStrategies(modeldef.Values) (explore.Model, error) {
 	return &CapStrategies{packedModel{width: capSituations}}, nil
 }
 
-// Expander returns the model itself as the generator of successor states. All search workers can
-// share it.
+// Expander returns the model itself as the generator of successor states. All goroutines of a
+// search can share it.
 func (m *CapStrategies) Expander() explore.Expander { return m }
 
-// Properties returns the properties that the search checks.
+// Properties returns the invariants and reachability goals that the model checker verifies in this
+// model.
 func (*CapStrategies) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "cap", Statement: i18n.New("explore.cap.theorem")},
@@ -77,12 +79,13 @@ func (*CapStrategies) Properties() []explore.Property {
 	}
 }
 
-// Initial adds one initial state to the batch for each strategy, that is, for each way to decide
+// Initial adds one initial state to the buffer b for each strategy, that is, for each way to decide
 // when and what the two nodes answer.
 func (m *CapStrategies) Initial(b *explore.Batch) { m.addStrategies(b, nil) }
 
-// addStrategies adds to the batch every strategy that begins with the given decisions. A strategy
-// is a vector with one decision, to answer or to wait, for each situation in the CAP proof.
+// addStrategies adds to the buffer b every strategy that begins with the given decisions. A
+// strategy is a vector with one decision, to answer or to wait, for each situation in the CAP
+// proof.
 func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
 	if len(decided) == capSituations {
 		copy(b.Reserve(), decided)
@@ -127,9 +130,10 @@ func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	return matches
 }
 
-// checkRuns continues the partial run r in every possible way, with the two nodes answering the
-// read and the write as the strategy says. It reports whether all continuations are linearizable,
-// and whether both requests are answered in all those in which the link between the nodes is cut.
+// checkRuns continues r, a partial run of the CAP proof's scenario, in every possible way. The
+// first argument holds the rules by which the two nodes answer the read and the write. The first
+// result says whether all continuations are linearizable. The second says whether both requests are
+// answered in all those in which the link between the nodes is cut.
 func (m *CapStrategies) checkRuns(strategy []uint32, r capRun) (linearizable, available bool) {
 	linearizable = r.read != answerOld || !r.readAfterWrite
 	available = !r.writeInvoked || !r.readInvoked || r.ackDelivered || r.writeDone && r.read != wait
@@ -166,7 +170,8 @@ func (m *CapStrategies) checkRuns(strategy []uint32, r capRun) (linearizable, av
 	return linearizable, available
 }
 
-// DescribeState formats a state with one line for each of its parts.
+// DescribeState formats a strategy of the two nodes in the CAP proof: whether and what a node
+// answers in each situation. It returns one line per situation.
 func (m *CapStrategies) DescribeState(strategy []uint32) []string {
 	var lines []string
 	for i, decision := range strategy {

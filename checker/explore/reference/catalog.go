@@ -61,9 +61,9 @@ func All() []modeldef.Definition {
 	}
 }
 
-// registerDefinition returns the catalog entry for a model of a replicated read/write register. Its
-// parameters are the numbers of clients and servers and the kind of network; servers is the default
-// number of servers.
+// registerDefinition returns the definition by which users select and configure a model of a
+// replicated read/write register. Users can set the numbers of clients and servers, and the kind of
+// network. The integer argument is the default number of servers.
 func registerDefinition(name, summary string, servers int, create func(modeldef.Values) (explore.Model, error)) modeldef.Definition {
 	return modeldef.Definition{
 		Name: name, Summary: summary, New: create,

@@ -25,15 +25,15 @@ func (s *packedModel) Kinds() []string { return s.kinds }
 // everything in the state vector.
 func (s *packedModel) Bytes() uint64 { return 0 }
 
-// Initial adds the only initial state, in which all bits are 0, to the batch.
+// Initial adds the only initial state, in which all bits are 0, to the buffer b.
 func (s *packedModel) Initial(b *explore.Batch) {
 	clear(b.Reserve())
 	b.Add(0)
 }
 
-// Project would blank out the parts of a state that do not matter when partial-order reduction
-// looks ahead. It does nothing here, because these models decide from the state itself whether
-// processes affect each other.
+// Project does nothing in these models. In others, it blanks out the irrelevant parts of a state
+// before partial-order reduction explores ahead to see whether processes affect each other. These
+// models can tell that from the state alone.
 func (s *packedModel) Project([]uint32, int) {}
 
 // decisionProperties returns the properties of the transaction commit models: no resource manager

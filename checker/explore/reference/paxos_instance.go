@@ -61,8 +61,9 @@ const (
 	msg2aShift = 8 // 3 bits for each ballot: 1 + value, or 0
 )
 
-// These are the kinds of step in one Paxos instance. The identifier of a step also holds the
-// instance's index, the ballot, and the acceptor or the proposed value.
+// These are the kinds of transition in one Paxos instance, one for each type of message sent. The
+// identifier of a transition holds its kind, the instance's index, the ballot, and the acceptor or
+// the proposed value.
 const (
 	phase1a = iota
 	phase2a
@@ -71,6 +72,8 @@ const (
 	paxosActionCount
 )
 
+// paxosActions gives each kind of Paxos transition the name of its action in the TLA+
+// specification.
 var paxosActions = []string{phase1a: "Phase1a", phase2a: "Phase2a", phase1b: "Phase1b", phase2b: "Phase2b"}
 
 // label returns the encoded identifier of a step in this Paxos instance. The last argument is the
@@ -140,8 +143,9 @@ func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (set, actors 
 	return set, actors
 }
 
-// addWithWord adds a successor to the batch: a copy of the state vector with the element at index
-// at set to word. The label identifies the step that leads to it.
+// addWithWord adds to the buffer b a successor that differs from the given state vector in one
+// element. The last three arguments are that element's index, its new value, and the identifier of
+// the transition.
 func addWithWord(b *explore.Batch, state []uint32, at int, word uint32, label explore.Label) {
 	successor := b.Reserve()
 	copy(successor, state)
@@ -149,8 +153,8 @@ func addWithWord(b *explore.Batch, state []uint32, at int, word uint32, label ex
 	b.Add(label)
 }
 
-// expandLeader adds to the batch the successor states in which the leader of a ballot sends its 1a
-// (prepare) or 2a (accept) message.
+// expandLeader adds to the buffer b the successor states in which the leader of a ballot sends its
+// 1a (prepare) or 2a (accept) message.
 func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batch) {
 	var asks, proposes uint32 // the actors that Phase1a and Phase2a affect
 	if b.NeedsActors() {
@@ -171,9 +175,10 @@ func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batc
 	}
 }
 
-// countPhase2a returns, for each value, in how many ways a ballot's leader can propose it, because
-// the TLC model checker generates one successor for each. There is one way for each quorum whose 1b
-// messages allow the value and, in plain Paxos, for each message with that quorum's highest vote.
+// countPhase2a returns, for each value, in how many ways a ballot's leader can propose it. The
+// model must match the TLC model checker, which generates one successor for each way. There is one
+// way for each quorum whose 1b messages allow the value. In plain Paxos, each message with that
+// quorum's highest vote counts separately.
 func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxosValues]int) {
 	for _, quorum := range s.quorums {
 		lowest, highest, votes := ^uint32(0), uint32(0), 0
@@ -200,8 +205,8 @@ func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxos
 	return ways
 }
 
-// expandAcceptor adds to the batch the successor states in which acceptor a sends a 1b (promise) or
-// 2b (vote) message.
+// expandAcceptor adds to the buffer b the successor states in which the given acceptor sends a 1b
+// (promise) or 2b (vote) message.
 func (s *paxosInstance) expandAcceptor(state []uint32, a int, b *explore.Batch) {
 	at, promised := s.word(a), s.maxBal(state, a)
 	word := state[at] &^ (7 << maxBalShift)
@@ -227,9 +232,9 @@ func (s *paxosInstance) expandAcceptor(state []uint32, a int, b *explore.Batch) 
 	}
 }
 
-// canAffectAcceptor reports whether a leader whose ballot is at least the argument first may still
-// enable a new step of acceptor a, while a takes no step. Partial-order reduction needs to know
-// this.
+// canAffectAcceptor reports whether some leader may still enable a new transition of the given
+// acceptor, while that acceptor does nothing. Partial-order reduction needs to know this. The last
+// argument is the lowest ballot whose leader is considered.
 func (s *paxosInstance) canAffectAcceptor(state []uint32, a, first int) bool {
 	promised := s.maxBal(state, a)
 	for ballot := max(promised, first); ballot < s.ballots; ballot++ {
@@ -247,8 +252,8 @@ func (s *paxosInstance) canAffectLeader(state []uint32, ballot int) bool {
 	return s.msg2a(state, ballot) == 0 && s.hasSent1a(state, ballot) && able != 0
 }
 
-// canCompletePhase1 reports whether the leader of a ballot may still get 1b messages from a quorum
-// if the acceptor with the number idle takes no further step.
+// canCompletePhase1 reports whether the leader of a ballot may still get 1b messages from a quorum,
+// even if one acceptor does nothing more. The last argument is that acceptor's number.
 func (s *paxosInstance) canCompletePhase1(state []uint32, ballot, idle int) bool {
 	able, _ := s.acceptorsBelow(state, ballot)
 	able &^= 1 << idle
@@ -268,7 +273,7 @@ func (s *paxosInstance) describeVote(vote uint32) string {
 	return fmt.Sprintf("%s at %d", s.values[int(vote-1)%len(s.values)], int(vote-1)/len(s.values))
 }
 
-// describeAcceptor formats the promise, the last vote and the sent messages of acceptor a.
+// describeAcceptor formats the promise, the last vote and the sent messages of the given acceptor.
 func (s *paxosInstance) describeAcceptor(state []uint32, a int) string {
 	var sent []string
 	for ballot := range s.ballots {

@@ -62,6 +62,8 @@ var paxosCommitKinds = slices.Concat(paxosActions, []string{
 	"RMPrepare", "RMChooseToAbort", "RMRcvCommitMsg", "RMRcvAbortMsg", "Decide (commit)", "Decide (abort)",
 })
 
+// newPaxosCommit returns the model of Paxos Commit with the numbers of resource managers, acceptors
+// and ballots that p specifies.
 func newPaxosCommit(p modeldef.Values) (explore.Model, error) {
 	s := newPaxosInstance(p, []string{pcPrepared: "prepared", pcAborted: "aborted"})
 	m := &PaxosCommit{rms: p.Int("rms"), acceptors: s.acceptors, ballots: s.ballots}
@@ -75,11 +77,12 @@ func newPaxosCommit(p modeldef.Values) (explore.Model, error) {
 	return m, nil
 }
 
-// Expander returns the model itself as the generator of successor states. All search workers can
-// share it.
+// Expander returns the model itself as the generator of successor states. All goroutines of a
+// search can share it.
 func (m *PaxosCommit) Expander() explore.Expander { return m }
 
-// Properties returns the properties that the search checks.
+// Properties returns the invariants and reachability goals that the model checker verifies in this
+// model.
 func (m *PaxosCommit) Properties() []explore.Property { return decisionProperties() }
 
 // acceptorWord returns the index in the state vector of one acceptor's variables for the Paxos
@@ -107,7 +110,7 @@ func (m *PaxosCommit) Matches(state []uint32) uint64 {
 	return decisionMatches(counts)
 }
 
-// Expand adds all successors of a state to the batch. So that the counts match those of the TLC
+// Expand adds all successors of a state to the buffer b. So that the counts match those of the TLC
 // model checker, it adds a successor once for each choice of ballots and quorums that allows the
 // step.
 func (m *PaxosCommit) Expand(state []uint32, b *explore.Batch) {
@@ -131,8 +134,8 @@ func (m *PaxosCommit) isWorking(state []uint32, i int) bool {
 	return state[m.rmWord(i)]>>pcRMStateShift&3 == working
 }
 
-// expandRM adds to the batch the successor states in which resource manager i prepares, aborts or
-// receives the decision.
+// expandRM adds to the buffer b the successor states in which resource manager i prepares, aborts
+// or receives the decision.
 func (m *PaxosCommit) expandRM(state []uint32, i int, b *explore.Batch) {
 	at, decision := m.rmWord(i), state[m.decisionWord()]
 	become := func(kind int, now, affected uint32) {
@@ -152,10 +155,10 @@ func (m *PaxosCommit) expandRM(state []uint32, i int, b *explore.Batch) {
 	}
 }
 
-// decide adds to the batch the successor states in which Commit or Abort is announced, as often as
-// the TLC model checker generates them. Commit is added once for each way to pick, in every Paxos
-// instance, a ballot and a quorum that chose "prepared". Abort is added once for each ballot and
-// quorum that chose "aborted".
+// decide adds to the buffer b the successor states in which Commit or Abort is announced, as often
+// as the TLC model checker generates them. Commit is added once for each way to pick, in every
+// Paxos instance, a ballot and a quorum that chose "prepared". Abort is added once for each ballot
+// and quorum that chose "aborted".
 func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	commits, aborts := 1, 0
 	for i := range m.instances {
@@ -185,14 +188,14 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 // announces the decision.
 func (m *PaxosCommit) ActorCount() int { return m.decideActor() + 1 }
 
-// ballotOf returns the Paxos instance and the ballot whose leader is the process with the number
-// actor.
+// ballotOf takes the number by which partial-order reduction identifies the leader of a ballot. It
+// returns that leader's Paxos instance and ballot.
 func (m *PaxosCommit) ballotOf(actor int) (*paxosInstance, int) {
 	s := &m.instances[(actor-m.decisionWord())/(m.ballots-1)]
 	return s, actor - s.leaderActorBase
 }
 
-// ExpandActor adds to the batch the successors for the enabled steps of one process (actor), for
+// ExpandActor adds to the buffer b the successors for the enabled steps of one process (actor), for
 // partial-order reduction. It returns false if none of these steps changes the state, as when a
 // message is sent again.
 func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
@@ -213,7 +216,7 @@ func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) b
 
 // ExpandOthers reports whether the other processes may still enable a new step of the given one
 // (actor) while it waits. Partial-order reduction needs to know this. The answer follows from the
-// state alone, so nothing is added to the batch.
+// state alone, so it generates no successor states.
 func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	switch {
 	case actor < m.rmWord(0):
@@ -243,10 +246,11 @@ func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
 	return false
 }
 
-// canDecisionArrive reports whether a new Commit or Abort message may be sent while the resource
-// manager with the number idle takes no step. In each Paxos instance, only the resource manager
-// proposes in ballot 0. Leaders of later ballots may propose "aborted" or any value that has a
-// vote.
+// canDecisionArrive reports whether a new Commit or Abort message may be sent while one resource
+// manager does nothing. The last argument is that manager's number.
+//
+// In each Paxos instance, only the resource manager proposes in ballot 0. Leaders of later ballots
+// may propose "aborted" or any value that has a vote.
 func (m *PaxosCommit) canDecisionArrive(state []uint32, idle int) bool {
 	commits, aborts := true, m.ballots > 1
 	for i := range m.instances {
@@ -289,7 +293,8 @@ func (m *PaxosCommit) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// DescribeState formats a state with one line for each of its parts.
+// DescribeState formats a state vector for showing a counterexample. It returns one line for each
+// process or variable of the model.
 func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
 	for i, s := range m.instances {
 		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, rmStateNames[state[m.rmWord(i)]>>pcRMStateShift&3]))
@@ -304,8 +309,8 @@ func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
 	return append(lines, "decision: "+decided)
 }
 
-// DescribeStep describes a step by the name and the arguments of its action in the specification.
-// The label is the step's encoded identifier.
+// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// arguments of the matching action in the TLA+ specification.
 func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	i, ballot, which := splitPaxosLabel(label)
 	name := paxosCommitKinds[label.Kind()]
@@ -322,13 +327,14 @@ func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", name, i+1))
 }
 
-// Processes returns the names under which steps are shown: "leaders" for all ballot leaders
-// together, then each acceptor, then each resource manager.
+// Processes returns the process names under which a counterexample shows its transitions: "leaders"
+// for all ballot leaders together, then each acceptor, then each resource manager.
 func (m *PaxosCommit) Processes() []string {
 	return append(append([]string{"leaders"}, numberedNames("a", m.acceptors)...), numberedNames("r", m.rms)...)
 }
 
-// Actor returns the index in Processes of the process that takes a step.
+// Actor returns which process takes the transition with the given identifier, as an index into the
+// model's list of process names.
 func (m *PaxosCommit) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case phase1a, phase2a, pcDecideCommit, pcDecideAbort:

@@ -27,17 +27,20 @@ const (
 	maxPaxosValues    = 4
 )
 
+// newPaxosSpec returns the model of single-decree Paxos with the numbers of acceptors, ballots and
+// values that p specifies.
 func newPaxosSpec(p modeldef.Values) (explore.Model, error) {
 	s := newPaxosInstance(p, numberedNames("v", p.Int("values")))
 	s.instanceCount, s.leadersWord, s.leaderActorBase = 1, s.acceptors, s.acceptors
 	return &PaxosSpec{packedModel{s.acceptors + 1, paxosActions}, s, permutations(len(s.values))}, nil
 }
 
-// Expander returns the model itself as the generator of successor states. All search workers can
-// share it.
+// Expander returns the model itself as the generator of successor states. All goroutines of a
+// search can share it.
 func (m *PaxosSpec) Expander() explore.Expander { return m }
 
-// Properties returns the properties that the search checks.
+// Properties returns the invariants and reachability goals that the model checker verifies in this
+// model.
 func (m *PaxosSpec) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "agreement", Statement: i18n.New("explore.paxos.agreement")},
@@ -57,7 +60,7 @@ func (m *PaxosSpec) Matches(state []uint32) uint64 {
 	return [...]uint64{0, 2, 3}[min(bits.OnesCount32(chosen), 2)]
 }
 
-// Expand adds all successors of a state to the batch. So that the counts match those of the TLC
+// Expand adds all successors of a state to the buffer b. So that the counts match those of the TLC
 // model checker, it adds a proposal once for each quorum that allows it, and for each highest vote
 // in that quorum.
 func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
@@ -73,7 +76,7 @@ func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 // one for each acceptor, and one for each ballot's leader.
 func (m *PaxosSpec) ActorCount() int { return m.acceptors + m.ballots }
 
-// ExpandActor adds to the batch the successors for the enabled steps of one acceptor or leader
+// ExpandActor adds to the buffer b the successors for the enabled steps of one acceptor or leader
 // (actor), for partial-order reduction. It returns false if none of these steps changes the state,
 // as when a message is sent again.
 func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
@@ -88,7 +91,7 @@ func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) boo
 
 // ExpandOthers reports whether the other processes may still enable a new step of the given
 // acceptor or leader (actor) while it waits. Partial-order reduction needs to know this. The answer
-// follows from the state alone, so nothing is added to the batch.
+// follows from the state alone, so it generates no successor states.
 func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.acceptors {
 		return m.canAffectAcceptor(state, actor, 0)
@@ -111,8 +114,8 @@ func (m *PaxosSpec) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// permuteValues fills the slice into with a copy of a state in which every proposable value v is
-// replaced by order[v].
+// permuteValues copies the second slice, a state vector, to the first, and replaces every
+// proposable value v by order[v]. Symmetry reduction uses it.
 func (m *PaxosSpec) permuteValues(into, state []uint32, order []int) {
 	rename := func(vote uint32) uint32 {
 		if vote == 0 {
@@ -141,7 +144,8 @@ func (m *PaxosSpec) permuteValues(into, state []uint32, order []int) {
 	into[m.acceptors] = leaders
 }
 
-// DescribeState formats a state with one line for each of its parts.
+// DescribeState formats a state vector for showing a counterexample. It returns one line for each
+// process or variable of the model.
 func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	for a := range m.acceptors {
 		lines = append(lines, fmt.Sprintf("a%d: %s", a+1, m.describeAcceptor(state, a)))
@@ -152,8 +156,8 @@ func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	return lines
 }
 
-// DescribeStep describes a step by the name and the arguments of its action in the specification.
-// The label is the step's encoded identifier.
+// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// arguments of the matching action in the TLA+ specification.
 func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	_, ballot, which := splitPaxosLabel(label)
 	switch label.Kind() {
@@ -165,13 +169,14 @@ func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(a%d), ballot %d", m.kinds[label.Kind()], which+1, ballot))
 }
 
-// Processes returns the names under which steps are shown: "leaders" for all ballot leaders
-// together, then each acceptor.
+// Processes returns the process names under which a counterexample shows its transitions: "leaders"
+// for all ballot leaders together, then each acceptor.
 func (m *PaxosSpec) Processes() []string {
 	return append([]string{"leaders"}, numberedNames("a", m.acceptors)...)
 }
 
-// Actor returns the index in Processes of the process that takes a step.
+// Actor returns which process takes the transition with the given identifier, as an index into the
+// model's list of process names.
 func (m *PaxosSpec) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case phase1a, phase2a:

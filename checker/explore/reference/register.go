@@ -60,13 +60,14 @@ type protocol interface {
 	describeMessage(e envelope) string
 }
 
-// endpoint is the local state of one server or client together with its inbox, the messages in
-// flight to it. Both are stored as numbers of interned values. The inbox number is shifted left by
-// endpointFlagBits to make room for flags.
+// endpoint is the local state of one server or client, together with its inbox, the messages in
+// flight to it. Both are stored as indexes into tables of distinct values. The inbox's index is
+// shifted left by endpointFlagBits to make room for flags.
 type endpoint struct{ state, inbox uint32 }
 
-// These are the flags in the low bits of the number that identifies a process's messages in flight,
-// and the count of those bits.
+// These constants describe the low bits of the number that stands for the set of messages in flight
+// to one server or client. Those bits hold flags about the messages, and endpointFlagBits says how
+// many there are.
 const (
 	// flagValueChosen says that a reply to a read, carrying a written value, is in flight to the
 	// process.
@@ -77,9 +78,9 @@ const (
 // inboxOf returns the messages in flight to the server or client that s describes.
 func (m *Register) inboxOf(s endpoint) inbox { return m.inboxes.At(s.inbox >> endpointFlagBits) }
 
-// transition is the cached effect of delivering one message to a server or client. It holds two
-// numbers of interned values: the receiver's new local state and inbox (endpoint), and what its
-// message handler did (outcome).
+// transition is the cached effect of delivering one message to a server or client. Both fields are
+// indexes into tables of distinct values. The first stands for the receiver's new local state and
+// remaining incoming messages, and the second for what its message handler did.
 type transition struct{ endpoint, outcome uint32 }
 
 // delivery is the cache key for running a message handler: the numbers under which the receiver's
@@ -118,8 +119,8 @@ func (m *Register) Width() int {
 	return m.servers + m.clients + 1
 }
 
-// Expander returns the model itself as the generator of successor states. All search workers can
-// share it.
+// Expander returns the model itself as the generator of successor states. All goroutines of a
+// search can share it.
 func (m *Register) Expander() explore.Expander { return m }
 
 // Bytes returns the memory used by the tables of values to which the model's states refer by
@@ -130,7 +131,7 @@ func (m *Register) Bytes() uint64 {
 }
 
 // Archive saves in a checkpoint file the tables of values to which the model's states refer by
-// number, or loads them if a is a reader.
+// number. If the given file is open for reading, it loads them instead.
 func (m *Register) Archive(a *intern.Archive) {
 	m.envelopes.Archive(a)
 	m.actorStates.Archive(a)
@@ -139,7 +140,8 @@ func (m *Register) Archive(a *intern.Archive) {
 	m.histories.Archive(a)
 }
 
-// Properties returns the properties that the search checks.
+// Properties returns the invariants and reachability goals that the model checker verifies in this
+// model.
 func (m *Register) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "linearizable", Statement: i18n.New("explore.register.linearizable")},
@@ -166,8 +168,8 @@ func (m *Register) Matches(state []uint32) uint64 {
 	return matches
 }
 
-// Initial adds the only initial state to the batch. In it, every client's write request is already
-// in flight.
+// Initial adds the only initial state to the buffer b. In it, every client's write request is
+// already in flight.
 func (m *Register) Initial(b *explore.Batch) {
 	state := b.Reserve()
 	actors := m.servers + m.clients
@@ -194,7 +196,7 @@ func (m *Register) Initial(b *explore.Batch) {
 	b.Add(0)
 }
 
-// Expand adds to the batch one successor for each message that can be delivered in a state. Like
+// Expand adds to the buffer b one successor for each message that can be delivered in a state. Like
 // the Stateright model checker, it skips deliveries that have no effect, except on an ordered
 // network.
 func (m *Register) Expand(state []uint32, b *explore.Batch) {
@@ -203,8 +205,8 @@ func (m *Register) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// expandActor adds to the batch one successor for each message that can be delivered to one server
-// or client (actor).
+// expandActor adds to the buffer b one successor for each message that can be delivered to one
+// server or client (actor).
 func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	actors := m.servers + m.clients
 	first, moves := m.transitionsAt(state[actor])
@@ -230,8 +232,9 @@ func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	}
 }
 
-// internEndpoint returns the number that stands, in a state vector, for a server or client with the
-// given local state and the given messages in flight to it.
+// internEndpoint returns the number that stands for one server or client in a state vector. The
+// arguments are the ID of its local state, and the messages in flight to it. Equal arguments give
+// the same number.
 func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 	s := endpoint{stateID, internSlice(&m.inboxes, box) << endpointFlagBits}
 	if slices.ContainsFunc(box, func(e envelope) bool { return e.kind() == getOkMessage && e.value() != 0 }) {
@@ -241,8 +244,8 @@ func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 }
 
 // transitionsAt returns the range of m.transitions that holds the effects of all possible message
-// deliveries to one server or client. The argument is the number of that process's local state and
-// inbox. The effects are computed on first use.
+// deliveries to one server or client. The argument is that process's element of the state vector,
+// which stands for its local state and incoming messages. The effects are computed on first use.
 func (m *Register) transitionsAt(id uint32) (first, count uint32) {
 	known := m.endpoints.Ref(id)
 	moves := known.Load()
@@ -253,10 +256,10 @@ func (m *Register) transitionsAt(id uint32) (first, count uint32) {
 	return uint32(moves>>16 - 1), uint32(moves & 0xffff)
 }
 
-// computeTransitions works out the effect of each message that can be delivered to a server or
-// client with the given local state and inbox, and appends the effects to m.transitions. It returns
-// their range, packed: 1 plus the first index, shifted left by 16 bits, with the count in the low
-// bits.
+// computeTransitions works out the effect of each message that can be delivered to one server or
+// client, and appends the effects to m.transitions. The argument gives that process's local state
+// and incoming messages. The result locates the appended effects: the low 16 bits hold their count,
+// and the higher bits hold 1 plus the index of the first.
 func (m *Register) computeTransitions(at endpoint) uint64 {
 	box := m.inboxOf(at)
 	var found []transition
@@ -279,8 +282,9 @@ func (m *Register) computeTransitions(at endpoint) uint64 {
 	return (first+1)<<16 | uint64(len(found))
 }
 
-// internOutcome returns the number of the cached result of handling message e at a receiver whose
-// local state has the number stateID. It runs the message handler on first use.
+// internOutcome returns the ID under which the result of handling the message e is cached. The
+// first argument is the ID of the receiver's local state. The message handler runs only on first
+// use.
 func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
 	envelopeID := m.envelopes.Intern(e)
 	const sentBytes = 16 // bytes
@@ -301,9 +305,9 @@ func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
 	})
 }
 
-// addInFlight puts a message in flight to a server or client. It takes the numbers of the
-// receiver's local state and inbox (id) and of the message, and returns the number that replaces id
-// in the state vector.
+// addInFlight puts a message in flight to a server or client. The first argument is the receiver's
+// element of the state vector, which stands for its local state and incoming messages. The second
+// is the message's ID. The result is the receiver's new element.
 func (m *Register) addInFlight(id, envelopeID uint32) uint32 {
 	if known, ok := m.sendCache.Get(id, envelopeID); ok {
 		return known
@@ -320,9 +324,9 @@ func (m *Register) internHistory(h history) uint32 {
 	return m.histories.Intern(h, 0, h.isLinearizable)
 }
 
-// record extends the history of client operations that has the number id, and returns the number of
-// the result. The event encodes a client's completed operation, and whether that client then
-// invokes its read.
+// record adds a completed operation to a history of client operations. It takes the ID of the
+// history, and returns the ID of the extended one. The second argument encodes the client, the
+// operation's result, and whether the client then invokes a read.
 func (m *Register) record(id, event uint32) uint32 {
 	return m.historyCache.GetOrCompute(id, event, func() uint32 {
 		h, client := m.histories.Key(id), int(event&0xff)

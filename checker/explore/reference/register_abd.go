@@ -65,12 +65,13 @@ type abdServer struct {
 	acked uint32
 }
 
-// start returns the initial state of ABD server self, which holds no value and the sequence number
-// (0, self).
+// start returns the initial state of the ABD server with the given number. It holds no value, and
+// its sequence number is the pair of 0 and the server's number.
 func (abd) start(self int) actorState { return actorState{abd: abdServer{newest: stampOf(0, self, 0)}} }
 
-// handle processes the message e at ABD server self, whose state is c, and puts any messages that
-// it sends into out. It returns false if the server ignores the message.
+// handle processes the message e at an ABD server. The first two arguments are the server's number
+// and state, and the last collects the messages that it sends. It returns false if the server
+// ignores the message.
 func (a abd) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	s := &c.abd
 	isQuerying, isCurrent := s.responses[self] != 0, s.request == e.request()
@@ -121,7 +122,7 @@ func (a abd) startRecordPhase(self int, s *abdServer, out *outbox) {
 	s.newest, s.responses, s.acked = max(s.newest, stamp), responseSet{}, 1<<self
 }
 
-// finish replies to the client and ends the operation.
+// finish ends the read or write that this ABD server is running, and sends the reply to the client.
 func (s *abdServer) finish(out *outbox) {
 	if s.operand != 0 {
 		out.send(int(s.requester), getOkMessage, payload(s.request, s.operand-1))
@@ -131,6 +132,7 @@ func (s *abdServer) finish(out *outbox) {
 	*s = abdServer{newest: s.newest}
 }
 
+// describeServer formats the state of an ABD server, for showing a counterexample.
 func (abd) describeServer(c *actorState) string {
 	s := &c.abd
 	text := ballotName(s.newest>>valueBits) + " " + valueName(valueOf(s.newest))
@@ -143,6 +145,7 @@ func (abd) describeServer(c *actorState) string {
 	return text
 }
 
+// describeMessage formats a message between ABD servers, for showing a counterexample.
 func (a abd) describeMessage(e envelope) string {
 	name := a.kinds()[e.kind()-firstProtocolKind]
 	if e.kind() == abdAckQuery || e.kind() == abdRecord {

@@ -8,13 +8,13 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// invokesRead is a flag in the number that encodes a client's completed operation. It says that the
-// client then invokes its read. The low byte of that number is the client's index, and the next
-// byte the operation's result.
+// invokesRead is a flag in the number that encodes a client's completed operation. In the register
+// model a client writes and then reads, and the flag says that it now begins its read. The low byte
+// of that number is the client's index, and the next byte the operation's result.
 const invokesRead = 1 << 16
 
-// event packs the completion of a client's operation into one number, for recording in the history.
-// The answer is the operation's encoded result.
+// event packs a client's index and the encoded result of its completed read or write into one
+// number, for recording in the history of operations.
 func event(client int, answer uint32) uint32 { return uint32(client) | answer<<8 }
 
 // handleClient processes a server's reply at a client. After its write is acknowledged, the client
@@ -88,7 +88,8 @@ func (m *Register) describeEnvelope(e envelope) string {
 	return m.protocol.describeMessage(e)
 }
 
-// DescribeState formats a state with one line for each of its parts.
+// DescribeState formats a state vector for showing a counterexample. It returns one line for each
+// process or variable of the model.
 func (m *Register) DescribeState(state []uint32) []string {
 	actors := m.servers + m.clients
 	var lines []string

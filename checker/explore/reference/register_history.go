@@ -1,6 +1,8 @@
 package reference
 
-// operation is a client's read, or its write of its own value.
+// operation is one read or write by a client of the register model, as recorded for the
+// linearizability check. A write stores no value here, because each client always writes the same
+// one.
 type operation struct {
 	isRead bool
 	// result is 0 while the operation is pending, writeOK for a completed write, and readOK+v for a

@@ -24,8 +24,9 @@ var networkNames = []string{unorderedNonDuplicating: "nondup", unorderedDuplicat
 // except that an ordered network keeps each sender's messages in sending order.
 type inbox []envelope
 
-// add returns a receiver's messages in flight (box) with the message e added, as this kind of
-// network stores them. It does not modify box.
+// add returns the messages in flight to one receiver with the message e added, in the order in
+// which this kind of network stores them. The first argument holds the messages so far, and is not
+// modified.
 func (k networkKind) add(box inbox, e envelope) inbox {
 	at, found := slices.BinarySearch(box, e)
 	switch {
@@ -89,8 +90,8 @@ func (e envelope) to() int { return int(e >> toShift & (1<<actorBits - 1)) }
 // kind returns the message's type, such as putMessage.
 func (e envelope) kind() int { return int(e >> payloadBits & (1<<kindBits - 1)) }
 
-// field extracts a bit field from the message's payload. The field is size bits wide, and begins at
-// bit position shift.
+// field extracts a bit field from the message's payload. The arguments are the position of the
+// field's lowest bit, and its width in bits.
 func (e envelope) field(shift, size int) uint32 { return uint32(e >> shift & (1<<size - 1)) }
 
 // These are the kinds of message between clients and servers, with their payloads. A protocol
@@ -157,12 +158,14 @@ type outbox struct {
 	sent []envelope
 }
 
-// send records a message of the given type to the server or client with the number to.
+// send records an outgoing message. The arguments are the number of the receiving server or client,
+// the message's type, and its payload.
 func (o *outbox) send(to, kind int, payload uint64) {
 	o.sent = append(o.sent, makeEnvelope(o.self, to, kind, payload))
 }
 
-// broadcast sends a message to every server except the sender.
+// broadcast sends a message to every server except the sender. The first argument is the number of
+// servers.
 func (o *outbox) broadcast(servers, kind int, payload uint64) {
 	for to := range servers {
 		if to != o.self {

@@ -56,8 +56,9 @@ type paxosServer struct {
 // start returns the initial state of a Paxos server, which has no ballot, proposal or vote.
 func (paxos) start(int) actorState { return actorState{} }
 
-// handle processes the message e at Paxos server self, whose state is c, and puts any messages that
-// it sends into out. It reports whether it assigned to the server's state.
+// handle processes the message e at a Paxos server. The first two arguments are the server's number
+// and state, and the last collects the messages that it sends. It reports whether it wrote to the
+// server's state, even if no value changed.
 func (p paxos) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	s := &c.paxos
 	ballot := e.field(0, ballotBits)
@@ -95,7 +96,8 @@ func (p paxos) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	return true
 }
 
-// ballotPayload returns a payload that holds a ballot and either a vote or a proposal.
+// ballotPayload packs a ballot and a second number into the payload of a Paxos message. The second
+// number encodes a vote or a proposal.
 func ballotPayload(ballot, rest uint32) uint64 { return uint64(ballot) | uint64(rest)<<ballotBits }
 
 // startPhase2 broadcasts Accept for the value of the highest vote among the promises, or for the
@@ -130,6 +132,7 @@ func voteName(vote uint32) string {
 	return fmt.Sprintf("%s at %s", valueName(valueOf(vote)), ballotName(vote>>proposalBits))
 }
 
+// describeServer formats the state of a Paxos server, for showing a counterexample.
 func (paxos) describeServer(c *actorState) string {
 	s := &c.paxos
 	text := fmt.Sprintf("ballot %s, proposes %s, accepted %s, %d promises, %d accepts",
@@ -140,6 +143,7 @@ func (paxos) describeServer(c *actorState) string {
 	return text
 }
 
+// describeMessage formats a message between Paxos servers, for showing a counterexample.
 func (p paxos) describeMessage(e envelope) string {
 	name, ballot := p.kinds()[e.kind()-firstProtocolKind], ballotName(e.field(0, ballotBits))
 	switch e.kind() {

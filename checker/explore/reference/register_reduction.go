@@ -41,7 +41,7 @@ func (m *Register) affectedActors(o *outcome) uint32 {
 	return mask
 }
 
-// ExpandActor adds to the batch the successors in which one server or client (actor) receives a
+// ExpandActor adds to the buffer b the successors in which one server or client (actor) receives a
 // message. It always returns true, which lets partial-order reduction take these steps ahead of
 // others.
 func (m *Register) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
@@ -59,9 +59,9 @@ func (m *Register) Project(state []uint32, actor int) {
 	}
 }
 
-// ExpandOthers adds to the batch the successors for the steps of all processes except the given one
-// (actor). It reports whether one of these steps affects that process, for example by sending it a
-// message. Partial-order reduction uses it to look ahead.
+// ExpandOthers adds to the buffer b the successors for the steps of all processes except the given
+// one (actor). It reports whether one of these steps affects that process, for example by sending
+// it a message. Partial-order reduction uses it to look ahead.
 func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (affected bool) {
 	for other, id := range state[:m.servers+m.clients] {
 		if other == actor {
@@ -92,7 +92,8 @@ func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (af
 }
 
 // hasMessageFrom reports whether a message from the given sender is in flight to a server or
-// client. The argument id is the number of that receiver's local state and inbox.
+// client. The first argument is that receiver's element of the state vector, which stands for its
+// local state and incoming messages.
 func (m *Register) hasMessageFrom(id uint32, sender int) bool {
 	return slices.ContainsFunc(m.inboxOf(m.endpoints.Key(id)), func(e envelope) bool { return e.from() == sender })
 }

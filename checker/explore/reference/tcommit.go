@@ -31,15 +31,18 @@ var tcommitKinds = []string{tcPrepare: "Prepare", tcCommit: "Decide (commit)", t
 // supports.
 const maxTCommitRMs = 16
 
+// newTCommit returns the model of transaction commit with the number of resource managers that p
+// specifies.
 func newTCommit(p modeldef.Values) (explore.Model, error) {
 	return &TCommit{packedModel{1, tcommitKinds}, p.Int("rms")}, nil
 }
 
-// Expander returns the model itself as the generator of successor states. All search workers can
-// share it.
+// Expander returns the model itself as the generator of successor states. All goroutines of a
+// search can share it.
 func (m *TCommit) Expander() explore.Expander { return m }
 
-// Properties returns the properties that the search checks.
+// Properties returns the invariants and reachability goals that the model checker verifies in this
+// model.
 func (m *TCommit) Properties() []explore.Property { return decisionProperties() }
 
 // rmState returns whether resource manager i is working, prepared, committed or aborted in a state.
@@ -59,7 +62,7 @@ func (m *TCommit) Matches(state []uint32) uint64 {
 	return decisionMatches(countRMStates(state, m.rms))
 }
 
-// Expand adds all successors of a state to the batch.
+// Expand adds all successors of a state to the buffer b.
 func (m *TCommit) Expand(state []uint32, b *explore.Batch) {
 	counts := countRMStates(state, m.rms)
 	for i := range m.rms {
@@ -67,8 +70,9 @@ func (m *TCommit) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// expandRM adds to the batch the successor states in which resource manager i prepares, commits or
-// aborts. The counts say how many resource managers are working, prepared, committed and aborted.
+// expandRM adds to the buffer b the successor states in which resource manager i prepares, commits
+// or aborts. The counts say how many resource managers are working, prepared, committed and
+// aborted.
 func (m *TCommit) expandRM(state []uint32, i int, counts [4]int, b *explore.Batch) {
 	now := rmState(state, i)
 	become := func(next uint32, kind int) {
@@ -102,7 +106,8 @@ func (m *TCommit) Canonical(state []uint32) {
 	}
 }
 
-// DescribeState formats a state with one line for each of its parts.
+// DescribeState formats a state vector for showing a counterexample. It returns one line for each
+// process or variable of the model.
 func (m *TCommit) DescribeState(state []uint32) []string { return describeRMs(state, m.rms) }
 
 // describeRMs formats the state of each resource manager as a line such as "r1: prepared".
@@ -113,8 +118,8 @@ func describeRMs(state []uint32, managers int) (lines []string) {
 	return lines
 }
 
-// DescribeStep describes a step by the name and the arguments of its action in the specification.
-// The label is the step's encoded identifier.
+// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// arguments of the matching action in the TLA+ specification.
 func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1))
 }
@@ -126,9 +131,10 @@ func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 // one for each resource manager.
 func (m *TCommit) ActorCount() int { return m.rms }
 
-// affectedActors returns, for partial-order reduction, a bit mask of the resource managers affected
-// when manager i, whose state is now, takes a step of the given kind. These are all the others if
-// the step changes whether they may commit or abort, and otherwise none.
+// affectedActors returns, for partial-order reduction, a bit mask of the resource managers that a
+// transition of manager i affects. These are all the others if the transition changes whether they
+// may commit or abort, and otherwise none. The first argument counts the managers in each state.
+// The last two are the current state of manager i and the kind of transition.
 func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
 	var changes bool
 	switch ready := counts[prepared]+counts[committed] == m.rms; kind {
@@ -145,7 +151,7 @@ func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
 	return (1<<m.rms - 1) &^ (1 << i)
 }
 
-// ExpandActor adds to the batch the successors for the enabled steps of one resource manager
+// ExpandActor adds to the buffer b the successors for the enabled steps of one resource manager
 // (actor). It always returns true, which lets partial-order reduction take these steps ahead of
 // others.
 func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
@@ -155,8 +161,8 @@ func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool 
 
 // ExpandOthers reports, for partial-order reduction, whether the other resource managers may enable
 // or disable a step of the given one (actor) while it waits. They cannot if it has not prepared,
-// because then none can commit. If it has, they can until some manager has decided. Nothing is
-// added to the batch.
+// because then none can commit. If it has, they can until some manager has decided. It generates no
+// successor states.
 func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	counts := countRMStates(state, m.rms)
 	return rmState(state, actor) == prepared && counts[committed] == 0 && counts[aborted] == 0
@@ -165,5 +171,6 @@ func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (aff
 // Processes returns the names of the resource managers.
 func (m *TCommit) Processes() []string { return numberedNames("r", m.rms) }
 
-// Actor returns the index in Processes of the process that takes a step.
+// Actor returns which process takes the transition with the given identifier, as an index into the
+// model's list of process names.
 func (m *TCommit) Actor(label explore.Label) int { return int(label >> 8) }

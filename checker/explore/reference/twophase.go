@@ -69,15 +69,18 @@ var twoPhaseKinds = []string{
 	rmChooseToAbort: "RMChooseToAbort", rmRcvCommit: "RMRcvCommitMsg", rmRcvAbort: "RMRcvAbortMsg",
 }
 
+// newTwoPhase returns the model of two-phase commit with the number of resource managers that p
+// specifies.
 func newTwoPhase(p modeldef.Values) (explore.Model, error) {
 	return &TwoPhase{packedModel{2, twoPhaseKinds}, p.Int("rms")}, nil
 }
 
-// Expander returns the model itself as the generator of successor states. All search workers can
-// share it.
+// Expander returns the model itself as the generator of successor states. All goroutines of a
+// search can share it.
 func (m *TwoPhase) Expander() explore.Expander { return m }
 
-// Properties returns the properties that the search checks.
+// Properties returns the invariants and reachability goals that the model checker verifies in this
+// model.
 func (m *TwoPhase) Properties() []explore.Property { return decisionProperties() }
 
 // Matches evaluates the model's properties in a state. Bit i of the result is set if property i is
@@ -92,9 +95,10 @@ func makeLabel(kind int, argument int) explore.Label {
 	return explore.Label(kind) | explore.Label(argument)<<8
 }
 
-// addSuccessor adds the state vector (first, second) to the batch, as reached by a step of the
-// given kind and argument. For partial-order reduction, actor is the process that takes the step,
-// and affected is a bit mask of the processes whose steps it can enable.
+// addSuccessor adds a successor state to the buffer b. The two uint32 values after b form its state
+// vector, and the next two arguments identify the transition. The last two are for partial-order
+// reduction: the process that takes the transition, and a bit mask of the processes whose
+// transitions it can enable.
 func (m *TwoPhase) addSuccessor(b *explore.Batch, first, second uint32, kind, argument, actor int, affected uint32) {
 	successor := b.Reserve()
 	successor[0], successor[1] = first, second
@@ -102,7 +106,7 @@ func (m *TwoPhase) addSuccessor(b *explore.Batch, first, second uint32, kind, ar
 	b.Add(makeLabel(kind, argument))
 }
 
-// Expand adds all successors of a state to the batch.
+// Expand adds all successors of a state to the buffer b.
 func (m *TwoPhase) Expand(state []uint32, b *explore.Batch) {
 	m.expandTM(state, b)
 	for i := range m.rms {
@@ -110,8 +114,8 @@ func (m *TwoPhase) Expand(state []uint32, b *explore.Batch) {
 	}
 }
 
-// expandTM adds to the batch the successor states in which the transaction manager commits, aborts
-// or receives a Prepared message.
+// expandTM adds to the buffer b the successor states in which the transaction manager commits,
+// aborts or receives a Prepared message.
 func (m *TwoPhase) expandTM(state []uint32, b *explore.Batch) {
 	s, t := state[0], state[1]
 	if t>>tmStateShift&3 != 0 {
@@ -129,8 +133,8 @@ func (m *TwoPhase) expandTM(state []uint32, b *explore.Batch) {
 	}
 }
 
-// expandRM adds to the batch the successor states in which resource manager i prepares, aborts or
-// receives the decision.
+// expandRM adds to the buffer b the successor states in which resource manager i prepares, aborts
+// or receives the decision.
 func (m *TwoPhase) expandRM(state []uint32, i int, b *explore.Batch) {
 	s, t := state[0], state[1]
 	at := rmStateShift + 2*i
@@ -163,7 +167,8 @@ func (m *TwoPhase) Canonical(state []uint32) {
 	state[0], state[1] = first, second
 }
 
-// DescribeState formats a state with one line for each of its parts.
+// DescribeState formats a state vector for showing a counterexample. It returns one line for each
+// process or variable of the model.
 func (m *TwoPhase) DescribeState(state []uint32) []string {
 	s, t := state[0], state[1]
 	lines := append(describeRMs(state, m.rms),
@@ -184,8 +189,8 @@ func (m *TwoPhase) DescribeState(state []uint32) []string {
 	return append(lines, "msgs: {"+strings.Join(sent, ", ")+"}")
 }
 
-// DescribeStep describes a step by the name and the arguments of its action in the specification.
-// The label is the step's encoded identifier.
+// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// arguments of the matching action in the TLA+ specification.
 func (m *TwoPhase) DescribeStep(label explore.Label) i18n.Message {
 	switch label.Kind() {
 	case tmCommit, tmAbort:
@@ -213,9 +218,9 @@ func formatSet(prefix string, mask uint32) string {
 // the resource managers and the transaction manager.
 func (m *TwoPhase) ActorCount() int { return m.rms + 1 }
 
-// ExpandActor adds to the batch the successors for the enabled steps of one resource manager or of
-// the transaction manager (actor), for partial-order reduction. It returns false if none of these
-// steps changes the state, as when a message is received again.
+// ExpandActor adds to the buffer b the successors for the enabled steps of one resource manager or
+// of the transaction manager (actor), for partial-order reduction. It returns false if none of
+// these steps changes the state, as when a message is received again.
 func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor == m.rms {
@@ -229,7 +234,7 @@ func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool
 // ExpandOthers reports, for partial-order reduction, whether the other processes may still enable a
 // new step of the given one (actor) while it waits. For a resource manager they may until the
 // transaction manager decides. For the transaction manager they may while some resource manager can
-// still prepare. Nothing is added to the batch.
+// still prepare. It generates no successor states.
 func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.rms {
 		return state[1]>>tmStateShift&3 == 0
@@ -246,7 +251,8 @@ func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (af
 // managers.
 func (m *TwoPhase) Processes() []string { return append([]string{"tm"}, numberedNames("r", m.rms)...) }
 
-// Actor returns the index in Processes of the process that takes a step.
+// Actor returns which process takes the transition with the given identifier, as an index into the
+// model's list of process names.
 func (m *TwoPhase) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case tmCommit, tmAbort, tmRcvPrepared:

@@ -72,6 +72,8 @@ var zabActions = []string{
 // and one that starts with a committed transaction.
 var zabEditions = []string{"protocol-spec", "high-level-spec"}
 
+// newZabSpec returns the model of Zab's TLA+ specification, with the number of servers and the
+// bounds that p specifies.
 func newZabSpec(p modeldef.Values) (explore.Model, error) {
 	m := &ZabSpec{
 		n: p.Int("servers"), maxTransactionNum: uint8(p.Int("txns")), maxTimeoutFailures: uint8(p.Int("timeouts")),
@@ -109,8 +111,8 @@ func (m *ZabSpec) WhyIrreducible() i18n.Message {
 // Expander returns a new generator of successor states, for the use of one search worker.
 func (m *ZabSpec) Expander() explore.Expander { return &zabExpander{ZabSpec: m} }
 
-// zabExpander generates the successors of the Zab model's states for one search worker. It decodes
-// the current state into the field now, and builds each successor in the field next.
+// zabExpander generates the successors of the Zab model's states for one search goroutine. It holds
+// two unpacked states: the one that is being expanded, and the successor that is being built.
 type zabExpander struct {
 	*ZabSpec
 	words     []uint32 // of the state that is expanded
@@ -137,8 +139,9 @@ func (m *ZabSpec) decode(words []uint32, s *zabState) {
 	s.zabGlobal = m.globals.At(words[m.n*m.n])
 }
 
-// encode packs the state s into the state vector words. The state before is its predecessor, and
-// beforeWords that state's vector, from which the elements for unchanged servers are copied.
+// encode packs the state s into a state vector, which is the last argument. The other two arguments
+// are the predecessor of s, unpacked and as a vector. The elements for unchanged servers are copied
+// from that vector.
 func (m *ZabSpec) encode(s, before *zabState, beforeWords, words []uint32) {
 	copy(words, beforeWords)
 	for i := range m.n {
@@ -153,7 +156,7 @@ func (m *ZabSpec) encode(s, before *zabState, beforeWords, words []uint32) {
 	words[m.n*m.n] = m.globals.Intern(s.zabGlobal)
 }
 
-// Initial adds the initial states to the batch.
+// Initial adds the initial states to the buffer b.
 func (x *zabExpander) Initial(b *explore.Batch) {
 	var s zabState
 	if x.initialTxns > 0 {
@@ -183,7 +186,7 @@ func (x *zabExpander) commitInitialTxn(s *zabState) {
 	s.zabGlobal.proposals, s.requests = x.internProposals(proposals), 1
 }
 
-// Expand adds all successors of a state to the batch.
+// Expand adds all successors of a state to the buffer b.
 func (x *zabExpander) Expand(words []uint32, b *explore.Batch) {
 	x.batch, x.words = b, words
 	x.decode(words, &x.now)
@@ -200,14 +203,14 @@ func (x *zabExpander) Expand(words []uint32, b *explore.Batch) {
 	x.forEachServer(x.filterNonexistentMessage)
 }
 
-// forEachServer calls do with the index of each server.
+// forEachServer calls the given function with the index of each server.
 func (x *zabExpander) forEachServer(do func(i int)) {
 	for i := range x.n {
 		do(i)
 	}
 }
 
-// forEachPair calls do for each ordered pair of different servers.
+// forEachPair calls the given function for each ordered pair of different servers.
 func (x *zabExpander) forEachPair(do func(i, j int)) {
 	for i := range x.n {
 		for j := range x.n {
@@ -218,15 +221,16 @@ func (x *zabExpander) forEachPair(do func(i, j int)) {
 	}
 }
 
-// begin starts a successor as a copy of the current state, and returns it.
+// begin starts building a successor of the state that is being expanded. It returns a copy of that
+// state, for the caller to modify.
 func (x *zabExpander) begin() *zabState {
 	x.next = x.now
 	return &x.next
 }
 
-// finishStep adds the successor state that has been built to the batch. It first updates the
-// specification's bookkeeping: the counters that bound the model, and the record of the last
-// action. Server i takes the action, and j is the other server involved, or -1.
+// finishStep adds the successor state that has been built to the buffer of generated states. It
+// first updates the specification's bookkeeping: the counters that bound the model, and the record
+// of the last action. Server i takes the action, and j is the other server involved, or -1.
 func (x *zabExpander) finishStep(action, i, j int) {
 	s := &x.next
 	switch action {
@@ -297,5 +301,6 @@ const (
 // Processes returns the names of the servers.
 func (m *ZabSpec) Processes() []string { return numberedNames("s", m.n) }
 
-// Actor returns the index in Processes of the process that takes a step.
+// Actor returns which process takes the transition with the given identifier, as an index into the
+// model's list of process names.
 func (m *ZabSpec) Actor(label explore.Label) int { return int(label >> 8 & 0xff) }

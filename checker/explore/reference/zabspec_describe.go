@@ -22,8 +22,8 @@ var (
 
 func (z zxid) String() string { return fmt.Sprintf("%d.%d", z.epoch, z.counter) }
 
-// describeHistory formats the transaction history that is interned under the number id, with the
-// servers that acknowledged each transaction.
+// describeHistory formats the transaction history with the given ID, including the servers that
+// acknowledged each transaction.
 func (m *ZabSpec) describeHistory(id uint32) string {
 	var parts []string
 	for _, t := range m.histories.At(id) {
@@ -49,7 +49,8 @@ func (m *ZabSpec) describeMessage(msg zabMessage) string {
 	}
 }
 
-// DescribeState formats a state with one line for each of its parts.
+// DescribeState formats a state vector for showing a counterexample. It returns one line for each
+// process or variable of the model.
 func (m *ZabSpec) DescribeState(words []uint32) []string {
 	var s zabState
 	m.decode(words, &s)
@@ -83,8 +84,8 @@ func (m *ZabSpec) DescribeState(words []uint32) []string {
 		fmt.Sprintf("counted: %d timeouts, %d restarts, %d transactions, impossible: %05b", s.timeouts, s.restarts, s.txns, s.violatedInvariants))
 }
 
-// DescribeStep describes a step by the name and the arguments of its action in the specification.
-// The label is the step's encoded identifier.
+// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// arguments of the matching action in the TLA+ specification.
 func (m *ZabSpec) DescribeStep(label explore.Label) i18n.Message {
 	name, i, j := zabActions[label.Kind()], label>>8&0xff, label>>16
 	if j == 0 {

@@ -2,8 +2,8 @@ package reference
 
 import "slices"
 
-// onNEWEPOCH is the action FollowerProcessNEWEPOCH. Follower i accepts the epoch and replies with
-// its history, or returns to the election if it has accepted a later epoch.
+// onNEWEPOCH implements the TLA+ action FollowerProcessNEWEPOCH. Follower i accepts the epoch and
+// replies with its history, or returns to the election if it has accepted a later epoch.
 func (x *zabExpander) onNEWEPOCH(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
@@ -20,8 +20,8 @@ func (x *zabExpander) onNEWEPOCH(i, j int, m zabMessage) {
 	x.finishStep(zabFollowerNEWEPOCH, i, j)
 }
 
-// onNEWLEADER is the action FollowerProcessNEWLEADER, in which follower i adopts the history of
-// leader j.
+// onNEWLEADER implements the TLA+ action FollowerProcessNEWLEADER, in which follower i adopts the
+// history of leader j.
 func (x *zabExpander) onNEWLEADER(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
@@ -36,8 +36,8 @@ func (x *zabExpander) onNEWLEADER(i, j int, m zabMessage) {
 	x.finishStep(zabFollowerNEWLEADER, i, j)
 }
 
-// onCOMMITLD is the action FollowerProcessCOMMITLD, in which follower i commits its history up to
-// the message's zxid and enters the broadcast phase.
+// onCOMMITLD implements the TLA+ action FollowerProcessCOMMITLD, in which follower i commits its
+// history up to the message's zxid and enters the broadcast phase.
 func (x *zabExpander) onCOMMITLD(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
@@ -50,8 +50,8 @@ func (x *zabExpander) onCOMMITLD(i, j int, m zabMessage) {
 	x.finishStep(zabFollowerCOMMITLD, i, j)
 }
 
-// onPROPOSE is the action FollowerProcessPROPOSE, in which follower i appends and acknowledges the
-// next transaction.
+// onPROPOSE implements the TLA+ action FollowerProcessPROPOSE, in which follower i appends and
+// acknowledges the next transaction.
 func (x *zabExpander) onPROPOSE(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
@@ -71,7 +71,8 @@ func (x *zabExpander) onPROPOSE(i, j int, m zabMessage) {
 	x.finishStep(zabFollowerPROPOSE, i, j)
 }
 
-// onCOMMIT is the action FollowerProcessCOMMIT, in which follower i commits its next transaction.
+// onCOMMIT implements the TLA+ action FollowerProcessCOMMIT, in which follower i commits its next
+// transaction.
 func (x *zabExpander) onCOMMIT(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]

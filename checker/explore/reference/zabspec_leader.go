@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// onCEPOCH is the action LeaderProcessCEPOCH. Leader i chooses a new epoch once a quorum has
-// reported its accepted epochs.
+// onCEPOCH implements the TLA+ action LeaderProcessCEPOCH. Leader i chooses a new epoch once a
+// quorum has reported its accepted epochs.
 func (x *zabExpander) onCEPOCH(i, j int, m zabMessage) {
 	if x.maxEpoch > 0 && x.now.epoch >= x.maxEpoch {
 		return
@@ -44,8 +44,8 @@ func (x *zabExpander) expectPhase(i int, phase uint8) {
 	}
 }
 
-// onACKEPOCH is the action LeaderProcessACKEPOCH. Once a quorum has reported its histories, leader
-// i adopts the most recent one and sends it in NEWLEADER.
+// onACKEPOCH implements the TLA+ action LeaderProcessACKEPOCH. Once a quorum has reported its
+// histories, leader i adopts the most recent one and sends it in NEWLEADER.
 func (x *zabExpander) onACKEPOCH(i, j int, m zabMessage) {
 	s := x.begin()
 	leader := &s.servers[i]
@@ -76,7 +76,7 @@ func (x *zabExpander) onACKEPOCH(i, j int, m zabMessage) {
 
 // mostRecentHistory returns the most recent of the histories that leader i has received in ACKEPOCH
 // messages, including its own: the one with the highest epoch and, within that, the highest last
-// zxid. The result is the history's interned number.
+// zxid. The result is the history's ID.
 func (x *zabExpander) mostRecentHistory(i int) uint32 {
 	best := -1
 	acke := &x.next.servers[i].ackeRecv
@@ -92,7 +92,7 @@ func (x *zabExpander) mostRecentHistory(i int) uint32 {
 	return acke[best].history
 }
 
-// lastZxid returns the zxid of the last transaction in the history with the given interned number,
+// lastZxid returns the zxid of the last transaction in the transaction history with the given ID,
 // or the zero zxid if the history is empty.
 func (m *ZabSpec) lastZxid(history uint32) zxid {
 	h := m.histories.At(history)
@@ -102,9 +102,9 @@ func (m *ZabSpec) lastZxid(history uint32) zxid {
 	return h[len(h)-1].zxid
 }
 
-// recordProposals notes each transaction of a history that leader i sends to followers in the
-// global set of all proposals ever made (proposalMsgsLog in the specification). Only the invariants
-// read that set.
+// recordProposals adds transactions to the global set of all proposals ever made (proposalMsgsLog
+// in the specification). They are those of the history with the given ID, which leader i is sending
+// to its followers. Only the invariants read that set.
 func (x *zabExpander) recordProposals(i int, history uint32) {
 	for _, t := range x.histories.At(history) {
 		x.recordProposal(zabProposal{uint8(i), x.next.servers[i].acceptedEpoch, t.zxid, t.value})
@@ -132,8 +132,8 @@ func compareProposals(a, b zabProposal) int {
 	return cmp.Compare(key(a), key(b))
 }
 
-// onACKLD is the action LeaderProcessACKLD. Once a quorum has acknowledged its history, leader i
-// commits that history and enters the broadcast phase.
+// onACKLD implements the TLA+ action LeaderProcessACKLD. Once a quorum has acknowledged its
+// history, leader i commits that history and enters the broadcast phase.
 func (x *zabExpander) onACKLD(i, j int, m zabMessage) {
 	s := x.begin()
 	leader := &s.servers[i]
@@ -164,8 +164,8 @@ func (x *zabExpander) onACKLD(i, j int, m zabMessage) {
 	x.finishStep(zabLeaderACKLD, i, j)
 }
 
-// processRequest is the action LeaderProcessRequest, in which leader i appends a new transaction to
-// its history.
+// processRequest implements the TLA+ action LeaderProcessRequest, in which leader i appends a new
+// transaction to its history.
 func (x *zabExpander) processRequest(i int) {
 	now := &x.now.servers[i]
 	if x.now.txns >= x.maxTransactionNum || now.state != zabLeading || now.phase != zabBroadcast {
@@ -181,8 +181,8 @@ func (x *zabExpander) processRequest(i int) {
 	x.finishStep(zabLeaderRequest, i, -1)
 }
 
-// broadcast is the action LeaderBroadcastPROPOSE, in which leader i proposes the next transaction
-// of its epoch.
+// broadcast implements the TLA+ action LeaderBroadcastPROPOSE, in which leader i proposes the next
+// transaction of its epoch.
 func (x *zabExpander) broadcast(i int) {
 	now := &x.now.servers[i]
 	if now.state != zabLeading || now.phase != zabBroadcast {
@@ -201,9 +201,9 @@ func (x *zabExpander) broadcast(i int) {
 	x.finishStep(zabLeaderPROPOSE, i, -1)
 }
 
-// indexOf returns the position, counted from 1, of a zxid in the history with the given interned
-// number. It returns 0 for the zero zxid, the history's length plus 1 if the zxid is absent, and -1
-// if it occurs twice.
+// indexOf returns the position, counted from 1, of a zxid in the transaction history with the given
+// ID. It returns 0 for the zero zxid, the history's length plus 1 if the zxid is absent, and -1 if
+// it occurs twice.
 func (m *ZabSpec) indexOf(history uint32, z zxid) int {
 	if z == (zxid{}) {
 		return 0
@@ -221,9 +221,10 @@ func (m *ZabSpec) indexOf(history uint32, z zxid) int {
 	return found
 }
 
-// onACK is the action LeaderProcessACK. Leader i records the acknowledgement from follower j, and
-// commits the transaction once a quorum has acknowledged it. To match the counts of the TLC model
-// checker, a step that does not commit is generated once for each reason not to commit.
+// onACK implements the TLA+ action LeaderProcessACK. Leader i records the acknowledgement from
+// follower j, and commits the transaction once a quorum has acknowledged it. To match the counts of
+// the TLC model checker, a step that does not commit is generated once for each reason not to
+// commit.
 func (x *zabExpander) onACK(i, j int, m zabMessage) {
 	now := &x.now.servers[i]
 	history := x.histories.At(now.history)

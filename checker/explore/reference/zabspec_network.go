@@ -29,8 +29,8 @@ func (x *zabExpander) reply(i, j int, m zabMessage) {
 	x.send(i, j, m)
 }
 
-// sendAll sends a message from leader i to each follower that is connected to it and is in the bit
-// mask to.
+// sendAll sends a message from leader i to several followers, which the second argument gives as a
+// bit mask. It skips those that are not connected to the leader.
 func (x *zabExpander) sendAll(i int, to uint8, m zabMessage) {
 	to &= x.now.servers[i].learners
 	for j := range x.n {
@@ -51,7 +51,7 @@ func (x *zabExpander) cleanInputBuffers(to uint8) {
 	}
 }
 
-// followerShutdown sends a follower back to the election.
+// followerShutdown makes follower i leave its leader and return to leader election.
 func (x *zabExpander) followerShutdown(i int) {
 	s := &x.next.servers[i]
 	s.state, s.phase, s.connectInfo = zabLooking, zabElection, 0
@@ -80,8 +80,8 @@ func (x *zabExpander) removeLearner(i, j int) {
 	x.next.channels[i][j], x.next.channels[j][i] = 0, 0
 }
 
-// updateLeader is the action UpdateLeader, in which the oracle makes the LOOKING server i the
-// leader.
+// updateLeader is the TLA+ action UpdateLeader. Server i, which is looking for a leader, is made
+// the leader by the oracle that replaces leader election in the specification.
 func (x *zabExpander) updateLeader(i int) {
 	if x.now.servers[i].state != zabLooking || int(x.now.leaderOracle) == 1+i {
 		return
@@ -91,8 +91,8 @@ func (x *zabExpander) updateLeader(i int) {
 	x.finishStep(zabUpdateLeader, i, -1)
 }
 
-// followLeader is the action FollowLeader, in which the LOOKING server i adopts the oracle's
-// leader.
+// followLeader is the TLA+ action FollowLeader. Server i, which is looking for a leader, adopts the
+// one named by the oracle that replaces leader election in the specification.
 func (x *zabExpander) followLeader(i int) {
 	if x.now.servers[i].state != zabLooking || x.now.leaderOracle == 0 {
 		return
@@ -118,7 +118,8 @@ func (x *zabExpander) switchToLeader(i int) {
 	s.sendCounter = 0
 }
 
-// timeout is the action Timeout, which breaks the connection between leader i and follower j.
+// timeout implements the TLA+ action Timeout, which breaks the connection between leader i and
+// follower j.
 func (x *zabExpander) timeout(i, j int) {
 	leader, follower := &x.now.servers[i], &x.now.servers[j]
 	if x.now.timeouts >= x.maxTimeoutFailures || leader.state != zabLeading || leader.learners>>j&1 == 0 ||
@@ -140,7 +141,8 @@ func (x *zabExpander) loseFollower(i, j int) {
 	}
 }
 
-// restart is the action Restart, in which server i loses its connections and its commit index.
+// restart implements the TLA+ action Restart, in which server i loses its connections and its
+// commit index.
 func (x *zabExpander) restart(i int) {
 	if x.initialTxns == 0 && x.now.timeouts >= x.maxTimeoutFailures || x.now.restarts >= x.maxRestarts {
 		return
@@ -159,8 +161,8 @@ func (x *zabExpander) restart(i int) {
 	x.finishStep(zabRestart, i, -1)
 }
 
-// connect is the action ConnectAndFollowerSendCEPOCH, in which follower j connects to leader i and
-// sends it the last epoch that j has accepted.
+// connect implements the TLA+ action ConnectAndFollowerSendCEPOCH, in which follower j connects to
+// leader i and sends it the last epoch that j has accepted.
 func (x *zabExpander) connect(i, j int) {
 	leader, follower := &x.now.servers[i], &x.now.servers[j]
 	if leader.state != zabLeading || leader.learners>>j&1 != 0 || follower.state != zabFollowing ||
@@ -200,8 +202,8 @@ func (x *zabExpander) expects(i, j int, kind uint8) bool {
 	return server.state == zabFollowing && int(server.connectInfo) == 1+j
 }
 
-// filterNonexistentMessage is the action that discards a message which server i does not expect,
-// and records it as illegal.
+// filterNonexistentMessage implements the TLA+ action that discards a message which server i does
+// not expect, and records it as illegal.
 func (x *zabExpander) filterNonexistentMessage(i int) {
 	for j := range x.n {
 		if m, ok := x.head(i, j); ok && !x.expects(i, j, m.kind) {

@@ -81,7 +81,7 @@ type zabView struct {
 // follows reports whether server i is a follower.
 func (v *zabView) follows(i int) bool { return v.servers[i].state == zabFollowing }
 
-// leads reports whether server i is a leader and has reached at least the Zab phase given by from.
+// leads reports whether server i is a leader that is in the given Zab phase or a later one.
 func (v *zabView) leads(i int, from uint8) bool {
 	return v.servers[i].state == zabLeading && v.servers[i].phase >= from
 }

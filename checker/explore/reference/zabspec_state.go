@@ -50,8 +50,8 @@ type txn struct {
 // them.
 func (t txn) equal(other txn) bool { return t.zxid == other.zxid && t.value == other.value }
 
-// zabMessage is a message in a channel of ZabSpec. Its history field is the number of an interned
-// history.
+// zabMessage is a message between two servers in the Zab model. If it carries a transaction
+// history, it refers to that history by its index in a table of distinct histories.
 type zabMessage struct {
 	kind    uint8
 	epoch   uint8
@@ -178,7 +178,7 @@ func (t *zabInterners) internChannel(c []zabMessage) uint32 {
 }
 
 // Archive saves in a checkpoint file the tables of values to which the model's states refer by
-// number, or loads them if a is a reader.
+// number. If the given file is open for reading, it loads them instead.
 func (m *ZabSpec) Archive(a *intern.Archive) {
 	m.histories.Archive(a)
 	m.channels.Archive(a)
@@ -202,8 +202,8 @@ func (x *zabExpander) Canonical(words []uint32) {
 	copy(words, best)
 }
 
-// permuteState fills the slice into with a copy of the state vector words, in which the servers are
-// renamed by their k'th permutation.
+// permuteState copies the first slice, a state vector, to the second, and renames the servers by
+// their k'th permutation. Symmetry reduction uses it.
 func (m *ZabSpec) permuteState(k int, words, into []uint32) {
 	order := m.permutations[k]
 	for i := range m.n {
@@ -239,7 +239,8 @@ func (m *ZabSpec) permuteServerRef(k int, name uint8) uint8 {
 }
 
 // permuteHistory renames the acknowledging servers in a transaction history by the k'th permutation
-// of the servers. The argument id and the result are numbers of interned histories.
+// of the servers. The second argument and the result are indexes into the table of distinct
+// histories.
 func (m *ZabSpec) permuteHistory(k int, id uint32) uint32 {
 	return m.renamedHistories.GetOrCompute(id, uint32(k), func() uint32 {
 		h := slices.Clone(m.histories.At(id))
@@ -251,7 +252,8 @@ func (m *ZabSpec) permuteHistory(k int, id uint32) uint32 {
 }
 
 // permuteChannel renames the servers mentioned in a channel's messages by the k'th permutation of
-// the servers. The argument id and the result are numbers of interned message sequences.
+// the servers. The second argument and the result are indexes into the table of distinct message
+// sequences.
 func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 	return m.renamedChannels.GetOrCompute(id, uint32(k), func() uint32 {
 		c := slices.Clone(m.channels.At(id))
@@ -263,7 +265,8 @@ func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 }
 
 // permuteServer renames the servers mentioned in one server's variables by the k'th permutation of
-// the servers. The argument id and the result are numbers of interned server states.
+// the servers. The second argument and the result are indexes into the table of distinct server
+// states.
 func (m *ZabSpec) permuteServer(k int, id uint32) uint32 {
 	return m.renamedServers.GetOrCompute(id, uint32(k), func() uint32 {
 		s := m.servers.At(id)
@@ -283,7 +286,8 @@ func (m *ZabSpec) permuteServer(k int, id uint32) uint32 {
 }
 
 // permuteGlobal renames the servers mentioned in the global variables by the k'th permutation of
-// the servers. The argument id and the result are numbers under which those variables are interned.
+// the servers. The second argument and the result are indexes into the table of distinct values of
+// those variables.
 func (m *ZabSpec) permuteGlobal(k int, id uint32) uint32 {
 	return m.renamedGlobals.GetOrCompute(id, uint32(k), func() uint32 {
 		g := m.globals.At(id)

@@ -15,8 +15,8 @@ import (
 	"quorumlab/checker/explore/modeldef"
 )
 
-// Trace is a path of a model in a form that can be saved as JSON and replayed on a newly built
-// model.
+// Trace is a counterexample or example from the model checker, in a form that can be saved as JSON
+// and replayed on a newly built model.
 type Trace struct {
 	// Version is the format version; it comes first so that it identifies the file.
 	Version int `json:"check"`

@@ -75,9 +75,9 @@ func (e *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
 // Text returns the text of a message in the language of --lang.
 func (e *Env) Text(m i18n.Message) string { return render.In(e.Lang, m) }
 
-// PrintResult writes a command's result as JSON if --json is set, and otherwise calls print to
-// write it as text. Callers need not check for write errors, because the output stream remembers
-// them and the command then fails.
+// PrintResult writes a command's result as JSON if --json is set. Otherwise it calls the given
+// function, which writes the result as text. Callers need not check for write errors, because the
+// output stream remembers them and the command then fails.
 func (e *Env) PrintResult(result any, print func()) {
 	if e.Progress.Clear(); e.JSON {
 		_ = render.WriteJSON(e.Out, result)
@@ -86,8 +86,8 @@ func (e *Env) PrintResult(result any, print func()) {
 	}
 }
 
-// PrintRepeatCommand prints a command line that reproduces the result. With --json it goes to the
-// standard error, so that the standard output stays valid JSON.
+// PrintRepeatCommand prints a shell command line with which the user can reproduce the result just
+// shown. With --json it goes to the standard error, so that the standard output stays valid JSON.
 func (e *Env) PrintRepeatCommand(command string) {
 	if e.JSON {
 		e.Hint("%s", command)

@@ -34,8 +34,8 @@ func FileError(name string, err error) error {
 	return WithFileName(name, err)
 }
 
-// CreateFile creates the named file and calls write with it. If writing fails, it removes the file
-// unless the file is a device or a pipe.
+// CreateFile creates the named file, and calls the given function to write its contents. If writing
+// fails, it removes the file unless the file is a device or a pipe.
 func CreateFile(name string, write func(io.Writer) error) error {
 	file, err := os.Create(name)
 	if err != nil {
@@ -100,7 +100,7 @@ func CheckWritable(name string) error {
 	return errors.Join(file.Close(), os.Remove(file.Name()))
 }
 
-// InsertBeforeExtension inserts word into a file name before the extension. The suffix
+// InsertBeforeExtension inserts the given text into a file name, before the extension. The suffix
 // ".trace.jsonl" counts as one extension.
 func InsertBeforeExtension(name, word string) string {
 	extension := filepath.Ext(name)
@@ -121,8 +121,8 @@ func WithFileName(name string, err error) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// ReadFile opens the named file and returns what decode reads from it. Errors begin with the file's
-// name.
+// ReadFile opens the named file, and returns what the given function decodes from it. Errors begin
+// with the file's name.
 func ReadFile[T any](name string, decode func(io.Reader) (T, error)) (value T, err error) {
 	file, err := OpenFile(name)
 	if err != nil {
@@ -155,5 +155,5 @@ func WriteFiles(folder string, files map[string][]byte) error {
 	return nil
 }
 
-// TraceExtension is the suffix of the names of trace files.
+// TraceExtension is the suffix of the names of trace files, which record the events of a run.
 const TraceExtension = ".trace.jsonl"

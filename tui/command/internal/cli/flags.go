@@ -15,8 +15,9 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Group adds subcommands to cmd and returns cmd, which then only prints its help. The error for an
-// unknown subcommand has errorSuffix, such as " of cluster", after the unknown name.
+// Group adds subcommands to cmd and returns cmd, which by itself then only prints its help. The
+// string argument, such as " of cluster", follows the unknown name in the error for an unknown
+// subcommand.
 func Group(cmd *cobra.Command, errorSuffix string, members ...*cobra.Command) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
@@ -68,9 +69,12 @@ func FlagError(cmd *cobra.Command, err error) error {
 // it accepts.
 var expectedInput = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
 
-// RejectTogether returns a usage error if the named flag was given together with any of the flags
-// in others. The text in reason is appended to the error. The argument flag may include a value, as
-// in "mutant all", which only appears in the error.
+// RejectTogether returns a usage error if the user combined flags that exclude each other. The
+// argument "flag" names one flag, and "others" those that it excludes. The given reason is appended
+// to the error.
+//
+// The flag's name may be followed by a value, as in "mutant all". That value only appears in the
+// error's text.
 func RejectTogether(cmd *cobra.Command, flag, reason string, others ...string) error {
 	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && cmd.Flags().Changed(strings.Fields(flag)[0]) {
 		return UsageError("", "--%s cannot be combined with --%s%s", flag, others[at], reason)
@@ -78,8 +82,8 @@ func RejectTogether(cmd *cobra.Command, flag, reason string, others ...string) e
 	return nil
 }
 
-// RequireFlag returns a usage error if any of the flags named in others was given without the named
-// flag, on which they depend.
+// RequireFlag returns a usage error if the user gave a flag without another one that it needs. The
+// second argument names the needed flag, and the remaining arguments name those that need it.
 func RequireFlag(cmd *cobra.Command, flag string, others ...string) error {
 	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && !cmd.Flags().Changed(flag) {
 		return UsageError(HelpHint(cmd), "--%s needs --%s", others[at], flag)
@@ -132,8 +136,8 @@ type checkedValue struct {
 // validation.
 func (v checkedValue) Set(text string) error { return cmp.Or(v.Value.Set(text), v.check(text)) }
 
-// RestrictFlag makes the named flag accept only the values that the function names returns, and
-// offers them for shell completion. The parameter what is the noun for such a value in the error
+// RestrictFlag makes the named flag accept only the values that the given function returns, and
+// offers them for shell completion. The third argument is the noun for such a value in the error
 // message, such as "language".
 func RestrictFlag(cmd *cobra.Command, name, what string, names func() []string) {
 	CompleteFlag(cmd, name, names)

@@ -117,14 +117,14 @@ func (s *ErrorTrackingWriter) Write(b []byte) (int, error) {
 // JSONObject is a JSON object for output that has no struct type of its own.
 type JSONObject = map[string]any
 
-// ForStatus returns text preceded by the symbol for a check's result, such as ✓ or ✗, in the colour
-// of that result.
+// ForStatus returns the given text, preceded by the symbol for the verdict on a property, such as ✓
+// or ✗. Both are in the colour of that verdict.
 func (p Painter) ForStatus(status verdict.Status, text string) string {
 	return p.ForSymbol(status.Symbol(), status.Symbol()+" "+text)
 }
 
-// ForSymbol returns text in the colour that belongs to the symbol for a check's result, such as ✓
-// or ✗.
+// ForSymbol returns the given text in the colour of a verdict on a property. The verdict is given
+// by its symbol, such as ✓ or ✗.
 func (p Painter) ForSymbol(symbol, text string) string {
 	switch symbol {
 	case verdict.SymbolHolds:

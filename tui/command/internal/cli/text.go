@@ -35,7 +35,7 @@ func QuoteArgument(arg string) string {
 	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
 }
 
-// Map returns the results of calling convert on each element of a slice.
+// Map returns the results of calling the given function on each element of a slice.
 func Map[T, U any](all []T, convert func(T) U) []U {
 	results := make([]U, len(all))
 	for i, one := range all {
@@ -65,8 +65,8 @@ func GroupDigits(n uint64) string {
 // textWidth is the number of columns at which paragraphs are wrapped.
 const textWidth = 100
 
-// PrintParagraph prints text wrapped at 100 columns. The string lead is the prefix of the first
-// line, and indent that of the other lines.
+// PrintParagraph prints text wrapped at 100 columns. The two strings before the text are the prefix
+// of the first line, and the prefix of the other lines.
 func PrintParagraph(w io.Writer, lead, indent, text string) {
 	margin := utf8.RuneCountInString(indent)
 	for i, line := range tui.Wrap(text, textWidth-margin, tui.Columns(lead)-margin) {

@@ -21,8 +21,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// kvBench is the state of one run of the benchmark `bench kv`. The command-line flags are parsed
-// directly into its fields cluster, load and report.
+// kvBench holds the settings and the results of one run of `bench kv`, the throughput and latency
+// benchmark for a real cluster. The command-line flags are parsed directly into it.
 type kvBench struct {
 	cluster kvFlags
 	load    load.Options
@@ -124,7 +124,8 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// measure connects the clients, generates the load, and fills in b.report.
+// measure runs the benchmark against a real cluster. It connects the clients, sends the reads and
+// writes, and stores the measurements in b.report.
 func (b *kvBench) measure(ctx context.Context) error {
 	servers, err := b.cluster.addresses(ctx)
 	if err == nil {
@@ -182,8 +183,9 @@ func (b *kvBench) measure(ctx context.Context) error {
 // benchRoot is the parent znode of all keys that `bench kv` writes.
 const benchRoot = "/bench"
 
-// sendRequest reads the key with the given number if reads is true, and otherwise writes it. If the
-// key is not known to exist, it creates the key instead.
+// sendRequest sends one benchmark request for the key with the given number. It is a read if the
+// last argument is true, and otherwise a write. If the key is not known to exist, it creates the
+// key instead.
 func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, number int, reads bool) error {
 	o := tree.Operation{Op: tree.SetData, Path: benchRoot + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
 	if !b.exists[number].Load() {
@@ -242,5 +244,6 @@ func (l *app) printBenchReport(report *kvReport) {
 	}
 }
 
-// benchSetupTimeout is how long the clients may take to connect before the load begins.
+// benchSetupTimeout is how long the clients of `bench kv` may take to connect before the
+// measurement begins.
 const benchSetupTimeout = 20 * time.Second

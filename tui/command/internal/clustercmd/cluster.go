@@ -50,14 +50,16 @@ func newCluster(l *app) *cobra.Command {
 	)
 }
 
-// clusterFlags are the flags of `cluster up`, which it passes on to `cluster supervise`.
+// clusterFlags holds the flags of `cluster up`, which starts a cluster on this machine. They are
+// passed on to `cluster supervise`, the background process that runs the nodes.
 type clusterFlags struct {
 	supervisor.Options
 	// parameters holds the values of --set, as name=value.
 	parameters []string
 }
 
-// register adds the flags to a command.
+// register adds the flags that configure a cluster on this machine to a command, and binds them to
+// f.
 func (f *clusterFlags) register(cmd *cobra.Command) {
 	addDirFlag(cmd, &f.Dir)
 	cmd.Flags().IntVar(&f.Nodes, "nodes", 3, "`number` of nodes")
@@ -74,7 +76,8 @@ func addDirFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
 }
 
-// arguments returns the command-line arguments that give `cluster supervise` the same flags.
+// arguments converts the flags of `cluster up` back into command-line arguments. They are for
+// `cluster supervise`, the background process that runs the nodes.
 func (f *clusterFlags) arguments() []string {
 	arguments := []string{
 		"--dir", f.Dir, "--nodes", strconv.Itoa(f.Nodes), "--protocol", f.Protocol, "--tick", f.Tick.String(),
@@ -118,8 +121,8 @@ func (f *clusterFlags) supervisorOptions(l *app) (supervisor.Options, error) {
 	return o, err
 }
 
-// newClusterSupervise returns the hidden command `cluster supervise`, which `cluster up` starts in
-// the background.
+// newClusterSupervise returns the hidden command `cluster supervise`, which runs the nodes of a
+// local cluster as child processes. `cluster up` starts it in the background.
 func newClusterSupervise(l *app) *cobra.Command {
 	var flags clusterFlags
 	cmd := &cobra.Command{
@@ -142,16 +145,16 @@ func newClusterSupervise(l *app) *cobra.Command {
 	return cmd
 }
 
-// withAdminFlag adds the flag --admin to cmd, with which it works on a cluster that `cluster up`
-// did not start, and returns cmd.
+// withAdminFlag adds the flag --admin to cmd, and returns cmd. The flag gives the admin addresses
+// of a cluster's nodes, so that the command can work on a cluster that `cluster up` did not start.
 func withAdminFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+adminapi.LoginVariable)
 	return cmd
 }
 
-// thenPrintStatus makes cmd run action, with a time limit, on the cluster that its flags select.
-// The command fails if the cluster is down. After a successful action it prints the status of a
-// local cluster.
+// thenPrintStatus makes cmd call the given function, with a time limit, on the cluster that its
+// flags select. The command fails if the cluster is down. If the function succeeds and the cluster
+// is on this machine, the command then prints the cluster's status.
 func (l *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		actionCtx, cancel := context.WithTimeout(ctx, control.StartTimeout)
@@ -173,7 +176,8 @@ func lastClusterFile() string {
 	return filepath.Join(cache, cli.ProgramName, "cluster")
 }
 
-// rememberCluster makes dir the default cluster of later commands.
+// rememberCluster records the folder of a local cluster, so that later commands use that cluster
+// when --dir is not given.
 func rememberCluster(dir string) {
 	if name := lastClusterFile(); name != "" && os.MkdirAll(filepath.Dir(name), 0o755) == nil {
 		os.WriteFile(name, []byte(dir), 0o600) // If this fails, later commands need --dir.
@@ -197,8 +201,8 @@ func newClusterDown(l *app) *cobra.Command {
 	})
 }
 
-// openCluster returns the cluster in the folder dirFlag, the value of --dir, or the cluster that
-// was started last if dirFlag is "".
+// openCluster returns a handle for the local cluster in the given folder, which is the value of
+// --dir. If that is "", it selects the cluster that was started last.
 func (l *app) openCluster(dirFlag string) (control.Cluster, error) {
 	const startHint = "quorumlab cluster up --dir /tmp/q starts one"
 	last, _ := os.ReadFile(lastClusterFile())
@@ -219,8 +223,8 @@ func (l *app) openCluster(dirFlag string) (control.Cluster, error) {
 	return c, err
 }
 
-// checkUp returns an error if a local cluster is down. Another cluster may then have its addresses, and
-// must not be mistaken for it.
+// checkUp returns an error if the given local cluster is not running. Commands check this first,
+// because another cluster may have taken over a stopped cluster's addresses.
 func checkUp(ctx context.Context, c control.Cluster) error {
 	if c.IsRemote() {
 		return nil
@@ -232,10 +236,12 @@ func checkUp(ctx context.Context, c control.Cluster) error {
 	return err
 }
 
-// A clusterAction is the work of a command on the cluster that its flags select.
+// A clusterAction is the function that carries out a subcommand. It gets the cluster that the
+// command-line flags select, and the remaining arguments.
 type clusterAction func(ctx context.Context, c control.Cluster, args []string) error
 
-// onCluster gives cmd the flag --dir, and makes it run action on the selected cluster, which may be down.
+// onCluster gives cmd the flag --dir, which selects a local cluster, and makes cmd call the given
+// function on that cluster. The cluster may be down.
 func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	var dir string
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -255,8 +261,8 @@ func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command
 	return cmd
 }
 
-// onRunningCluster gives cmd the flag --dir, and makes it run action on the selected cluster. The
-// command fails if that cluster is down.
+// onRunningCluster gives cmd the flag --dir, which selects a local cluster, and makes cmd call the
+// given function on that cluster. The command fails if the cluster is down.
 func (l *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return l.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if err := checkUp(ctx, c); err != nil {
@@ -266,8 +272,9 @@ func (l *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.
 	})
 }
 
-// withExitCode gives a control.OperationError the exit code 1, or 3 if it is inconclusive. It returns any
-// other error unchanged.
+// withExitCode attaches a process exit code to the error of an operation on a cluster (a
+// control.OperationError). The code is 1 if the operation failed, and 3 if it was inconclusive. Any
+// other error is returned unchanged.
 func withExitCode(err error) error {
 	operationErr, ok := errors.AsType[*control.OperationError](err)
 	switch {

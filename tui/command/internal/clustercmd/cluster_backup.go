@@ -109,8 +109,9 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 // sending the header of a backup.
 const headerTimeout = 2 * time.Second
 
-// printReplicaPositions prints the epoch and the revision of each node's data. From these an
-// operator chooses the node to back up when there is no quorum.
+// printReplicaPositions prints how recent each node's data is, as an epoch and a revision. From
+// these an operator chooses the node to back up when there is no quorum. The last argument holds
+// the nodes' admin addresses.
 func (l *app) printReplicaPositions(ctx context.Context, admins []string) {
 	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()

@@ -17,8 +17,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newFaultCommand returns a command that injects a fault into one node, and is named after the
-// fault's kind.
+// newFaultCommand returns a subcommand of `cluster` that injects the given kind of fault into one
+// node, and is named after that kind. The second argument is its one-line help.
 func (l *app) newFaultCommand(kind sim.FaultKind, short string, aliases ...string) *cobra.Command {
 	cmd := l.newNodeCommand(string(kind), short, "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 		return c.Send(ctx, supervisor.Request{Fault: &sim.Fault{Kind: kind, Node: id}})
@@ -33,8 +33,9 @@ const restartHelp = "Restart starts a node again. To replace its disk, stop the 
 	"agreed to that. The same goes for an older copy of nK/data. Replace one disk at a time: wait until\n" +
 	"`cluster status` shows no node as recovering."
 
-// newNodeCommand returns a command that takes the number of a node, calls do with it, and then
-// prints the cluster's status.
+// newNodeCommand returns a subcommand of `cluster` whose only argument is a node's ID. The
+// subcommand calls the given function with that ID, and then prints the cluster's status. The three
+// strings are its name, its one-line help and its full help.
 func (l *app) newNodeCommand(name, short, long string, do func(context.Context, control.Cluster, protocols.NodeID) error) *cobra.Command {
 	var id protocols.NodeID
 	return l.thenPrintStatus(&cobra.Command{
@@ -46,8 +47,9 @@ func (l *app) newNodeCommand(name, short, long string, do func(context.Context, 
 	}, func(ctx context.Context, c control.Cluster, _ []string) error { return do(ctx, c, id) })
 }
 
-// sendsRequest sets cmd up to convert its arguments to a request with parse, to send that to the
-// process that supervises the cluster, and then to print the cluster's status.
+// sendsRequest makes cmd send a request to the background process that runs a local cluster's
+// nodes, and then print the cluster's status. The given function builds the request from the
+// command's arguments.
 func (l *app) sendsRequest(cmd *cobra.Command, parse func(args []string) (supervisor.Request, error)) *cobra.Command {
 	var request supervisor.Request
 	cmd.PreRunE = func(_ *cobra.Command, args []string) (err error) { // Bad arguments are reported even without a cluster.
@@ -67,7 +69,7 @@ func parseNodeID(text string) (protocols.NodeID, error) {
 }
 
 // parseNodeIDs parses a comma-separated list of node IDs. It is an error if an ID is repeated, or
-// is already in the parameter others.
+// is among the IDs passed after the text.
 func parseNodeIDs(text string, others ...protocols.NodeID) ([]protocols.NodeID, error) {
 	var nodes []protocols.NodeID
 	for word := range strings.SplitSeq(text, ",") {
@@ -113,8 +115,9 @@ func newClusterPartition(l *app) *cobra.Command {
 	})
 }
 
-// cutRequest returns the request that makes a cluster's supervisor cut the given one-way links. The
-// supervisor rejects it if one of the nodes in named does not exist.
+// cutRequest returns a request to cut the given one-way links of a local cluster. It is for the
+// background process that runs the nodes. The second argument lists the nodes that the user
+// mentioned, and the request is rejected if one of them does not exist.
 func cutRequest(pairs []network.Pair, named []protocols.NodeID) supervisor.Request {
 	return supervisor.Request{Fault: &sim.Fault{Kind: sim.CutLinks, Pairs: pairs}, Named: named}
 }

@@ -41,8 +41,9 @@ func newClusterUp(l *app) *cobra.Command {
 	return cmd
 }
 
-// clusterUp starts the cluster in flags.Dir unless it is up already, and waits until it is ready.
-// For an existing cluster, --nodes and --protocol default to what its folder says.
+// clusterUp starts a local cluster in the folder flags.Dir unless it is running already, and waits
+// until it is ready. If that folder already holds a cluster, --nodes and --protocol default to that
+// cluster's settings. The last argument reports whether the user gave a flag.
 func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, isFlagSet func(flag string) bool) error {
 	dir := flags.Dir
 	layout, err := supervisor.ReadLayout(dir)

@@ -163,9 +163,9 @@ func (l *app) readValueFile(name string) ([]byte, error) {
 	return content, nil
 }
 
-// runKVCommand executes a command, and prints the key's value if the command is a read or its
-// condition did not hold. The error has the exit code 1 if the key has no value or the condition
-// did not hold.
+// runKVCommand executes one key-value operation on a real cluster. It prints the key's value after
+// a read, or after a conditional write whose condition did not hold. The error has the exit code 1
+// if the key has no value or the condition did not hold.
 func (l *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (err error) {
 	if c.Key, err = parseKey(c.Key); err != nil {
 		return err
@@ -311,9 +311,9 @@ const maxValueBytes = 1 << 20
 // servers keep the session of one that was killed.
 const sessionTimeout = 10 * time.Second
 
-// execute executes a kv.Command or a kv.Transaction within --timeout, and returns its result, which
-// has the type R. It uses ZooKeeper's protocol, unless the cluster is a local one with another
-// protocol.
+// execute sends a key-value operation or transaction to a real cluster, and waits at most --timeout
+// for its result, which has the type R. It uses ZooKeeper's client protocol, unless the cluster is
+// a local one that runs another protocol.
 func execute[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
@@ -392,7 +392,8 @@ func noServerError(servers []string, cause error) error {
 	return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("no node serves at %s: %w\n  hint: %s", strings.Join(servers, ", "), cause, hint)}
 }
 
-// kvError adds an exit code and a hint to the error of a client. It returns nil if err is nil.
+// kvError prepares the error of a request to the given servers for the user, by adding an exit code
+// and a hint. It returns nil if err is nil.
 func kvError(ctx context.Context, servers []string, err error) error {
 	switch {
 	case err == nil:

@@ -16,7 +16,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// recipeFlags are the flags of the `recipe` commands: the cluster, the name of the lock or job, and
+// recipeFlags holds the flags of the `recipe` commands, which run a program under a ZooKeeper lock,
+// as elected leader or on a schedule. The flags give the cluster, the name of the lock or job, and
 // the session timeout.
 type recipeFlags struct {
 	kvFlags
@@ -44,8 +45,8 @@ func newRecipe(l *app) *cobra.Command {
 		newJobCommand(flags, "trigger", "Run a job again: for the last time at which it failed, or otherwise for the most recent one"))
 }
 
-// lostLockHelp is the paragraph of help that says what happens to a command whose lock or
-// leadership is lost.
+// lostLockHelp is the paragraph of help that says what happens to the user's program when the
+// ZooKeeper lock or leadership under which it runs is lost.
 const lostLockHelp = "If the lock or the leadership is lost, for example because the cluster has been silent for two thirds of --session, the\n" +
 	"command is told to end (SIGTERM), and is killed before another process can take over. That does not\n" +
 	"help if the process itself is paused for longer: it does not know. So QUORUMLAB_TOKEN has a number\n" +
@@ -90,9 +91,9 @@ func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
 	return flags.addNameFlags(cmd, "leadership")
 }
 
-// addNameFlags adds the flags --name and --session to cmd, makes it validate them and its
-// arguments, and returns cmd. The parameter what is the noun, such as "lock", that the help of
-// --name uses.
+// addNameFlags adds two flags to cmd: --name, the name of a lock, election or job, and --session,
+// the ZooKeeper session timeout. It makes cmd validate them and its arguments, and returns cmd. The
+// last argument is the noun, such as "lock", that the help of --name uses.
 func (f *recipeFlags) addNameFlags(cmd *cobra.Command, what string) *cobra.Command {
 	cmd.Args = f.checkArgs
 	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+what+", such as jobs or shop/jobs")
@@ -100,7 +101,8 @@ func (f *recipeFlags) addNameFlags(cmd *cobra.Command, what string) *cobra.Comma
 	return cmd
 }
 
-// checkArgs validates --name and --session, and checks that args is a command that can be run.
+// checkArgs validates the flags --name and --session of a `recipe` command, and checks that the
+// arguments begin with a program that can be run.
 func (f *recipeFlags) checkArgs(cmd *cobra.Command, args []string) (err error) {
 	switch {
 	case f.name == "" || f.name == "/":
@@ -125,9 +127,9 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// runUnderLock runs the command in args while it holds a ZooKeeper lock. kind is "lock" for a
-// mutex, or "latch" for a leader election. If the lock is lost, it stops the command and calls
-// onLost; unless that returns an error, it then waits for the lock again.
+// runUnderLock runs the program in args while this process holds a ZooKeeper lock. The argument
+// kind is "lock" for a mutex, or "latch" for a leader election. If the lock is lost, it stops the
+// program and calls onLost. Unless that returns an error, it then waits for the lock again.
 func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, onLost func() error) error {
 	ctx, end := untilHangup(cmd.Context())
 	defer end()

@@ -35,13 +35,13 @@ type turn struct {
 	number uint64
 }
 
-// turns runs a ZooKeeper client program, and yields once for each turn, a period in which the
-// program holds its lock or runs its job. It yields a context that is canceled when the turn ends,
-// and the turn's fencing token or due time.
+// turns runs a ZooKeeper client that competes for a lock or a scheduled job. It yields once for
+// each turn, a period in which the client holds the lock or runs the job. It yields a context that
+// is canceled when the turn ends, and the turn's fencing token or due time.
 //
-// The function number returns that value for the current turn, or 0 if there is none. If the first
-// turn has not begun after two seconds, the user is shown waitMessage. The session is closed when
-// the loop ends.
+// The last argument must return that value for the current turn, or 0 between turns. If the first
+// turn has not begun after two seconds, the user is shown the result of waitMessage. The session is
+// closed when the loop ends.
 func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zookeeper.Session, waitMessage func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		current, next := turn{end: func() {}}, make(chan turn, 1)
@@ -127,10 +127,12 @@ func (l *app) runCommand(ctx context.Context, args []string, grace time.Duration
 	return cli.ExitWith(status.ExitStatus())
 }
 
-// killIfOrphaned arranges for a child process, or its group, to be killed if this process dies
-// before it calls release, for example by SIGKILL. The lock under which the child runs is then
-// about to pass to someone else. A helper shell waits for that on a pipe, which closes however this
-// process exits. Without a shell, the fencing token is the only protection.
+// killIfOrphaned arranges for a child process, or its process group, to be killed if this process
+// dies, for example by SIGKILL. The child runs under a ZooKeeper lock, which is then about to pass
+// to someone else. Calling the returned function cancels the arrangement.
+//
+// A helper shell detects the death through a pipe, which closes however this process exits. Without
+// a shell, the lock's fencing token is the only protection.
 func killIfOrphaned(pid int, group bool) (release func()) {
 	if group {
 		pid = -pid

@@ -89,9 +89,9 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 	return cmd
 }
 
-// runWorker takes part in a scheduled job until ctx is canceled: it runs the command in args each
-// time that this worker claims a run. The parameter alert, if not "", is a shell command that is
-// executed when a run fails or is late.
+// runWorker makes this process one of the workers that compete to run a scheduled job, until ctx is
+// canceled. Each time it wins a run, it executes the program in args. The argument alert, if not
+// "", is a shell command that is executed when a run fails or is late.
 func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alert string, args []string) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
@@ -144,9 +144,10 @@ func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes
 	return ctx.Err()
 }
 
-// updateJobRow reads the record of the named scheduled job from the cluster, and passes it to
-// change. The record is zero for a new job. If change returns true, the record is written back by
-// compare-and-set, and everything is retried after a conflict. It returns the resulting record.
+// updateJobRow reads the record of the named scheduled job from the cluster, and lets the given
+// function modify it. The record is zero for a new job. If the function returns true, the record is
+// written back by compare-and-set, and everything is retried after a conflict. The result is the
+// final record.
 func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func(*recipes.Row) bool) (row recipes.Row, err error) {
 	key, err := parseKey(name)
 	if err != nil {
@@ -170,9 +171,9 @@ func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func
 	}
 }
 
-// updateExistingJob reads the record of the named scheduled job and passes it to change. If change
-// returns true, the record is written back by compare-and-set. It returns a usage error if the job
-// does not exist.
+// updateExistingJob reads the record of the named scheduled job from the cluster, and lets the
+// given function modify it. If the function returns true, the record is written back by
+// compare-and-set. It returns a usage error if the job does not exist.
 func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, change func(*recipes.Row) bool) (recipes.Row, error) {
 	row, err := f.updateJobRow(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && change(row) })
 	if err == nil && row.Instant == 0 {
@@ -193,7 +194,8 @@ func newJobCommand(flags *recipeFlags, command, short string) *cobra.Command {
 	}
 }
 
-// jobHistory is the JSON that `recipe history` prints.
+// jobHistory is the JSON that `recipe history` prints: the current state and the last runs of a
+// scheduled job.
 type jobHistory struct {
 	Schema int  `json:"schema"`
 	Paused bool `json:"paused"`
@@ -202,7 +204,7 @@ type jobHistory struct {
 	Runs   []jobRun `json:"runs"`
 }
 
-// jobRun is one finished run of a job in a jobHistory.
+// jobRun is one finished run of a scheduled job, in the JSON that `recipe history` prints.
 type jobRun struct {
 	Due     time.Time `json:"due"`
 	Ended   time.Time `json:"ended"`

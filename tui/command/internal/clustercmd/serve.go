@@ -17,7 +17,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// serveFlags are the flags of `serve`.
+// serveFlags holds the flags of `serve`, the command that runs one real node.
 type serveFlags struct {
 	configFile    string
 	checkOnly     bool
@@ -83,7 +83,8 @@ func newServe(l *app) *cobra.Command {
 	return cmd
 }
 
-// serve reads the configuration, and then runs or checks the node that it describes.
+// serve reads a node's configuration file and runs that node. If the flags ask for it, it only
+// checks the configuration.
 func (l *app) serve(ctx context.Context, flags serveFlags) error {
 	config, err := nodeconfig.Read(flags.configFile)
 	if _, hasPosition := errors.AsType[*nodeconfig.Problem](err); hasPosition {
@@ -164,7 +165,8 @@ func failure(err error) error {
 	return &cli.ExitError{Code: cli.ExitViolated, Err: err}
 }
 
-// serveEventsHelp lists what an operator can monitor. TestDocumentedMetricsExist checks the names.
+// serveEventsHelp is the paragraph of the help of `serve` that lists the events and metrics that an
+// operator can monitor. TestDocumentedMetricsExist checks the metrics' names.
 const serveEventsHelp = `These events have a line in the log, and metrics at /metrics:
 
   a session expired            quorumlab_sessions_expired_total; at the leader only
