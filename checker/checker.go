@@ -33,13 +33,16 @@ import (
 	"quorumlab/sim"
 )
 
-// Verdict is the status of one property in one run, together with what was expected of it.
+// Verdict says whether one property, such as linearizability, held in one run, and whether the
+// scenario expected that result.
 type Verdict = verdict.Verdict
 
-// Expectations lists the properties and bounds that a run must satisfy.
+// Expectations lists what a run must satisfy: properties such as linearizability, and ranges for
+// measurements such as latency.
 type Expectations = expect.Expectations
 
-// Recorder is a sim.Observer that turns the steps of one run into a Recording.
+// Recorder observes each event of a simulated run, and collects the data that is needed to check
+// the run, such as the client history and the faults.
 type Recorder = record.Recorder
 
 // RecorderConfig describes the run to be recorded, and selects the optional checks that are made
@@ -58,11 +61,12 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 
 // Assessment is the result of checking a recorded run.
 type Assessment struct {
-	// Verdicts holds one verdict for each property and bound. Causes come before their likely
-	// consequences, so the first unexpected verdict is the one to report.
+	// Verdicts holds one verdict for each checked property and each expected range of a
+	// measurement. Causes come before their likely consequences, so the first unexpected verdict is
+	// the one to report.
 	Verdicts []Verdict
-	// Availability holds the share of operations that succeeded within the deadline, for each group
-	// of clients and kind of operation.
+	// Availability holds the share of operations that succeeded within the scenario's latency
+	// limit, for each group of clients and kind of operation.
 	Availability []measure.SideShare
 	// ConditionCounts holds, for each event that the scenario expects at least once, how often it
 	// occurred. The key is the name under which verdicts show that expectation.
@@ -78,9 +82,9 @@ type Assessment struct {
 	longWaits []i18n.Message
 }
 
-// NoOperations is the Verdict.Subject of the "unknown" verdict that marks an idle run as
-// inconclusive. A run is idle if it has no explicit expectations and no client operation tested any
-// property.
+// NoOperations labels the "unknown" verdict that marks an idle run as inconclusive; it is that
+// verdict's Subject. A run is idle if its scenario states no expectations and no client operation
+// tested any property.
 const NoOperations = "operations"
 
 // Check compares a recorded run with its expectations, which must be those that the recorder was
@@ -126,16 +130,18 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	return c.Assessment
 }
 
-// runChecker holds the inputs of one call of Check, and the assessment so far.
+// runChecker checks one recorded run against its scenario's expectations, and collects the
+// verdicts.
 type runChecker struct {
 	Assessment
 	run    *Recording
 	expect *Expectations
 }
 
-// add compares a verdict with the result that the scenario expects, and appends it to the
-// assessment. A property that the scenario does not mention is expected to hold. One that it
-// mentions becomes unknown if nothing in the run could have violated it.
+// add compares a verdict with the result that the scenario expects, and appends it to the run's
+// verdicts. A property that the scenario does not mention is expected to hold. If the scenario
+// requires a result for the property but nothing in the run could have violated it, the verdict
+// becomes unknown.
 func (c *runChecker) add(v Verdict) {
 	expected, named := c.expect.Properties[v.Property]
 	if !named {
@@ -148,8 +154,8 @@ func (c *runChecker) add(v Verdict) {
 	c.Verdicts = append(c.Verdicts, v)
 }
 
-// addInvariant marks a verdict as that of an invariant, a property checked after every step, and
-// adds it to the assessment.
+// addInvariant flags a verdict as concerning a protocol invariant, and adds it to the run's
+// verdicts.
 func (c *runChecker) addInvariant(v Verdict) {
 	v.Invariant = true
 	c.add(v)
@@ -184,7 +190,7 @@ func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.
 }
 
 // checkNodeFailure adds a "violated" verdict if a node panicked or was nondeterministic. Otherwise
-// it adds a "holds" verdict, but only if the scenario explicitly expects no-failure.
+// it adds a "holds" verdict, but only if the scenario lists the property "no-failure".
 func (c *runChecker) checkNodeFailure() {
 	v := Verdict{Property: property.NoFailure, Status: verdict.Holds, Exercised: c.run.Steps}
 	if failure := c.run.Failure; failure != nil {
@@ -215,16 +221,16 @@ func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations b
 }
 
 // isExercisedByApplication reports whether v concerns an invariant of a ZooKeeper recipe, such as a
-// lock's mutual exclusion, that the run could have violated. Recipes run on application nodes, so
-// they test their invariants even without any clients.
+// lock's mutual exclusion, that the run could have violated. Recipes run on simulated application
+// nodes, so their invariants are tested even if the scenario has no client operations.
 func isExercisedByApplication(v Verdict) bool {
 	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
 }
 
-// waiveExpectations marks every verdict as acceptable, for a run that a user has changed by hand.
-// Verdicts on event counts are dropped, because they only make sense for the planned run. A
-// measured duration outside its expected range is shown as violated if a short one was expected,
-// and as holding if a long one was.
+// waiveExpectations marks every verdict as acceptable, because a user has changed the run
+// interactively, for example by crashing a node. It drops the verdicts on how often events
+// occurred, which make sense only for the planned run. If a measured duration missed its expected
+// range, its status is set to the opposite of the expected one.
 func (c *runChecker) waiveExpectations() {
 	c.Verdicts = slices.DeleteFunc(c.Verdicts, func(v Verdict) bool { return v.Property == property.Happens })
 	for i := range c.Verdicts {

@@ -49,7 +49,7 @@ func describeCondition(condition expect.Condition) i18n.Message {
 }
 
 // conditionVerdict returns the verdict on an expectation that some event occurs a certain number of
-// times, given how often it did occur.
+// times. The argument count is how often the event did occur.
 func conditionVerdict(condition expect.Condition, count int64) Verdict {
 	v := Verdict{Status: verdict.Holds, AsExpected: condition.Count.Allows(count), Bound: condition.Count.Describe(), Exercised: 1}
 	if !v.AsExpected {
@@ -70,8 +70,8 @@ func conditionVerdict(condition expect.Condition, count int64) Verdict {
 	return v
 }
 
-// describeCount names the kind of event that condition selects and says how often it occurred, as
-// in "successful writes: 3".
+// describeCount takes a scenario's expectation on how often an event occurs, and the actual count.
+// It returns a phrase with the event and the count, as in "successful writes: 3".
 func describeCount(condition expect.Condition, count int64) i18n.Message {
 	if count == 0 {
 		return i18n.New("check.happens.none", "Event", condition.Describe())
@@ -79,8 +79,8 @@ func describeCount(condition expect.Condition, count int64) i18n.Message {
 	return i18n.New("check.happens.counted", "Event", condition.Describe(), "Number", count)
 }
 
-// countEvents returns how often the event that condition selects, such as a successful write or a
-// crash, occurred in the run. If the event had no chance to occur, whyImpossible gives the reason;
+// countEvents returns how often an event that the scenario asks about, such as a successful write
+// or a crash, occurred in the run. If the event had no chance to occur, the second result says why;
 // otherwise it is empty.
 func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyImpossible i18n.Message) {
 	switch {
@@ -105,8 +105,9 @@ func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyIm
 	return count, whyImpossible
 }
 
-// countNotes returns how many of the events that nodes reported (protocols.Note) have the kind,
-// text, node and period of the run that condition asks for.
+// countNotes counts the notes, which are events that nodes report, such as becoming leader. It
+// counts only those that match the given condition's filters on kind, text, node and period of the
+// run.
 func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
 	for i := range c.run.Notes {
 		note := &c.run.Notes[i]
@@ -118,8 +119,8 @@ func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
 	return count
 }
 
-// countOperations returns how many client operations have the kind, client, outcome, value and
-// period of the run that condition asks for.
+// countOperations counts the client operations that match the given condition's filters on kind,
+// client, outcome, value and period of the run.
 func (c *runChecker) countOperations(condition expect.Condition) (count int64) {
 	for i := range c.run.History {
 		op := &c.run.History[i]

@@ -17,7 +17,7 @@ import (
 )
 
 // DefaultMaxSearchSteps limits the search for a linearization to a few seconds, after which the
-// verdict is unknown. About one run in ten thousand needs more than a tenth of it.
+// verdict is unknown. About one run in ten thousand needs more than a tenth of this limit.
 const DefaultMaxSearchSteps = 20_000_000
 
 // KVHistory is a history of operations on a key-value store, without list-append transactions,
@@ -27,7 +27,8 @@ type KVHistory struct {
 	History history.History
 	// Initial holds the values that the keys had before the first operation.
 	Initial map[string]history.Value
-	// Search limits the search for an order of the operations, and gives the unit of their times.
+	// Search holds the step limit of the search for a valid order of the operations, and the unit
+	// of their timestamps.
 	Search history.Options
 	// FaultsEnd is the time at which the last fault ended. Only eventual consistency uses it.
 	FaultsEnd int64
@@ -140,7 +141,9 @@ func (c *runChecker) checkIsolation(ctx context.Context, transactions history.Hi
 	}
 }
 
-// checkWorkload adds the verdicts on the Maelstrom workload of an external program, if there is one.
+// checkWorkload checks the clients' requests and replies by the rules of a Maelstrom workload, such
+// as broadcast, and adds the verdicts. It does nothing unless the nodes are an external program
+// that serves such a workload.
 func (c *runChecker) checkWorkload(ctx context.Context) {
 	if c.expect.Workload == "" {
 		return
@@ -157,8 +160,9 @@ func (c *runChecker) checkWorkload(ctx context.Context) {
 	}
 }
 
-// lastToReturn returns the last step in which an operation of a counterexample returned, and the ID
-// of that operation. That is the step at which the violation became visible.
+// lastToReturn finds the operation of a counterexample that returned last, which is when the
+// violation became visible. It returns the number of the simulator step in which that happened, and
+// the operation's ID.
 func (c *runChecker) lastToReturn(counterexample history.History) (step uint64, operation int) {
 	for i := range counterexample {
 		if s := c.run.ReturnStep(counterexample[i].ID); s > step {
@@ -168,7 +172,8 @@ func (c *runChecker) lastToReturn(counterexample history.History) (step uint64, 
 	return step, operation
 }
 
-// mustBeWellFormed panics if a history checker has rejected a history that a Recorder produced.
+// mustBeWellFormed panics if err is not nil. It takes the error of a consistency check on a history
+// that this program recorded itself, where a malformed history is a bug.
 func mustBeWellFormed(err error) {
 	if err != nil {
 		panic(fmt.Sprintf("checker: the recorded history is malformed: %v", err))

@@ -15,21 +15,22 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Exploration holds the expectations of a scenario's run that is given to the model checker, which
-// tries other schedules and faults than the planned ones.
+// Exploration holds what a scenario expects when it is model-checked. The model checker tries other
+// schedules and faults than those that the scenario plans.
 type Exploration struct {
-	// Plan holds the name of the run and the time within which its operations must succeed.
+	// Plan holds the name of the scenario's run, and the time within which client operations must
+	// succeed.
 	record.Plan
-	// Expect holds the expectations of the run.
+	// Expect lists the properties and measurements that the scenario expects of the run.
 	Expect Expectations
-	// HasFaults is true if the run's timeline contains a fault.
+	// HasFaults is true if the scenario plans at least one fault in this run.
 	HasFaults bool
 }
 
 // Expected returns the result that the model checker should find ("holds", "violated" or "any") for
 // each property and measurement that the scenario mentions. If the scenario has faults, good
-// availability or latency is not required, because the model checker moves the faults to other
-// nodes. Acknowledged writes must survive all faults, however.
+// availability or latency is not required, because the model checker also tries those faults on
+// other nodes. A requirement that no acknowledged write is lost still applies.
 func (e *Exploration) Expected() map[string]string {
 	expected := map[string]string{}
 	maps.Copy(expected, e.Expect.Properties)
@@ -42,10 +43,12 @@ func (e *Exploration) Expected() map[string]string {
 	return expected
 }
 
-// CheckFindings compares the model checker's result for each property with the expectations of a
-// run. It returns one verdict for each finding, in order, followed by an unknown verdict for each
-// required property that has no finding. For those, whyUnchecked returns the reason, or the empty
-// message if it knows none. An expected violation that was not found is unknown, because it may lie
+// CheckFindings compares the model checker's result for each property with what the scenario
+// expects, and returns one verdict for each result, in order. It then adds an unknown verdict for
+// each required property that has no result. The callback whyUnchecked gives the reason for that,
+// or an empty message if it knows none.
+//
+// If an expected violation was not found, the verdict is unknown, because the violation may lie
 // beyond the limits of the search.
 func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(property string) i18n.Message) []Verdict {
 	var verdicts []Verdict
@@ -108,9 +111,10 @@ func CheckPrefix(ops history.History, initial map[string]history.Value, models, 
 	return verdicts
 }
 
-// Path is one execution of a model, such as a counterexample.
+// Path is one execution that the model checker has found, such as a counterexample, with the data
+// needed to give verdicts on it.
 type Path struct {
-	// Model is the model that the execution belongs to.
+	// Model is the transition system that the model checker explored to find this execution.
 	Model explore.Model
 	// Path holds the states and steps of the execution.
 	Path *explore.Path
@@ -159,9 +163,10 @@ func CheckPath(p Path) []Verdict {
 	return verdicts
 }
 
-// restateForModelChecker adapts the verdicts of a simulation that continues a model-checked
-// execution. It gives the verdicts on measurements the names that the model checker uses, such as
-// "availability of side A", and adds a verdict on whether acknowledged writes were lost.
+// restateForModelChecker adapts the verdicts of a run whose start the model checker chose and which
+// the simulator then finished. It renames the verdicts on measurements as the model checker does,
+// for example to "availability of side A". It also adds a verdict on whether acknowledged writes
+// were lost.
 func (c *runChecker) restateForModelChecker() {
 	for i := range c.Verdicts {
 		v := &c.Verdicts[i]

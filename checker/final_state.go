@@ -17,7 +17,7 @@ import (
 )
 
 // convergence checks that the healthy replicas hold the same data at the end of the run. If each
-// replica stores only some keys, the owners of each key must agree on its value.
+// replica stores only some keys, the replicas that store a key must agree on its value.
 func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 	if c.run.World.Setup().Protocol.Sharded {
 		return verdict.Unknown, i18n.New("check.convergence.single-copy")
@@ -39,7 +39,7 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 	return c.compareMachines(replicas)
 }
 
-// mayModify reports whether op is a write, a transfer or a transaction with an append.
+// mayModify reports whether op is a write, a bank transfer or a transaction that appends to a list.
 func mayModify(op *history.Operation) bool {
 	return op.MayWrite() || op.Kind == history.Transfer || slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool { return !m.Read })
 }
@@ -58,7 +58,7 @@ func (c *runChecker) lateWrite(nodes []protocols.NodeID) *history.Operation {
 
 // healthyNodes returns the nodes whose data must be equal at the end of the run. If all running
 // nodes are fully connected and none is paused or slowed down, it returns them all. Otherwise it
-// returns the nodes that every working quorum includes.
+// returns the nodes that belong to every quorum that can still make progress.
 func (c *runChecker) healthyNodes() []protocols.NodeID {
 	var running []protocols.NodeID
 	for i := range c.run.World.Nodes {

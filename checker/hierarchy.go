@@ -10,10 +10,12 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// MixedHistory is a history with both operations on keys and transactions. CheckModels places it in
-// the hierarchy of consistency models and isolation levels, whatever a scenario expects of it.
+// MixedHistory is a client history that may contain both key-value operations and transactions. It
+// is used to find out which consistency models and isolation levels a run satisfies, regardless of
+// what its scenario expects.
 type MixedHistory struct {
-	// KVHistory holds the operations on keys. Its Search.MaxSteps limits the search for a linearization.
+	// KVHistory holds the reads, writes and other operations that are not list-append transactions.
+	// Its Search.MaxSteps limits the search for a linearization.
 	KVHistory
 	// MaxSequentialSteps limits the search for a sequentially consistent order.
 	MaxSequentialSteps int
@@ -33,10 +35,10 @@ type ModelResult struct {
 	Vacuous bool
 }
 
-// CheckModels returns one result for each of the named consistency models and isolation levels,
-// which must be ordered strongest first. A model that implies a violated weaker model shares that
-// model's counterexample, except that linearizability always gets its own. A malformed history
-// gives unknown results.
+// CheckModels checks the history against the named consistency models and isolation levels, and
+// returns one result for each. The names must be ordered strongest first. If a weak model is
+// violated, the stronger ones that imply it reuse its counterexample; only linearizability always
+// gets its own. A malformed history gives unknown results.
 func (h MixedHistory) CheckModels(ctx context.Context, models ...string) []ModelResult {
 	c := hierarchyChecker{MixedHistory: h, registers: withoutTransferKeys(h.History)}
 	if len(h.Transactions) > 0 {
@@ -57,8 +59,8 @@ func (h MixedHistory) CheckModels(ctx context.Context, models ...string) []Model
 	return results
 }
 
-// impliesModel reports whether every history that satisfies the model named stronger also
-// satisfies the different model named weaker.
+// impliesModel reports whether the first consistency model or isolation level is strictly stronger
+// than the second. Every history that satisfies the first then satisfies the second too.
 func impliesModel(stronger, weaker string) bool {
 	isSessionGuarantee := slices.Contains(history.Guarantees(), history.Guarantee(weaker))
 	switch stronger {
@@ -78,10 +80,11 @@ func isolationRank(name string) int {
 	return slices.IndexFunc(history.Levels(), func(level history.Level) bool { return level.Name == name })
 }
 
-// hierarchyChecker holds the intermediate results that the checks of one MixedHistory share.
+// hierarchyChecker checks one history against several consistency models and isolation levels. It
+// holds the intermediate results that those checks share.
 type hierarchyChecker struct {
 	MixedHistory
-	// registers is the history without the keys that transfers touch.
+	// registers holds the key-value operations, except those on keys that bank transfers touch.
 	registers history.History
 	// isolation is the result of checking the transactions against all isolation levels.
 	isolation history.Result
@@ -90,7 +93,7 @@ type hierarchyChecker struct {
 }
 
 // check checks the history against one consistency model or isolation level. Models weaker than
-// linearizability are checked only on the keys that no transfer touches.
+// linearizability are checked only on the keys that no bank transfer touches.
 func (c *hierarchyChecker) check(ctx context.Context, model string) ModelResult {
 	h := c.KVHistory
 	h.History = c.registers
@@ -117,8 +120,9 @@ func (c *hierarchyChecker) check(ctx context.Context, model string) ModelResult 
 	return h.modelResult(ctx, model)
 }
 
-// checkLinearizable checks linearizability. It checks the keys without transfers first, because a
-// counterexample on a register is easier to read than one on account balances.
+// checkLinearizable checks that the history is linearizable. It starts with the keys that no bank
+// transfer touches, because a counterexample on a register is easier to read than one on account
+// balances.
 func (c *hierarchyChecker) checkLinearizable(ctx context.Context) ModelResult {
 	if c.Linearizable != nil {
 		return *c.Linearizable
@@ -148,8 +152,8 @@ func (c *hierarchyChecker) isolationResult(name string) ModelResult {
 	}}
 }
 
-// modelResult calls CheckModel. The result is unknown if the history is malformed, and vacuous if
-// the model holds without having been exercised.
+// modelResult checks the history against the named consistency model. The result is unknown if the
+// history is malformed, and vacuous if nothing in the history could have violated the model.
 func (h KVHistory) modelResult(ctx context.Context, model string) ModelResult {
 	result, err := h.CheckModel(ctx, model)
 	if err != nil {
@@ -161,7 +165,8 @@ func (h KVHistory) modelResult(ctx context.Context, model string) ModelResult {
 	return ModelResult{Result: result}
 }
 
-// vacuousResult returns the result for a model that nothing in the history could have violated.
+// vacuousResult returns the result for a consistency model or isolation level that nothing in the
+// history could have violated.
 func vacuousResult(reason i18n.Message) ModelResult {
 	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: reason}, Vacuous: true}
 }
@@ -171,8 +176,8 @@ func malformedResult(err error) ModelResult {
 	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: i18n.New("hierarchy.malformed", "Error", err.Error())}}
 }
 
-// keysReadTwice returns the operations on the keys that were read successfully at least twice at
-// or after the time from. Reads of the other keys cannot disagree with each other.
+// keysReadTwice returns the operations on those keys that were read successfully at least twice
+// from the given time on. Only on such keys can two reads disagree.
 func keysReadTwice(ops history.History, from int64) history.History {
 	reads := map[string]int{}
 	for i := range ops {
@@ -183,9 +188,10 @@ func keysReadTwice(ops history.History, from int64) history.History {
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return reads[op.Key] <= 1 })
 }
 
-// withoutTransferKeys returns the operations on the keys that no transfer touches. The weaker
-// models match each read with a write of the same value, which a computed balance does not have. A
-// violation on a subset of the keys is also a violation of the whole history.
+// withoutTransferKeys returns the operations on the keys that no bank transfer touches. Consistency
+// models weaker than linearizability match each read with a write of the same value, and a computed
+// balance has no such write. A violation on a subset of the keys is also a violation of the whole
+// history.
 func withoutTransferKeys(ops history.History) history.History {
 	isAccount := map[string]bool{}
 	for i := range ops {

@@ -15,8 +15,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// checkMeasurements measures availability, and adds a verdict for each expected range of
-// availability, latency, replication delay and time that transactions spent in doubt.
+// checkMeasurements measures the run's availability, and compares measurements with the ranges that
+// the scenario expects. It adds a verdict for each such range. Ranges can be given for
+// availability, latency, replication delay, and the time that participants in an atomic commit
+// waited for the decision.
 func (c *runChecker) checkMeasurements() {
 	c.Availability = measure.Availability(c.run.ScheduledOperations(), c.run.FaultWindows(), int64(c.run.Deadline), int64(c.run.Duration))
 	for _, a := range c.expect.Availability {
@@ -30,8 +32,9 @@ func (c *runChecker) checkMeasurements() {
 	}
 }
 
-// addMeasurement appends v as the verdict on a measurement. If a node failure ended the run early,
-// the measurement is incomplete, and an unknown verdict is appended instead.
+// addMeasurement adds v as the verdict on the named measurement, such as availability. The argument
+// subject says what was measured, such as one group of clients. If a node panicked or otherwise
+// ended the run early, an unknown verdict is added instead.
 func (c *runChecker) addMeasurement(name, subject string, v Verdict) {
 	if c.run.Failure != nil {
 		v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}
@@ -41,9 +44,12 @@ func (c *runChecker) addMeasurement(name, subject string, v Verdict) {
 	c.Verdicts = append(c.Verdicts, v)
 }
 
-// compareWithBound returns the verdict on a measured value, which description states in words. The
-// status is Holds if the value is ideal (100% available, no waiting), or if the bound allows both
-// the value and the ideal. Thus a scenario can expect a violation, such as a loss of availability.
+// compareWithBound compares a measured value with its expected range, and returns the verdict. The
+// argument description states the value in words.
+//
+// The status is Holds if the value is ideal (100% available, no waiting), or if the range contains
+// both the value and the ideal. Otherwise it is Violated, which a scenario may well expect, for
+// example to show a loss of availability.
 func compareWithBound(bound expect.Bound, value int64, description i18n.Message) Verdict {
 	v := Verdict{
 		Status: verdict.Holds, Expected: bound.Expected(), AsExpected: bound.Allows(value),
@@ -90,8 +96,8 @@ func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 }
 
 // describeAvailability says how many operations of a kind ("" for all) succeeded for one group of
-// clients, as in "n1 answered 3 of 4 reads during the partition". The parameter side names the
-// group, and may be the name of the node that it uses.
+// clients, as in "n1 answered 3 of 4 reads during the partition". The argument side is the group's
+// name, which may be that of the node that its clients use.
 func describeAvailability(run *Recording, side string, kind history.Kind, share measure.Share) i18n.Message {
 	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
 	text := i18n.New("check.availability.clients", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
@@ -108,9 +114,9 @@ func describeAvailability(run *Recording, side string, kind history.Kind, share 
 	return withFaultPeriod(run, side, text)
 }
 
-// hasLateReply reports whether the client group named side had an operation that succeeded during
-// the faults, but after its deadline. A report must then mention the deadline, because the event
-// log shows a reply to an operation that counts as unanswered.
+// hasLateReply reports whether an operation of the named group of clients succeeded during the
+// faults, but after its deadline. Such an operation counts as unanswered although the event log
+// shows a reply, so a report must then mention the deadline.
 func hasLateReply(run *Recording, side string) bool {
 	windows := run.FaultWindows()
 	for op := range run.ScheduledOperations() {
@@ -122,8 +128,9 @@ func hasLateReply(run *Recording, side string) bool {
 	return false
 }
 
-// withFaultPeriod extends a sentence about the availability of the client group named side with the
-// period that was measured, such as "while n2 was down". It adds nothing if the run had no faults.
+// withFaultPeriod takes a sentence about the availability of the named group of clients, and
+// appends the period that was measured, such as "while n2 was down". It appends nothing if the run
+// had no faults.
 func withFaultPeriod(run *Recording, side string, text i18n.Message) i18n.Message {
 	if len(run.Faults) == 0 {
 		return text
@@ -145,8 +152,8 @@ func withFaultPeriod(run *Recording, side string, text i18n.Message) i18n.Messag
 	return i18n.New("check.period.cut-off", "Text", text)
 }
 
-// isCutOff reports whether a network partition separates all clients of the client group named side
-// from the largest group of nodes. The groups of nodes are given largest first; if two tie, neither
+// isCutOff reports whether a network partition separates all clients of the named client group from
+// the largest group of nodes. The groups of nodes are given largest first; if two tie, neither
 // counts as the largest.
 func isCutOff(run *Recording, side string, groups [][]string) bool {
 	if len(groups) < 2 {
@@ -161,8 +168,8 @@ func isCutOff(run *Recording, side string, groups [][]string) bool {
 	return true
 }
 
-// waitVerdict checks a limit on client latency, or on the time that updates take to reach the
-// nodes. It compares the maximum, or the percentile that w asks for, with the limit.
+// waitVerdict checks a scenario's limit on client latency, or on the time that updates take to
+// reach the nodes. The limit applies to the maximum, or to a percentile if the scenario names one.
 func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
 	var waits []time.Duration
 	var whyNone i18n.Message
@@ -185,8 +192,9 @@ func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
 	return v
 }
 
-// latencies returns the time from the scheduled start to the reply for each successful operation of
-// the given kind by the client group named side. An empty side or kind matches all.
+// latencies returns the time from scheduled start to reply of each successful operation of the
+// given kind. The argument side names the group of clients to include. An empty group name or kind
+// matches all.
 func (c *runChecker) latencies(side string, kind history.Kind) (latencies []time.Duration) {
 	for op := range c.run.ScheduledOperations() {
 		if op.Outcome == history.OK && (side == "" || side == op.Side) && (kind == "" || kind == op.Kind) {
@@ -196,10 +204,10 @@ func (c *runChecker) latencies(side string, kind history.Kind) (latencies []time
 	return latencies
 }
 
-// propagationTimes measures how long each update took to reach each node. A node reports the start
-// of an update with an event of kind `since`, and its arrival with one of kind `until`; both carry
-// the update's sequence number (Slot). The arrival of a later update counts too. An update that
-// never arrives is timed to the end of the run.
+// propagationTimes measures how long each update took to reach each node. The two arguments are the
+// kinds of event by which nodes report the start of an update and its arrival. Both events carry
+// the update's sequence number, and the arrival of a later update counts too. An update that never
+// arrives is timed to the end of the run.
 func (c *runChecker) propagationTimes(since, until protocols.NoteKind) (times []time.Duration) {
 	arrivalsByNode := map[string][]record.Note{}
 	for _, note := range c.run.Notes {
@@ -243,7 +251,7 @@ func (c *runChecker) inDoubtVerdict(d expect.InDoubt) Verdict {
 
 // Work counts the operations that the clients of a real cluster completed while faults were injected.
 type Work struct {
-	// Run is the name of the run.
+	// Run is the name of the scenario's run in which the operations were counted.
 	Run string `json:"run"`
 	// Seconds is the time from the start of the first fault to the end of the last, including the
 	// gaps between faults.
@@ -261,21 +269,21 @@ type Work struct {
 }
 
 const (
-	// randomWorkDivisor sets how busy a run on real processes with random faults must be to be
-	// conclusive: one in this many scheduled operations must succeed.
+	// randomWorkDivisor applies to runs on real processes with random faults. At least one in this
+	// many scheduled operations must succeed, or the run is inconclusive.
 	randomWorkDivisor = 5
-	// scriptedWorkDivisor sets how busy a run on real processes with scripted faults must be to be
-	// conclusive: one in this many scheduled operations must succeed. It is lenient because
-	// scripted faults need not leave time to recover.
+	// scriptedWorkDivisor applies to runs on real processes with scripted faults. At least one in
+	// this many scheduled operations must succeed, or the run is inconclusive. It is lenient
+	// because scripted faults need not leave time to recover.
 	scriptedWorkDivisor = 50
-	// maxRequiredRate is the most successful operations per second that a run on real processes
-	// needs to be conclusive. The cap exists because a workload may schedule more than any cluster
-	// can complete.
+	// maxRequiredRate caps the number of successful operations per second that a run on real
+	// processes must reach to be conclusive. The cap exists because a workload may schedule more
+	// than any cluster can complete.
 	maxRequiredRate = 40
 )
 
-// measureWork counts the operations that were due and that succeeded between the first and the last
-// fault, and computes how many successes the run needs to be conclusive.
+// measureWork counts how many client operations were scheduled, and how many succeeded, between the
+// first and the last fault. It also computes how many successes the run needs to be conclusive.
 func (c *runChecker) measureWork() *Work {
 	from, to := c.run.FaultInterval()
 	if c.run.Episodic { // A random fault that is never repaired does not extend the period of faults.

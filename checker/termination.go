@@ -56,19 +56,20 @@ type progressEvidence struct {
 	// succeeded is true if an operation succeeded within the time allowed for recovery after the
 	// last fault.
 	succeeded bool
-	// requested is true if the cluster had a fair chance to answer a client. That takes an
-	// operation that could reach the working quorum, lost no message, had time left for a reply,
-	// and was pending in the second half of the time allowed for recovery, when elections are over.
+	// requested is true if the cluster had a fair chance to answer some client operation after the
+	// last fault. The client must have been able to reach a healthy quorum, without losing a
+	// message and with time left for a reply. The operation must also have been pending in the
+	// second half of the time allowed for recovery, when elections are over.
 	requested bool
 	// probedEarly is true if a write in the first quarter of the time allowed for recovery gave the
 	// nodes a chance to notice a gray failure, such as a hanging disk.
 	probedEarly bool
 }
 
-// observeProgress looks for evidence that the cluster served clients, or had the chance to, among
-// the operations that began at or after the given time. During a gray failure, such as a hanging
-// disk, it counts only writes that the failure affects, and only in the second half of the time
-// allowed for recovery.
+// observeProgress looks at the client operations that began at or after the given time, and reports
+// whether the cluster served one or had the chance to. The argument quorum lists the healthy nodes.
+// During a gray failure, such as a hanging disk, only writes that the failure affects count, and
+// only in the second half of the time allowed for recovery.
 func (c *runChecker) observeProgress(from time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
 	limit, gray := c.expect.Liveness, c.run.Health.HasGrayFailure()
 	for i := range c.run.History {
@@ -88,9 +89,10 @@ func (c *runChecker) observeProgress(from time.Duration, quorum []protocols.Node
 	return progress
 }
 
-// probesGrayFailure reports whether op tests that the cluster copes with a hanging disk or with
-// links that drop large messages. It must be a write that is too large for every such link and was
-// not sent to an unhealthy server. Other operations may succeed although the cluster is stalled.
+// probesGrayFailure reports whether op tests that the cluster copes with a hanging disk, or with
+// links that drop large messages. Only a write does so: one that exceeds the size limit of every
+// such link, and was not sent to an unhealthy server. Other operations may succeed although the
+// cluster is stalled.
 func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
 	if op.Kind != history.Write {
 		return false
@@ -132,8 +134,9 @@ func (c *runChecker) requiredNodes(from time.Duration) (required []protocols.Nod
 	return required
 }
 
-// canProgress reports whether the protocol guarantees progress with the given nodes under each of
-// the given sets of voters.
+// canProgress reports whether the protocol guarantees progress if only the given nodes take part.
+// That must be so under every membership in voterSets, which lists the sets of voters that may be
+// in force.
 func (c *runChecker) canProgress(nodes []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
 	setup := c.run.World.Setup()
 	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
@@ -141,8 +144,9 @@ func (c *runChecker) canProgress(nodes []protocols.NodeID, voterSets [][]protoco
 	})
 }
 
-// canRepair reports whether the protocol guarantees, under each of the given sets of voters, that
-// the intact nodes restore the data that the other given nodes have lost.
+// canRepair reports whether the protocol guarantees that a group of nodes recovers the data that
+// some of them lost. The second argument lists those that still have all their data. The guarantee
+// must hold under each of the given sets of voters.
 func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
 	setup := c.run.World.Setup()
 	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
@@ -150,9 +154,9 @@ func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]p
 	})
 }
 
-// withoutReplacedJoiners returns the given nodes except those that are not yet cluster members and
-// have lost a disk. A pending membership change identifies a joining node by its disk, so such a
-// node may be unable to vote after the change.
+// withoutReplacedJoiners returns the given nodes, leaving out each node that has lost a disk while
+// not yet a cluster member. A pending membership change identifies a joining node by its disk, so
+// such a node may be unable to vote after the change.
 func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
 		lostDisk := slices.ContainsFunc(c.run.Health.DiskLosses, func(l record.DiskLoss) bool { return l.Node == id })
@@ -203,11 +207,13 @@ func reachEachOther(w *sim.World, a, b protocols.NodeID) bool {
 	return w.Network.Reachable(a, b) && w.Network.Reachable(b, a)
 }
 
-// stuckLockTicks is how long the distributed lock must have had no holder after the last fault to
-// count as stuck, in ticks of the protocol's timer.
+// stuckLockTicks is used to check that a distributed lock becomes available again after the last
+// fault. The lock counts as stuck if it has had no holder for this many ticks of the protocol's
+// timer.
 const stuckLockTicks = 50
 
-// lockAvailable checks that some application holds the distributed lock after the last fault.
+// lockAvailable checks a run in which applications compete for a distributed lock: one of them must
+// hold the lock after the last fault.
 func (c *runChecker) lockAvailable() (verdict.Status, i18n.Message) {
 	setup, from := c.run.World.Setup(), c.run.LastFaultChange()
 	_, faultsEnd := c.run.FaultInterval()

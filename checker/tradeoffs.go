@@ -40,9 +40,9 @@ func (a *Assessment) Sides() []SideAvailability {
 	return sides
 }
 
-// Guarantee returns the textbook name of what a property guarantees, followed by the property's own
-// name, as in "mutual exclusion (lock)". It returns the empty message for most properties: only
-// termination, atomic commitment and the invariants of applications have such names.
+// Guarantee takes the name of a checked property, and returns the textbook term for it followed by
+// that name, as in "mutual exclusion (lock)". Only termination, atomic commitment and the
+// invariants of applications have such terms. For other properties it returns the empty message.
 func Guarantee(name string) i18n.Message {
 	switch name {
 	case "lock", "fencing", "job", "versions-all", "versions-monotone", "versions-fresh", "versions-latest",
@@ -52,9 +52,9 @@ func Guarantee(name string) i18n.Message {
 	return i18n.Message{}
 }
 
-// Tradeoffs summarizes what the protocol gave up in a checked run, in the terms of the CAP theorem:
-// consistency or isolation, a guarantee to applications, durability, availability, or time that
-// transactions were blocked. If it gave up none of these, the list names long latencies and other
+// Tradeoffs lists what the protocol gave up in a checked run, in the spirit of the CAP theorem. The
+// candidates are consistency, isolation, a guarantee to applications, durability, availability, and
+// non-blocking commit. If it gave up none of these, the list names long latencies and other
 // violated properties, or else says "nothing". If maxSides is positive, only that many groups of
 // clients are named, the least available ones.
 func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Message {
@@ -83,8 +83,9 @@ func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Mess
 	return tradeoffs
 }
 
-// brokenGuarantee names the consistency, isolation or application guarantee that v shows to be
-// given up. It returns the empty message if v shows no such thing.
+// brokenGuarantee returns the name of the consistency model, isolation level or application
+// guarantee whose violation the verdict reports. For any other verdict it returns the empty
+// message.
 func brokenGuarantee(v Verdict) i18n.Message {
 	switch {
 	case v.Property == property.Linearizable && v.Status == verdict.Unknown && !v.IsVacuous():
@@ -102,8 +103,8 @@ func brokenGuarantee(v Verdict) i18n.Message {
 }
 
 // unavailableSides returns the groups of clients for which some operation failed, except those that
-// still met an availability target of the scenario. If there are more than a positive limit, it
-// returns only that many, the worst first.
+// still met an availability target of the scenario. If the limit is positive and there are more
+// groups than that, it returns only that many, the least available first.
 func (a *Assessment) unavailableSides(limit int) []SideAvailability {
 	sides := slices.DeleteFunc(a.Sides(), func(side SideAvailability) bool {
 		subject := expect.Availability{Side: side.Name}.Subject()

@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Relation is the comparison operator of a Bound.
+// Relation is a comparison operator, such as ">=", in a scenario's constraint on a measured number.
 type Relation string
 
 // The comparison operators.
@@ -21,7 +21,7 @@ const (
 	Below   Relation = "<"
 )
 
-// Unit is the unit of the numbers in a Bound.
+// Unit is the unit of a measured number that a scenario constrains: a count, a duration or a share.
 type Unit uint8
 
 // The units in which a bound on a measurement can be given.
@@ -39,13 +39,14 @@ const FullShare = 1_000_000
 
 // Bound is a constraint on a measured number, such as ">= 4s" or "97% ± 0.5%".
 type Bound struct {
-	// Relation says how the measured number must compare with Value.
+	// Relation is the operator, such as ">=", by which the measured number is compared with the
+	// bound's value.
 	Relation Relation
-	// Value is the number to compare with.
+	// Value is the threshold that the measured number is compared with.
 	Value int64
 	// Tolerance is how far the measured number may be from Value if Relation is Equal.
 	Tolerance int64
-	// Unit is the unit of Value and Tolerance.
+	// Unit says whether the bound's value and tolerance are a count, a duration or a share.
 	Unit Unit
 }
 
@@ -109,7 +110,8 @@ func (b Bound) Describe() i18n.Message {
 	return i18n.Plain(value)
 }
 
-// formatValue returns the value with its unit and its tolerance, without rounding.
+// formatValue returns the bound's threshold as text, with its unit and its ± tolerance, and without
+// rounding.
 func (b Bound) formatValue() string {
 	if b.Tolerance != 0 {
 		return b.Unit.Format(b.Value) + " ± " + b.Unit.Format(b.Tolerance)

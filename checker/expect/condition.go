@@ -20,15 +20,15 @@ const AnyOperation history.Kind = "any"
 // a kind of fault, such as "partition", and then means the time in which such a fault is active.
 type Phase string
 
-// The phases that do not depend on the kind of fault.
+// The periods of a run that are defined relative to all its faults, whatever their kind.
 const (
-	// Always is the entire run.
+	// Always is the period that covers the entire run.
 	Always Phase = ""
-	// BeforeFaults ends when the first fault begins.
+	// BeforeFaults is the period of a run before its first fault begins.
 	BeforeFaults Phase = "before"
-	// DuringFaults lasts from the start of the first fault to the end of the last.
+	// DuringFaults is the period of a run from the start of its first fault to the end of its last.
 	DuringFaults Phase = "faults"
-	// AfterFaults begins when the last fault has ended.
+	// AfterFaults is the period of a run after its last fault has ended.
 	AfterFaults Phase = "after"
 )
 
@@ -37,16 +37,20 @@ const (
 // was written for. Exactly one of Note, Operation, Fault and Lost selects the kind of event. The
 // fields from Text to During are filters that apply unless they are zero.
 type Condition struct {
-	// Phrase is the scenario author's statement of what is true if the condition is met. It may be "".
+	// Phrase is the scenario author's own wording of this expectation, such as "nothing is lost".
+	// It may be "".
 	Phrase string
 	// Note, if set, makes the condition count the events of this kind that nodes report, such as
 	// becoming leader.
 	Note protocols.NoteKind
-	// Operation selects the client operations of this kind, or all with AnyOperation.
+	// Operation, if set, makes the condition count client operations of this kind. AnyOperation
+	// counts all kinds.
 	Operation history.Kind
-	// Fault selects the faults of this kind that took effect, such as "crash".
+	// Fault, if set, makes the condition count the faults of this kind that took effect, such as
+	// "crash".
 	Fault string
-	// Lost selects the acknowledged writes that are missing at the end without having been overwritten.
+	// Lost makes the condition count lost writes: acknowledged writes that are missing at the end
+	// of the run without having been overwritten.
 	Lost bool
 	// Text, if set, restricts the count to node-reported events whose text contains this string.
 	Text string
@@ -55,16 +59,16 @@ type Condition struct {
 	// Side, if set, restricts the count to operations of the named group of clients, such as those
 	// on one side of a partition.
 	Side string
-	// Client is the name of the client that must issue the operation.
+	// Client, if set, restricts the count to operations of the client with this name.
 	Client string
-	// Outcome is the outcome that the operation must have.
+	// Outcome, if set, restricts the count to client operations with this outcome, such as "ok".
 	Outcome history.Outcome
-	// Value is a value that the operation must read or write.
+	// Value, if not nil, restricts the count to client operations that read or write this value.
 	Value *string
 	// During, if set, restricts the count to events that occur, or operations that start, in this
 	// period of the run.
 	During Phase
-	// Count is the bound on the number of selected events.
+	// Count says how often the event is expected to occur, such as ">= 1".
 	Count Bound
 }
 
@@ -72,9 +76,9 @@ type Condition struct {
 // that none is. The model checker can check only such conditions, because it does not count events.
 func (c Condition) DecidesLoss() bool { return c.Lost && !(c.Count.Allows(0) && c.Count.Allows(1)) }
 
-// RequiresProgress reports whether the condition only demands a minimum number of successful
-// operations or node-reported events, over the entire run. Such a demand still makes sense if other
-// faults than the planned ones are injected.
+// RequiresProgress reports whether the condition merely demands a minimum number of successful
+// operations, or of events that nodes report, over the entire run. Such a demand still makes sense
+// if the injected faults differ from the planned ones.
 func (c Condition) RequiresProgress() bool {
 	isMinimum := c.Count.Relation == AtLeast || c.Count.Relation == Above
 	return isMinimum && c.During == Always && (c.Note != "" || c.Operation != "" && c.Outcome == history.OK)
@@ -128,8 +132,8 @@ func DescribePhrase(phrase string) i18n.Message {
 	return i18n.Lookup("phrase."+key, phrase)
 }
 
-// Describe returns a plural noun phrase for the selected events, such as "successful writes during
-// a partition".
+// Describe returns a plural noun phrase for the events that the condition counts, such as
+// "successful writes during a partition".
 func (c Condition) Describe() i18n.Message {
 	event := i18n.New("expect.event.lost-writes")
 	switch {
@@ -161,9 +165,9 @@ func (c Condition) Describe() i18n.Message {
 	return event
 }
 
-// ConditionSubjects returns a unique display name for each expectation on an event count: first
-// those in Happens, then those in Sometimes. A number is appended to a name that would otherwise
-// occur twice.
+// ConditionSubjects returns a unique display name for each expectation on how often an event
+// occurs. The mandatory ones (Happens) come first, then the optional ones (Sometimes). A number is
+// appended to a name that would otherwise occur twice.
 func (e *Expectations) ConditionSubjects() []string {
 	var subjects []string
 	for _, c := range slices.Concat(e.Happens, e.Sometimes) {

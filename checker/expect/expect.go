@@ -20,22 +20,24 @@ const (
 	Any = "any"
 )
 
-// Expectations lists what a run must show. The zero value expects the history to be linearizable
-// and all invariants of the protocol to hold.
+// Expectations lists the properties and measurements that a scenario expects of a run. The zero
+// value expects the history to be linearizable and all invariants of the protocol to hold.
 type Expectations struct {
 	// Properties maps the name of a property or invariant to its expected result: Holds, Violated
 	// or Any. Most properties other than linearizability and the invariants are checked only if
 	// they are listed here.
 	Properties map[string]string
-	// Liveness is the time after the last fault within which an operation must succeed. If it is
-	// positive, termination is checked.
+	// Liveness is how soon after the last fault some client operation must succeed. This is
+	// checked, as the property "termination", only if the duration is positive.
 	Liveness time.Duration
-	// Availability bounds the shares of operations that succeed in time.
+	// Availability lists, for groups of clients, the expected share of operations that succeed in
+	// time.
 	Availability []Availability
-	// Waits bounds the latency of client operations, and the time that updates take to reach the
-	// nodes.
+	// Waits lists the expected ranges for the latency of client operations, and for the time that
+	// updates take to reach the nodes.
 	Waits []Wait
-	// InDoubt bounds the cost of blocking in an atomic commit protocol.
+	// InDoubt lists the expected ranges for blocking in an atomic commit protocol, such as how long
+	// a participant waits for the decision.
 	InDoubt []InDoubt
 	// Happens lists requirements on how often events occur, such as "at least one write succeeds".
 	Happens []Condition
@@ -45,13 +47,15 @@ type Expectations struct {
 	// Workload is the name of the Maelstrom workload that an external program serves, or "" if
 	// the nodes are not an external program.
 	Workload string
-	// WorkloadSettleTime is how long after the last fault the workload's reads may still be stale.
+	// WorkloadSettleTime is how long after the last fault the reads of a Maelstrom workload, such
+	// as broadcast, may still be stale.
 	WorkloadSettleTime time.Duration
 	// MaxSearchSteps bounds the search for a linearization, after which the verdict is unknown.
 	// If it is 0, checker.DefaultMaxSearchSteps applies.
 	MaxSearchSteps int
-	// Waived is true if a user has changed the run by hand, so that the expectations no longer
-	// apply. The same properties are then checked, but every result is accepted.
+	// Waived is true if a user has changed the run interactively, for example by crashing a node,
+	// so that the scenario's expectations no longer apply. The same properties are then checked,
+	// but every result is accepted.
 	Waived bool
 }
 
@@ -61,14 +65,16 @@ func (e *Expectations) Names(property string) bool {
 	return listed
 }
 
-// HasBounds reports whether any measurement or event count is bounded.
+// HasBounds reports whether the scenario gives an expected range for any measurement, such as
+// latency, or for how often an event occurs.
 func (e *Expectations) HasBounds() bool {
 	return len(e.Availability)+len(e.Waits)+len(e.InDoubt)+len(e.Happens) > 0
 }
 
-// SafetyModels returns the names of the consistency models that can be checked on any prefix of
-// the history: linearizability, and those of the session guarantees, sequential consistency and
-// causal consistency that Properties lists. It returns nil if the workload has no registers.
+// SafetyModels returns the names of the consistency models to check on every prefix of the history.
+// Linearizability is always included. The session guarantees, sequential consistency and causal
+// consistency are included if the scenario lists them. It returns nil for a Maelstrom workload that
+// has no registers.
 func (e *Expectations) SafetyModels() []string {
 	if e.Workload != "" && e.Workload != workloads.Registers {
 		return nil
@@ -98,8 +104,8 @@ func (e *Expectations) IsolationLevels() []string {
 	return levels
 }
 
-// NoteKinds returns the kinds of node-reported event that these expectations count or time, and
-// that a recording of the run must therefore keep.
+// NoteKinds returns the kinds of event, such as "became leader", that these expectations count or
+// time. Nodes report such events as notes, and the recording of the run must keep them.
 func (e *Expectations) NoteKinds() map[protocols.NoteKind]bool {
 	kinds := map[protocols.NoteKind]bool{}
 	for _, conditions := range [][]Condition{e.Happens, e.Sometimes} {

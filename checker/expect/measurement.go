@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Availability is a scenario's expectation of the share of a client group's operations that succeed
-// within the deadline. Only operations that were scheduled while faults lasted count.
+// Availability states what share of a client group's operations a scenario expects to succeed in
+// time. Only operations that were scheduled while faults lasted count.
 type Availability struct {
 	// Side is the name of the group of clients, such as those on one side of a partition.
 	Side string
@@ -26,12 +26,13 @@ type Availability struct {
 // availability. It gives the client group and the kind of operation, as in "side A, reads".
 func (a Availability) Subject() string { return operationsSubject(a.Side, a.Kind) }
 
-// Wait bounds the longest latency of successful operations, measured from their scheduled start.
-// If Since is set, it bounds instead how long an update takes to reach the nodes.
+// Wait is a scenario's expected range for the longest latency of successful operations, measured
+// from their scheduled start. If the field Since is set, the range applies instead to how long an
+// update takes to reach the nodes.
 type Wait struct {
-	// Side is the name of the group of clients whose operations count, or "" for all clients.
+	// Side names the group of clients whose latency is measured, or is "" for all clients.
 	Side string
-	// Kind is the kind of operation that counts, or "" for all kinds.
+	// Kind is the kind of operation whose latency is measured, or "" for all kinds.
 	Kind history.Kind
 	// Since is the kind of event with which a node reports the start of an update, such as
 	// "published". The delay is measured from that event. If Since is empty, client latency is
@@ -62,7 +63,8 @@ func (w Wait) Subject() string {
 	return subject
 }
 
-// Describe returns a noun phrase for the measurement, such as "the longest wait of reads at A".
+// Describe returns a noun phrase for the latency or delay that is measured, such as "the longest
+// wait of reads at A".
 func (w Wait) Describe() i18n.Message {
 	share := Millionths.Format(cmp.Or(w.Percentile, FullShare))
 	switch {
@@ -78,11 +80,13 @@ func (w Wait) Describe() i18n.Message {
 // doubt from its yes vote until it learns the decision.
 type InDoubtMeasure string
 
-// The measurements of transactions in doubt.
+// The ways to measure blocking in atomic commit. A participant is in doubt from its yes vote until
+// it learns the decision.
 const (
 	// LongestInDoubt is the longest time between a participant's yes vote and the decision.
 	LongestInDoubt InDoubtMeasure = "longest"
-	// LockTime is the sum of all times in doubt, each multiplied by the number of locks held.
+	// LockTime measures how long locks were held by participants that waited for a commit decision.
+	// It is the sum of all such waits, each multiplied by the number of locks held.
 	LockTime InDoubtMeasure = "lock-time"
 	// Bystanders is the number of client requests that were blocked by a lock of a transaction in
 	// doubt.
@@ -92,20 +96,23 @@ const (
 // InDoubt is a scenario's expectation of one measurement of blocking in atomic commit, such as the
 // longest time that a participant waits for the decision after voting yes.
 type InDoubt struct {
-	// Measure says what is measured. It also labels the verdict.
+	// Measure says which aspect of blocking in atomic commit is measured, such as the longest wait
+	// for a decision. Its text is also the label of the verdict.
 	Measure InDoubtMeasure
 	// Bound is the expected range of the measurement: a count for blocked requests, and nanoseconds
 	// otherwise.
 	Bound Bound
 }
 
-// Describe returns a noun phrase for the measurement, such as "the longest time in doubt".
+// Describe returns a noun phrase for the measured aspect of blocking in atomic commit, such as "the
+// longest time in doubt".
 func (d InDoubt) Describe() i18n.Message {
 	return i18n.Lookup("expect.in-doubt."+string(d.Measure), string(d.Measure))
 }
 
-// DescribeOperations returns a plural noun phrase for the operations of a kind by the client group
-// named side, such as "reads at A". An empty side or kind stands for all.
+// DescribeOperations returns a plural noun phrase for one client group's operations of one kind,
+// such as "reads at A". The argument side is the group's name. An empty name or kind stands for
+// all.
 func DescribeOperations(side string, kind history.Kind) i18n.Message {
 	operations := i18n.Lookup("expect.operations."+string(cmp.Or(kind, AnyOperation)), pluralOf(kind))
 	if side == "" {
@@ -114,8 +121,9 @@ func DescribeOperations(side string, kind history.Kind) i18n.Message {
 	return i18n.New("expect.event.at", "Event", operations, "Place", side)
 }
 
-// operationsSubject returns the label of a verdict on the operations of a kind by the client group
-// named side, such as "side A, reads". An empty side or kind stands for all.
+// operationsSubject returns the label of a verdict on one client group's operations of one kind,
+// such as "side A, reads". The argument side is the group's name. An empty name or kind stands for
+// all.
 func operationsSubject(side string, kind history.Kind) string {
 	subject := "every side"
 	if side != "" {
@@ -135,14 +143,16 @@ func pluralOf(kind history.Kind) string {
 	return string(kind) + "s"
 }
 
-// BoundProperty is a bound on a measurement, restated as a property that holds or is violated. The
-// model checker and the listing of the built-in scenarios need bounds in this form.
+// BoundProperty is a scenario's expected range for a measurement, such as availability, restated as
+// a property that holds or is violated. The model checker and the listing of the built-in scenarios
+// need this form.
 type BoundProperty struct {
 	// Name identifies the property, as in "availability of side A".
 	Name string
 	// Statement is a sentence that is true if the property holds.
 	Statement i18n.Message
-	// Label names the measurement and its bound for people. It is empty if Name is clear enough.
+	// Label is a display text that names the measurement and its expected range. It is empty if the
+	// property's name is clear enough.
 	Label i18n.Message
 	// Expected is "holds" if the bound allows a perfect result, and "violated" if the scenario is
 	// meant to show a bad one, such as lost availability.

@@ -12,8 +12,8 @@ import (
 	"quorumlab/sim"
 )
 
-// ac1Monitor checks "ac1": no two nodes decide a transaction differently. A decision still counts
-// after its node has crashed.
+// ac1Monitor checks the atomic-commit invariant "ac1": no two nodes decide a transaction
+// differently. A decision still counts after its node has crashed.
 type ac1Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a commit or abort decision differs from the first decision that
@@ -28,7 +28,8 @@ func (r *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 	}
 }
 
-// ac2Monitor checks "ac2": no node changes its decision on a transaction.
+// ac2Monitor checks the atomic-commit invariant "ac2": no node changes its decision on a
+// transaction.
 type ac2Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a node commits a transaction that it had aborted, or aborts one
@@ -46,8 +47,8 @@ func (r *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 	}
 }
 
-// ac3Monitor checks "ac3": a transaction commits only after every participant has voted YES or
-// read-only.
+// ac3Monitor checks the atomic-commit invariant "ac3": a transaction commits only after every
+// participant has voted YES or read-only.
 type ac3Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a node commits a transaction on which some participant has
@@ -100,9 +101,9 @@ func (r *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 // fault. Only then can a liveness invariant be violated.
 const minSettleTicks = 50
 
-// decisionTimeout returns how long a transaction may stay undecided after it starts. That is the
-// default time allowed for recovery from faults, or longer if the protocol declares that it needs
-// more.
+// decisionTimeout returns how long a distributed transaction may stay undecided after it starts.
+// That is minSettleTicks ticks of the protocol's timer, or more if the protocol declares that it
+// needs more.
 func decisionTimeout(setup *sim.Setup) time.Duration {
 	ticks := minSettleTicks
 	if setup.Protocol.Lab.SettleTicks != nil {
@@ -177,12 +178,13 @@ func (r *inDoubtLocksMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	}
 }
 
-// conservationMonitor checks "conservation": the sum of all account balances stays the same. It
-// reads a node's balance in onTxnStep, and keeps the last value while the node is down. Nodes
-// without accounts are ignored.
+// conservationMonitor checks the invariant "conservation": the sum of all bank account balances
+// stays the same. It reads a node's balances after each step that involves a transaction, and keeps
+// the last values while the node is down. Nodes without accounts are ignored.
 type conservationMonitor struct {
 	baseMonitor
-	// disabled is true once a client has sent a request that may change the sum.
+	// disabled turns the check off. It is set once a client has sent a request that may
+	// legitimately change the sum of all account balances.
 	disabled bool
 	// balances holds the latest total of the account balances on each node, indexed by node ID
 	// minus 1.
@@ -195,14 +197,15 @@ type conservationMonitor struct {
 	hasTotal bool
 }
 
-// onRequest disables the monitor if the command does not promise to preserve the sum of balances.
+// onRequest turns off the check that money is conserved, unless the client's command is one that
+// preserves the sum of all account balances, such as a transfer.
 func (r *conservationMonitor) onRequest(command protocols.Command) {
 	c, ok := command.(commit.BalancePreserving)
 	r.disabled = r.disabled || !ok || !c.PreservesBalance()
 }
 
-// onTxnStep reads the node's balance, and compares the new sum of all balances with the expected
-// sum.
+// onTxnStep reads the account balances of a node that has just worked on a transaction. It checks
+// that the sum over all nodes is unchanged.
 func (r *conservationMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	c := s.commits
 	p := resourceOf(s.view, node)
@@ -247,10 +250,9 @@ func (r *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 	return sum, unapplied
 }
 
-// finalVerdict returns the verdict on the conservation of the sum of account balances. For a
-// violation, it also says whether the sum has since returned to its initial value. If a node has
-// halted, its balance is unknown, so a run without a violation counts as not having tested the
-// invariant.
+// finalVerdict says whether the sum of all account balances was conserved. For a violation, it also
+// says whether the sum has since returned to its initial value. If no violation was found but a
+// node has halted, the invariant counts as untested, because that node's balance is unknown.
 func (r *conservationMonitor) finalVerdict(s *Set) verdict.Verdict {
 	f := r.result
 	if sum, _ := r.sum(s.commits); f.Status == verdict.Violated && !r.disabled && sum == r.total {
@@ -270,7 +272,7 @@ func transactionName(t *distributedTxn) string {
 	return display.Slot(t.id)
 }
 
-// describeOutcome returns the translatable word for notes.Commit or notes.Abort.
+// describeOutcome returns the translatable word for a transaction's outcome, commit or abort.
 func describeOutcome(outcome string) i18n.Message {
 	return i18n.Lookup("invariant.outcome."+outcome, outcome)
 }

@@ -72,7 +72,8 @@ type ballotVote struct {
 	acceptor
 }
 
-// chosenValue is a chosen value and its ballot, with the node and step that revealed the choice.
+// chosenValue is a value that Paxos has chosen, with its ballot. It also records at which node and
+// in which simulator step the choice became known.
 type chosenValue struct {
 	ballotValue
 	node protocols.NodeID
@@ -81,9 +82,9 @@ type chosenValue struct {
 
 // configuration is the set of nodes that vote from some slot on.
 type configuration struct {
-	// from is the first slot in which the members vote.
+	// from is the first Paxos slot in which this set of voters applies.
 	from uint64
-	// decidedIn is the slot that chose this configuration, or 0 for the initial configuration.
+	// decidedIn is the Paxos slot in which this set of voters was chosen, or 0 for the initial set.
 	decidedIn uint64
 	members   []protocols.NodeID
 	// node and step say which node first reported this configuration, and in which step of the run.
@@ -108,8 +109,9 @@ func (l *ballotLog) slot(number uint64) *slotState {
 	return d
 }
 
-// record stores a proposal, promise, vote, chosen value, membership change or disk loss that a node
-// has reported. It is called after the invariants have been checked against that report.
+// record stores a note, an event that a node has reported: a proposal, promise, vote, chosen value,
+// membership change or disk loss. It is called after the invariants have been checked against that
+// note.
 func (l *ballotLog) record(s *Set, node protocols.NodeID, note *protocols.Note) {
 	proposal := ballotValue{note.Term, note.Value}
 	switch note.Kind {
@@ -173,14 +175,15 @@ func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *pro
 }
 
 // findConfiguration returns the index in l.configurations of the set of voters that takes effect at
-// the given slot. If there is none, known is false and the index is where it would be inserted.
+// the given slot, and whether there is one. If there is none, the index is where it would be
+// inserted.
 func (l *ballotLog) findConfiguration(from uint64) (at int, known bool) {
 	return slices.BinarySearchFunc(l.configurations, from, func(c configuration, from uint64) int { return cmp.Compare(c.from, from) })
 }
 
-// members returns the nodes that vote in a slot. If no configuration has been reported for the
-// slot, it returns all nodes, or the first 2F+1 nodes if the protocol has a parameter "faults" with
-// a value F > 0.
+// members returns the acceptors that vote in a Paxos slot, according to the membership changes that
+// nodes have reported. If none applies, it returns all nodes. For a protocol that is configured to
+// tolerate F > 0 failures (its parameter "faults"), it returns only the first 2F+1 instead.
 func (s *Set) members(slot uint64) []protocols.NodeID {
 	at, known := s.ballots.findConfiguration(slot)
 	if !known {
@@ -208,10 +211,12 @@ func (s *Set) toleratedFaults() (number int, given bool) {
 	return number, err == nil && number >= 0
 }
 
-// quorumSize returns the size of a quorum among the given number of members. parameter is "q1" for
-// phase 1 and "q2" for phase 2. The size is F+1 if the protocol has the parameter "faults",
-// otherwise the value of parameter if that is set (flexible quorums: Howard, Malkhi, Spiegelman,
-// OPODIS 2016), and otherwise a majority.
+// quorumSize returns the size of a Paxos quorum among the given number of acceptors. The first
+// argument names the protocol setting for the phase: "q1" for phase 1, or "q2" for phase 2.
+//
+// If the protocol is configured to tolerate F failures (its setting "faults"), the size is F+1.
+// Otherwise it is the value of the named setting (flexible quorums: Howard, Malkhi, Spiegelman,
+// OPODIS 2016). If that is not set either, it is a majority.
 func (s *Set) quorumSize(parameter string, members int) int {
 	if faults, given := s.toleratedFaults(); given {
 		return faults + 1
@@ -224,8 +229,8 @@ func (s *Set) quorumSize(parameter string, members int) int {
 	return members/2 + 1
 }
 
-// voters returns the members of a slot's configuration that have accepted value for the slot in the
-// given ballot.
+// voters returns the acceptors that have accepted the given value in the given slot and ballot.
+// Only members of the slot's configuration count.
 func (s *Set) voters(slot, ballot uint64, value any) []protocols.NodeID {
 	members := s.members(slot)
 	var voters []protocols.NodeID

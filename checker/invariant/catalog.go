@@ -54,7 +54,8 @@ const (
 	// each node has delivered. Their verdict is Unknown if a node restores a snapshot that matches
 	// no known sequence.
 	topicPositions
-	// topicReplay marks invariants that need the results of executing the delivered commands.
+	// topicReplay is subscribed to by invariants that need the expected results of the delivered
+	// commands. The checker then executes those commands on a reference state machine.
 	topicReplay
 	// topicLeaders covers the events in which a node reports that it leads an epoch.
 	topicLeaders
@@ -64,15 +65,16 @@ const (
 	topicTransactions
 	// topicCoordination covers locks, fencing tokens and scheduled jobs.
 	topicCoordination
-	// topicCustom covers all events that nodes report. It is for the invariants that a protocol
-	// defines itself.
+	// topicCustom subscribes an invariant to all events that nodes report. It is for the invariants
+	// that a protocol defines itself.
 	topicCustom
-	// topicMessages covers the messages that nodes send.
+	// topicMessages subscribes an invariant to the messages that nodes send.
 	topicMessages
-	// topicSteps covers the end of every step in which a node reported a protocol event or replied
-	// to a client.
+	// topicSteps subscribes an invariant to a callback after a node has handled an event. It is
+	// made only if the node replied to a client or emitted a note, a report such as "became
+	// leader".
 	topicSteps
-	// topicCount is the number of topics.
+	// topicCount is the number of groups of events that invariants can subscribe to.
 	topicCount
 )
 
@@ -327,8 +329,9 @@ func All(extra ...protocols.Protocol) []Description {
 	return all
 }
 
-// lookup returns the definition of a custom invariant, or of the standard invariant with the same
-// name. The error for an unknown name suggests a similar one.
+// lookup returns the definition of an invariant that a protocol declares. It uses the protocol's
+// own checking code if there is any, and otherwise the standard invariant of that name. The error
+// for an unknown name suggests a similar one.
 func lookup(i protocols.Invariant) (definition, error) {
 	if i.NewWatcher != nil {
 		return customDefinition(i), nil

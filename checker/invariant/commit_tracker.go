@@ -10,8 +10,9 @@ import (
 	"quorumlab/sim"
 )
 
-// commitTracker records the votes and decisions of distributed transactions for the monitors of
-// atomic commitment. It also tracks faults, so that liveness monitors know when progress is due.
+// commitTracker records the votes and decisions of distributed transactions, for the checks of
+// atomic commit. It also tracks faults, so that liveness checks know from when progress can be
+// required.
 type commitTracker struct {
 	// transactions holds all transactions, in the order in which nodes first reported them.
 	transactions []*distributedTxn
@@ -19,9 +20,9 @@ type commitTracker struct {
 	byID map[uint64]*distributedTxn
 	// unfinished holds the transactions that some participant is in doubt about or has not applied.
 	unfinished []*distributedTxn
-	// stepIsRelevant is true if the current step needs the checks of atomic commit. That is so if
-	// its node starts, reports an event of a transaction, or is waiting for a decision after voting
-	// YES.
+	// stepIsRelevant is true if the invariants of atomic commit must be checked after the current
+	// simulator step. That is so if the acting node boots, reports an event of a transaction, or is
+	// waiting for a decision after voting YES.
 	stepIsRelevant bool
 	// halted is the set of nodes that have stopped themselves and have not been restarted.
 	halted map[protocols.NodeID]bool
@@ -33,7 +34,7 @@ type commitTracker struct {
 
 // distributedTxn holds the votes and decisions that nodes have reported for one transaction.
 type distributedTxn struct {
-	// id is the transaction's ID, which nodes report in protocols.Note.Slot.
+	// id is the transaction's ID. Nodes put it in the field Slot of the events that they report.
 	id uint64
 	// started is true once a node has reported the start of the transaction and its participants.
 	started bool
@@ -56,13 +57,15 @@ type txnVote struct {
 	step uint64
 	// locks is the number of locks that the participant held for the transaction when it voted.
 	locks int
-	// pendingAmount is the amount that a commit has yet to add to the participant's balance.
+	// pendingAmount is the amount of money that the transaction, if it commits, has yet to add to
+	// the participant's account balance.
 	pendingAmount int64
 	// decided is true once the participant has decided and released its locks.
 	decided bool
 }
 
-// txnDecision records that a node decided a distributed transaction at some step.
+// txnDecision records that a node committed or aborted a distributed transaction, and in which
+// simulator step.
 type txnDecision struct {
 	node protocols.NodeID
 	// outcome is notes.Commit or notes.Abort.
@@ -74,8 +77,8 @@ func newCommitTracker() *commitTracker {
 	return &commitTracker{byID: map[uint64]*distributedTxn{}, halted: map[protocols.NodeID]bool{}}
 }
 
-// beginStep records the faults, client requests, restarts and timeouts of the current step. It is
-// called before the step's votes and decisions are processed.
+// beginStep records the faults, client requests, restarts and timeouts of the current simulator
+// step. It is called before that step's commit votes and decisions are processed.
 func (c *commitTracker) beginStep(s *Set) {
 	step := s.step
 	c.lastFaultTime, c.hadFault = c.faultsAfter(step)
@@ -100,9 +103,9 @@ func (c *commitTracker) beginStep(s *Set) {
 	}
 }
 
-// endStep runs the checks of locks and account balances on the node that took the step, if the step
-// concerned a transaction. It then drops the finished transactions from the list of unfinished
-// ones.
+// endStep checks the locks and account balances of the node that acted in the current simulator
+// step, if that step concerned a transaction. It then stops tracking the finished transactions as
+// unfinished.
 func (c *commitTracker) endStep(s *Set) {
 	if !c.stepIsRelevant {
 		return
@@ -129,8 +132,8 @@ func (c *commitTracker) hasSettled(s *Set) (bool, time.Duration) {
 	return s.view.IsHealthy() && len(c.halted) == 0 && now >= c.lastFaultTime+settle, now
 }
 
-// refreshPendingAmounts reads from a participant the amount that each unfinished transaction has
-// yet to add to its balance.
+// refreshPendingAmounts asks a participant how much money each unfinished transaction has yet to
+// add to its account balance, and stores the answers.
 func (c *commitTracker) refreshPendingAmounts(v View, node protocols.NodeID) {
 	p := resourceOf(v, node)
 	if p == nil {
@@ -149,9 +152,9 @@ func (t *distributedTxn) isUnfinished() bool {
 	return slices.ContainsFunc(t.votes, func(b txnVote) bool { return b.isInDoubt() || b.pendingAmount != 0 })
 }
 
-// faultsAfter returns, taking the given step into account, the last time at which a fault began or
-// ended and whether any fault has occurred. A restart or resume counts as the end of a fault. A
-// lost message counts as a fault, but does not change the time.
+// faultsAfter returns the last time at which a fault began or ended, and whether any fault has
+// occurred. Both results include the given simulator step. A restart or resume counts as the end of
+// a fault. A lost message counts as a fault, but does not change the time.
 func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 	isFault := step.Fault != nil || step.Stopped != 0
 	switch step.Choice.Kind {
@@ -168,8 +171,8 @@ func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 	return c.lastFaultTime, c.hadFault || step.Lost > 0
 }
 
-// recordNote records that the node of the current step has started, voted on or decided a
-// transaction, or has halted.
+// recordNote records a node's report that it has started, voted on or decided a transaction, or
+// that it has halted.
 func (c *commitTracker) recordNote(s *Set, note *protocols.Note) {
 	c.stepIsRelevant = c.stepIsRelevant || note.Kind != protocols.Halted
 	switch note.Kind {
@@ -227,8 +230,8 @@ type YesVote struct {
 // at least one.
 func (p YesVote) HoldsEnoughLocks(locks int) bool { return p.Decided || locks >= max(p.Locks, 1) }
 
-// YesVotes returns all YES votes so far. It returns nil if no invariant of the Set is about
-// transactions.
+// YesVotes returns all YES votes that participants in an atomic commit have cast so far. It returns
+// nil if none of the checked invariants is about transactions.
 func (s *Set) YesVotes() (votes []YesVote) {
 	if s.commits == nil {
 		return nil
@@ -269,8 +272,8 @@ func (t *distributedTxn) isCommitted() bool {
 // isInDoubt reports whether the participant has voted YES and has not yet decided.
 func (b *txnVote) isInDoubt() bool { return b.vote == notes.VoteYes && !b.decided }
 
-// recordVote records the vote of the current step's node on transaction t. A node's first vote
-// stands, except that a later vote replaces a NO.
+// recordVote records a vote on a distributed transaction by the node whose step is being checked. A
+// node's first vote stands, except that a later vote replaces a NO.
 func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 	node := s.step.Node
 	if b := t.voteOf(node); b != nil {
@@ -290,8 +293,8 @@ func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 	}
 }
 
-// recordDecision checks the invariants against a decision of the current step's node to commit or
-// abort t, and then stores the decision.
+// recordDecision handles a decision to commit or abort a transaction, made by the node whose step
+// is being checked. It checks the invariants against the decision, and then stores it.
 func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, outcome string) {
 	d := txnDecision{node: s.step.Node, outcome: outcome, step: s.step.Number}
 	first := !slices.ContainsFunc(t.decisions, func(f txnDecision) bool { return f.node == d.node && f.outcome == d.outcome })

@@ -45,8 +45,8 @@ func (r *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note
 	}
 }
 
-// onFault releases the locks that a crashed node held directly, because the node forgets them.
-// Locks held by client sessions remain.
+// onFault releases the distributed locks that a crashed node held in its own name, because the node
+// forgets them. Locks held by client sessions remain.
 func (r *lockMonitor) onFault(s *Set) {
 	maps.DeleteFunc(r.holders, func(_ string, h lockHolder) bool { return h.node == s.step.Stopped && h.session == 0 })
 }
@@ -59,8 +59,9 @@ func (s *Set) describeHolder(h lockHolder) i18n.Message {
 	return i18n.New("invariant.session", "Session", h.session, "Node", s.nodeName(h.node))
 }
 
-// describeObject returns a phrase for a named object whose kind is "lock", "resource" or "job". It
-// avoids repeating a kind that the name already contains: the lock, job 1, lock "/a".
+// describeObject returns a phrase that names a lock, a resource or a job in a message. The argument
+// kind is "lock", "resource" or "job". It is not repeated if the name already contains it. Examples
+// are `the lock`, `job 1` and `lock "/a"`.
 func describeObject(kind, name string) i18n.Message {
 	noun := i18n.New("invariant.kind." + kind)
 	if name == kind {
@@ -89,9 +90,9 @@ type lockToken struct {
 // never accepts a lower token than it has accepted before.
 type fencingMonitor struct {
 	baseMonitor
-	// highest maps the name of a resource to the highest token that it has accepted.
+	// highest maps the name of a resource to the highest fencing token that it has accepted.
 	highest map[string]acceptedToken
-	// holders maps each issued token to its first holder.
+	// holders maps each issued fencing token to the first lock holder that received it.
 	holders map[lockToken]lockHolder
 }
 
@@ -119,10 +120,11 @@ func (r *fencingMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.N
 	r.highest[note.Text] = acceptedToken{note.Term, s.step.Number}
 }
 
-// jobRunID identifies one scheduled run of a job.
+// jobRunID identifies one execution of a recurring, cron-like job by the job's name and the
+// scheduled time.
 type jobRunID struct {
 	job string
-	// dueMillis is the time for which the run is scheduled, in milliseconds.
+	// dueMillis is the time for which this execution of the job is scheduled, in milliseconds.
 	dueMillis uint64
 }
 
@@ -177,12 +179,13 @@ func (r *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note)
 		"Job", describeObject("job", o.job), "Due", o.dueTime(), "Node", s.nodeName(node), "Step", i18n.Step(job.firstDoneStep)))
 }
 
-// finalVerdict reports a violation if a run of a job is overdue.
+// finalVerdict reports a violation if a scheduled execution of a cron-like job is long overdue at
+// the end of the simulation.
 func (r *jobMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(r) }
 
-// pending describes the first scheduled run of a job that is due but has not been done, and says
-// since when. The description is empty if there is none. exercised is true if any run of a job was
-// reported at all.
+// pending looks for a scheduled execution of a job that is due but has not been done. It returns a
+// description of the first one, or an empty message, and the time since which it has been due. The
+// first result is true if nodes have reported any scheduled execution at all.
 func (r *jobMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
 	for _, job := range r.runs {
 		if job.due && job.doneCount == 0 {

@@ -73,8 +73,9 @@ func (r *customMonitor) appendFacts(f *factList) {
 // eventually.
 type customLivenessMonitor struct{ customMonitor }
 
-// appendFacts adds the state of the protocol's own checking code, and whether the invariant has
-// been tested yet, to f, the encoding by which the model checker tells states apart.
+// appendFacts adds this check's state to f, the encoding by which the model checker tells states
+// apart. The state consists of that of the protocol's own checking code, and of whether the
+// invariant has been tested yet.
 func (r *customLivenessMonitor) appendFacts(f *factList) {
 	r.customMonitor.appendFacts(f)
 	f.extend(r.result.Exercised > 0)
@@ -84,9 +85,9 @@ func (r *customLivenessMonitor) appendFacts(f *factList) {
 // invariant requires is overdue.
 func (r *customLivenessMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(r) }
 
-// pending asks the protocol's own checking code which required event has not happened yet, and
-// since when. The description is empty if there is none. exercised is true if an event was ever
-// required.
+// pending asks the protocol's own checking code whether a liveness invariant is still waiting for
+// some event. It returns a description of that event, or an empty message, and the time since which
+// it has been required. The first result is true if an event was ever required.
 func (r *customLivenessMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
 	missing, since = r.watcher.(protocols.LivenessWatcher).Pending()
 	return r.result.Exercised > 0 || !missing.IsZero(), missing, since
@@ -96,9 +97,9 @@ func (r *customLivenessMonitor) pending() (exercised bool, missing i18n.Message,
 // event is overdue once the run has been free of faults for long enough.
 type livenessMonitor interface {
 	monitor
-	// pending describes an event that the invariant requires and that has not happened yet, and
-	// says since when it has been required. The description is empty if there is none. exercised is
-	// true if an event was ever required.
+	// pending looks for an event that the liveness invariant requires and that has not happened
+	// yet. It returns a description of that event, or an empty message, and the time since which it
+	// has been required. The first result is true if an event was ever required.
 	pending() (exercised bool, missing i18n.Message, since time.Duration)
 }
 
@@ -110,16 +111,16 @@ func IsCheckedAtEnd(i protocols.Invariant) bool {
 	return err == nil && (i.Timed || set.IsLiveness(0))
 }
 
-// IsLiveness reports whether the invariant at the given index, in the order given to NewSet,
-// requires some event to happen eventually.
+// IsLiveness reports whether an invariant requires some event to happen eventually. The index is
+// the invariant's position in the list from which the Set was created.
 func (s *Set) IsLiveness(index int) bool {
 	_, ok := s.monitors[index].(livenessMonitor)
 	return ok
 }
 
-// Pending describes an event that the liveness invariant at the given index still waits for, so
-// that the invariant is violated if nothing more happens. missing is empty if there is no such
-// event. exercised is true if the invariant ever waited for one. Both results are zero for a
+// Pending reports whether a liveness invariant would be violated if nothing more happened. The
+// index is the invariant's position in the Set. The second result describes an event that it still
+// waits for, or is empty. The first is true if it ever waited for one. Both results are zero for a
 // safety invariant, and for an invariant that is already violated.
 func (s *Set) Pending(index int) (exercised bool, missing i18n.Message) {
 	if d, ok := s.monitors[index].(livenessMonitor); ok && d.base().result.Status != verdict.Violated {

@@ -7,12 +7,14 @@ import (
 )
 
 // deliveryTree records the transactions that were broadcast in a run, and a prefix tree of all
-// sequences that nodes delivered. It is exact however much the nodes disagree, and small as long
-// as they agree. Transactions, primaries and branches are identified by their index.
+// sequences that nodes delivered. It stays exact however much the nodes disagree, and stays small
+// as long as they agree. Transactions, primaries and the tree's branches are identified by their
+// index.
 type deliveryTree struct {
 	// transactions holds every transaction that was broadcast or delivered. Index 0 is unused.
 	transactions []transaction
-	// firstByKey maps an epoch and slot to the first transaction that had them.
+	// firstByKey maps an epoch and slot to the index of the first transaction that was seen with
+	// them.
 	firstByKey map[txnKey]int32
 	// requests assigns a number, starting at 1, to each client request found in a transaction.
 	requests map[requestKey]int32
@@ -48,7 +50,8 @@ type transaction struct {
 	request int32
 	// primary is the index of the primary that broadcast the transaction, or 0 if none has.
 	primary int32
-	// previous is the transaction that the same primary broadcast just before, or 0.
+	// previous is the index of the transaction that the same primary broadcast just before this
+	// one, or 0.
 	previous int32
 	// nextWithKey is the index of another transaction with the same epoch and slot but a different
 	// value, or 0. Only a faulty protocol produces one.
@@ -67,7 +70,7 @@ type leadership struct {
 // primary records the broadcasts of one node in one epoch.
 type primary struct {
 	leadership
-	// last is the transaction that the primary broadcast most recently.
+	// last is the index of the transaction that the primary broadcast most recently.
 	last int32
 	// start identifies the sequence of transactions that the primary had delivered when it first
 	// broadcast in its epoch.
@@ -86,10 +89,11 @@ type position struct{ branch, depth int32 }
 // branch is a linear piece of the prefix tree of the transaction sequences that nodes have
 // delivered. It begins where a sequence diverges from all that were delivered earlier.
 type branch struct {
-	// from is the vertex of the prefix tree at which this sequence diverges from an earlier one.
+	// from is the point in the prefix tree of delivered transactions at which this branch forks
+	// off: the prefix that it shares with an earlier sequence.
 	from position
-	// deliveries holds the transactions that were delivered after the point of divergence, in
-	// order.
+	// deliveries holds the transactions of this branch of the prefix tree, in the order in which
+	// they were delivered.
 	deliveries []delivery
 }
 
@@ -132,8 +136,8 @@ func (h *deliveryTree) cursorOf(id protocols.NodeID) *cursor {
 	return &h.cursors[id-1]
 }
 
-// findOrAdd returns the index of the transaction whose epoch, slot and value a node has reported in
-// note. It adds the transaction if it is new.
+// findOrAdd returns the index of the transaction that a node has reported as broadcast or
+// delivered. The note gives its epoch, slot and value. The transaction is added if it is new.
 func (h *deliveryTree) findOrAdd(note *protocols.Note) int32 {
 	k := txnKey{note.Term, note.Slot}
 	first, found := h.firstByKey[k]
@@ -153,18 +157,18 @@ func (h *deliveryTree) findOrAdd(note *protocols.Note) int32 {
 	return tx
 }
 
-// requestKey holds the client and number of a request for use as a map key. Unlike requestID it has
-// no padding, which makes hashing faster.
+// requestKey holds a client's ID and the sequence number of its request, for use as a map key.
+// Unlike the struct requestID it has no padding, which makes hashing faster.
 type requestKey [2]uint64
 
-// requestNumber returns the small integer by which the tree refers to a client request, or 0 if no
-// transaction contains the request.
+// requestNumber returns the small integer that stands for a client request in the recorded
+// transactions. It returns 0 if no transaction contains the request.
 func (h *deliveryTree) requestNumber(q requestID) int32 {
 	return h.requests[requestKey{uint64(q.client), q.number}]
 }
 
-// addRequest returns the small integer by which the tree refers to a client request, and assigns
-// the next free one to a new request. It returns 0 if the request has no client.
+// addRequest returns the small integer that stands for a client request in the recorded
+// transactions. A new request gets the next free one. It returns 0 if the request has no client.
 func (h *deliveryTree) addRequest(q requestID) int32 {
 	if q.client == 0 {
 		return 0
@@ -178,8 +182,8 @@ func (h *deliveryTree) addRequest(q requestID) int32 {
 	return n
 }
 
-// recordBroadcast records that a node has broadcast the transaction described by note. It returns
-// the transaction's index, and whether this is its first broadcast.
+// recordBroadcast records a node's report that it has broadcast a transaction. It returns the
+// transaction's index, and whether this is its first broadcast.
 func (h *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.Note) (int32, bool) {
 	tx := h.findOrAdd(note)
 	t := &h.transactions[tx]
@@ -194,8 +198,8 @@ func (h *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.No
 	return tx, true
 }
 
-// selectPrimary returns the record of a node's broadcasts in an epoch, adding one if there is none.
-// It remembers the record as that of the most recent broadcast.
+// selectPrimary returns the record of what one node has broadcast in one epoch, and adds one if
+// there is none. It also remembers that node as the primary that broadcast most recently.
 func (h *deliveryTree) selectPrimary(r leadership) *primary {
 	number, known := h.primaryIndex[r]
 	if !known {
@@ -209,8 +213,9 @@ func (h *deliveryTree) selectPrimary(r leadership) *primary {
 	return &h.primaries[number]
 }
 
-// deliveryAfter returns the first transaction that any node delivered directly after the sequence
-// p. It reports false if no node has delivered anything after p.
+// deliveryAfter takes a sequence of delivered transactions, and returns the first transaction that
+// any node delivered directly after it. It reports false if no node has delivered anything after
+// that sequence.
 func (h *deliveryTree) deliveryAfter(p position) (delivery, bool) {
 	b := &h.branches[p.branch]
 	if i := int(p.depth - b.from.depth); i < len(b.deliveries) {
@@ -219,8 +224,8 @@ func (h *deliveryTree) deliveryAfter(p position) (delivery, bool) {
 	return delivery{}, false
 }
 
-// deliveryAt returns one entry of the sequence of delivered transactions that p identifies. The
-// entry's index, depth, counts from 1.
+// deliveryAt returns one entry of the given sequence of delivered transactions. The second argument
+// is the entry's index, counted from 1.
 func (h *deliveryTree) deliveryAt(p position, depth int32) delivery {
 	b := &h.branches[p.branch]
 	for depth <= b.from.depth {
@@ -229,15 +234,15 @@ func (h *deliveryTree) deliveryAt(p position, depth int32) delivery {
 	return b.deliveries[depth-b.from.depth-1]
 }
 
-// tip returns the longest delivered sequence on one branch of the prefix tree, given the index of
-// the branch.
+// tip returns the longest sequence of delivered transactions that ends on one branch of the prefix
+// tree of all such sequences. The argument is the index of the branch.
 func (h *deliveryTree) tip(number int) position {
 	b := &h.branches[number]
 	return position{int32(number), b.from.depth + int32(len(b.deliveries))}
 }
 
-// ancestor returns the prefix of length depth of the delivered sequence that ends in the given
-// branch of the prefix tree.
+// ancestor returns a prefix of a sequence of delivered transactions. The first argument is the
+// branch of the prefix tree on which the sequence ends, and the second is the length of the prefix.
 func (h *deliveryTree) ancestor(branch, depth int32) position {
 	for depth <= h.branches[branch].from.depth && branch != 0 {
 		branch = h.branches[branch].from.branch
@@ -245,7 +250,7 @@ func (h *deliveryTree) ancestor(branch, depth int32) position {
 	return position{branch, depth}
 }
 
-// isPrefix reports whether the delivered sequence `p` is a prefix of the delivered sequence `end`.
+// isPrefix reports whether the first sequence of delivered transactions is a prefix of the second.
 func (h *deliveryTree) isPrefix(p, end position) bool {
 	for p.branch < end.branch {
 		end = h.branches[end.branch].from
@@ -294,8 +299,8 @@ func (h *deliveryTree) firstMissing(has, hasNot position) (delivery, bool) {
 type newDelivery struct {
 	node protocols.NodeID
 	tx   int32
-	// from and at identify the node's sequence of delivered transactions before and after this
-	// delivery.
+	// from identifies the sequence of transactions that the node had delivered before this
+	// delivery. The field `at` identifies the sequence after it.
 	from, at position
 	// forked is true if nodes now disagree: a different transaction had already been delivered
 	// after the same prefix.
@@ -308,8 +313,8 @@ func (h *deliveryTree) occursElsewhere(g newDelivery) bool {
 	return h.transactions[g.tx].firstPosition != g.at
 }
 
-// advance appends transaction tx to the sequence that a node has delivered. It reports true if no
-// node had delivered that sequence before, so that the prefix tree has grown.
+// advance appends the transaction with index tx to the sequence that a node has delivered. It
+// reports true if no node had delivered the resulting sequence before.
 func (h *deliveryTree) advance(node protocols.NodeID, step uint64, tx int32) (newDelivery, bool) {
 	n := h.cursorOf(node)
 	g := newDelivery{node: node, tx: tx, from: n.at}
@@ -351,10 +356,10 @@ func (h *deliveryTree) resetCursor(node protocols.NodeID) {
 	*n = cursor{previous: n.previous}
 }
 
-// restore handles a node loading a snapshot: it sets the node's delivered sequence to a known one
-// that ends with the given slot. If term is not 0, the slot must be of that term. It prefers a
-// sequence that agrees with what the node delivered before. If no known sequence fits, it marks the
-// node's sequence as unknown and returns false.
+// restore updates which transactions a node counts as having delivered, after it loads a snapshot.
+// The snapshot ends with the given slot, in the given term unless that is 0. Among the known
+// sequences that end there, restore prefers one that agrees with what the node delivered before. If
+// none fits, it marks the node's sequence as unknown and returns false.
 func (h *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	n := h.cursorOf(node)
 	own := n.at
@@ -379,12 +384,13 @@ func (h *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	return false
 }
 
-// tipOf returns the longest delivered sequence on the branch of the prefix tree in which the
-// sequence p ends.
+// tipOf takes a sequence of delivered transactions, and extends it to the end of its branch in the
+// prefix tree of all such sequences.
 func (h *deliveryTree) tipOf(p position) position { return h.tip(int(p.branch)) }
 
-// findSlot returns the longest prefix of a delivered sequence whose last transaction has the given
-// slot and, unless term is 0, the given term. It reports false if there is none.
+// findSlot returns the longest prefix of the given sequence of delivered transactions that ends
+// with the given slot. The term must match too, unless it is 0. It reports false if there is no
+// such prefix.
 func (h *deliveryTree) findSlot(end position, term, slot uint64) (position, bool) {
 	for depth := end.depth; depth > 0; depth-- {
 		p := h.ancestor(end.branch, depth)

@@ -18,25 +18,28 @@ import (
 // it had delivered itself before it lost its disk.
 type durabilityMonitor struct {
 	baseMonitor
-	// firstTxn maps the number of a request to the first transaction that contained it, or 0.
+	// firstTxn maps the internal number of a client request to the index of the first transaction
+	// that contained it, or 0.
 	firstTxn []int32
-	// nextTxn maps a transaction to another transaction that contains the same request.
+	// nextTxn links the transactions that contain the same client request, as happens after
+	// retries. It maps the index of one to that of the next.
 	nextTxn map[int32]int32
 	// acks holds the writes that have been acknowledged to clients, in order.
 	acks []ack
-	// ackedDepth is the length of a prefix of the main sequence of delivered transactions (the
-	// first one seen) that contains all acknowledged writes, except those in offTrunk. A leader
-	// that has delivered this prefix needs no check of each write.
+	// ackedDepth is a shortcut for checking that a new leader has all acknowledged writes. It is
+	// the length of a prefix of the first sequence of transactions that nodes delivered. That
+	// prefix contains all acknowledged writes except those in offTrunk, so a leader that has
+	// delivered it needs no check of each write.
 	ackedDepth int32
-	// offTrunk holds the indexes in acks of the writes that, when they were acknowledged, were not
-	// in the main sequence of delivered transactions (the first one seen). Each must be checked
-	// separately.
+	// offTrunk lists acknowledged writes, by their index in acks, that must be checked one by one
+	// at each new leader. When they were acknowledged, they were missing from the first sequence of
+	// transactions that nodes delivered.
 	offTrunk []int
 	// maxTerm is the highest term so far that had a leader or a chosen value.
 	maxTerm uint64
 	// terms is the set of terms that have had a leader.
 	terms map[uint64]bool
-	// newLeaders holds the leaders that were established in the current step.
+	// newLeaders holds the leaders that were established in the simulator step being checked.
 	newLeaders []leadership
 	// positionAtDiskLoss holds the sequence of transactions that each node had delivered when it
 	// lost its disk.
@@ -45,7 +48,7 @@ type durabilityMonitor struct {
 	machine protocols.StateMachine
 }
 
-// ack records that a client learned at some step that its write had succeeded.
+// ack records that a client's write was acknowledged, and in which simulator step.
 type ack struct {
 	requestID
 	// requestNumber is the small integer by which recorded transactions refer to this request (see
@@ -76,8 +79,8 @@ func (r *durabilityMonitor) onBroadcast(s *Set, tx int32) {
 	r.firstTxn[number] = tx
 }
 
-// onAcknowledged records the successful reply that a client received in this step. It reports a
-// violation if the request is a write that no node has broadcast.
+// onAcknowledged records that a client has just received a successful reply. It reports a violation
+// if the request is a write that no node has broadcast.
 func (r *durabilityMonitor) onAcknowledged(s *Set) {
 	c := &s.step.Client
 	if int(c.Node) > s.view.Setup().Servers() {
@@ -130,7 +133,8 @@ func (r *durabilityMonitor) onBallotNote(_ *Set, _ protocols.NodeID, note *proto
 	}
 }
 
-// onLeader queues a newly established leader, to be checked at the end of the step.
+// onLeader remembers a newly established leader. At the end of the current simulator step, that
+// leader is checked for having all acknowledged writes.
 func (r *durabilityMonitor) onLeader(_ *Set, leader leadership) {
 	r.newLeaders = append(r.newLeaders, leader)
 }
@@ -171,9 +175,10 @@ func (r *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocol
 	}
 }
 
-// checkDelivered reports a violation if a leader that came after the i-th acknowledged write has
-// not delivered that write. Terms normally show which came first. If termsRestarted is true, disk
-// losses have reset the terms, and the leader counts as later whatever its term.
+// checkDelivered reports a violation if a leader lacks the i-th acknowledged write, although it was
+// established after the acknowledgement. Normally the terms show which came first. If
+// termsRestarted is true, disk losses have reset the terms, and the leader counts as later whatever
+// its term.
 func (r *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
 	a := &r.acks[i]
 	if leader.term <= a.term && !termsRestarted || !r.beginCheck() {

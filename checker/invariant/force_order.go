@@ -12,8 +12,8 @@ import (
 // trust the node. A record that was synced and later became unreadable counts as durable.
 type forceOrderMonitor struct{ baseMonitor }
 
-// onSend checks that the data on which a message depends is already durable on the sender's disk.
-// Writes issued in the current step do not count.
+// onSend checks that the data on which a message depends, such as a vote, is already durable on the
+// sender's disk. Writes that the node issued together with the message do not count.
 func (r *forceOrderMonitor) onSend(s *Set, send protocols.Send) {
 	claim, ok := send.Message.(protocols.DurableClaim)
 	if !ok || !r.beginCheck() {

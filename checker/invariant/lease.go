@@ -23,7 +23,7 @@ type leaseHolder struct {
 	leadership
 	// until is the time at which the lease expires, on the holder's clock.
 	until time.Duration
-	// step is the step at which the node first acquired the lease.
+	// step is the number of the simulator step in which the node first acquired the lease.
 	step uint64
 }
 
@@ -65,7 +65,7 @@ func (r *leaseMonitor) onFault(s *Set) {
 	}
 }
 
-// checkOverlap reports a violation if two leases are unexpired at the current step.
+// checkOverlap reports a violation if two nodes currently hold an unexpired lease.
 func (r *leaseMonitor) checkOverlap(s *Set) {
 	var before *leaseHolder
 	for i := range r.holders {

@@ -10,9 +10,9 @@ import (
 // invariant subscribes to that group of events. An implementation embeds baseMonitor, and overrides
 // only the methods that it needs.
 type monitor interface {
-	// base returns the embedded baseMonitor, which holds the verdict.
+	// base returns the part that all invariant checkers share, which holds the verdict so far.
 	base() *baseMonitor
-	// appendFacts adds the state on which the monitor's later verdicts depend to f, the encoding by
+	// appendFacts adds all state that can affect this invariant's verdict to f, the encoding by
 	// which the model checker tells states apart. It is not called after a violation.
 	appendFacts(f *factList)
 	// finalVerdict returns the verdict that would apply if the run ended now. It changes nothing,
@@ -23,25 +23,26 @@ type monitor interface {
 	onUnknownDelivery(s *Set, node protocols.NodeID, tx int32)
 	// onBroadcast is called when a transaction is broadcast for the first time.
 	onBroadcast(s *Set, tx int32)
-	// onNewDelivery is called when a node delivers a transaction that no node has delivered after
-	// the same prefix before.
+	// onNewDelivery is called when a node delivers a transaction and thereby reaches a sequence of
+	// delivered transactions that no node has had before.
 	onNewDelivery(s *Set, g newDelivery)
 	// onAcknowledged is called when a client learns that its request has succeeded.
 	onAcknowledged(s *Set)
 	// onLeader is called when a node reports that it is the established leader of an epoch.
 	onLeader(s *Set, r leadership)
 	// onBallotNote is called when a node reports a Paxos proposal, promise, vote or chosen value,
-	// or a change of membership, disks or leases. The event has not been recorded in Set.ballots
-	// yet.
+	// or a change of membership, disks or leases. The shared record of such events (Set.ballots)
+	// does not include this one yet.
 	onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note)
 	// onFault is called when a node stops or a fault is injected.
 	onFault(s *Set)
 
-	// onDecision is called when a node reports that it commits or aborts a transaction. first is
-	// true if the node has not reported the same decision before.
+	// onDecision is called when a node reports that it commits or aborts a transaction. The last
+	// argument is true if the node has not reported the same decision before.
 	onDecision(s *Set, t *distributedTxn, d txnDecision, first bool)
-	// onTxnStep is called after a step in which a node started, reported an event of atomic commit,
-	// or was waiting for a decision after voting YES.
+	// onTxnStep is called after a node has handled an event that matters to atomic commit. That is
+	// so if the node booted, reported progress on a transaction, or was waiting for a decision
+	// after voting YES.
 	onTxnStep(s *Set, node protocols.NodeID)
 	// onRequest is called when a client sends a request.
 	onRequest(command protocols.Command)
@@ -53,19 +54,20 @@ type monitor interface {
 	onBoot(s *Set, node protocols.NodeID, disk *protocols.Disk)
 	// onSend is called when a node sends a message.
 	onSend(s *Set, send protocols.Send)
-	// onStepEnd is called at the end of a step in which a node reported a protocol event or replied
-	// to a client.
+	// onStepEnd is called after a node has handled an event, if it replied to a client or emitted a
+	// note. A note is a node's report of something like a delivery or a won election.
 	onStepEnd(s *Set, node protocols.NodeID)
 }
 
-// baseMonitor holds a monitor's verdict so far, and implements every event method of the monitor
-// interface by ignoring the event.
+// baseMonitor is embedded in every invariant checker. It holds the verdict so far, and provides
+// callbacks that ignore all events, so that a checker overrides only those that it needs.
 type baseMonitor struct{ result verdict.Verdict }
 
-// base gives access to the verdict of a monitor that embeds baseMonitor.
+// base returns the part that all invariant checkers share, which holds the verdict so far.
 func (r *baseMonitor) base() *baseMonitor { return r }
 
-// finalVerdict returns the verdict so far. Monitors that check something at the end override it.
+// finalVerdict returns the invariant's verdict so far. Checkers that test something at the end of
+// the run override it.
 func (r *baseMonitor) finalVerdict(*Set) verdict.Verdict { return r.result }
 
 func (*baseMonitor) appendFacts(*factList)                                {}
@@ -91,8 +93,8 @@ func (r *baseMonitor) beginCheck() bool {
 	return r.result.Status != verdict.Violated
 }
 
-// violate records that the current step violates the invariant, unless an earlier violation is
-// already recorded.
+// violate records that the simulator step being checked violates the invariant, unless an earlier
+// violation is already recorded.
 func (r *baseMonitor) violate(s *Set, detail i18n.Message) {
 	if r.result.Status == verdict.Violated {
 		return

@@ -42,8 +42,8 @@ func (r *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *pro
 	}
 }
 
-// checkChosen records the first value chosen in a slot, and reports a later value that differs from
-// it.
+// checkChosen records the first value that Paxos chose in a slot, and reports a violation if a
+// later one differs. The argument `now` is the value that has just been chosen.
 func (r *agreementMonitor) checkChosen(s *Set, now chosenValue, slot uint64) {
 	d := s.ballots.slot(slot)
 	if d.chosen == nil {
@@ -146,9 +146,10 @@ func (r *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols
 	}
 }
 
-// isSafeToPropose reports whether P2c allows proposing value. lastVotes holds the latest vote of
-// each acceptor that promised, with a nil value if it has none. Some quorumSize of these acceptors
-// must either have no vote, or have value as their highest vote.
+// isSafeToPropose reports whether Paxos's condition P2c allows proposing the given value. The slice
+// holds the latest vote of each acceptor that has promised, with a nil value if it has none. There
+// must be a quorum of these acceptors in which nobody has voted, or in which the vote with the
+// highest ballot is for this value.
 func isSafeToPropose(lastVotes []ballotValue, quorumSize int, value any) bool {
 	atMost := func(ballot uint64, nothing bool) int {
 		count := 0
@@ -222,9 +223,10 @@ func (r *configurationMonitor) checkChosen(s *Set, node protocols.NodeID, note *
 	}
 }
 
-// checkMembershipChange reports a violation if a new set of voters differs from another node's for
-// the same slot, or takes effect at or before a slot that is already chosen. It also does so if the
-// set takes effect sooner after being chosen than the Multi-Paxos parameter alpha allows.
+// checkMembershipChange checks a node's report of a new set of voters. The set must equal what
+// other nodes reported for the same slot, and must take effect after all slots that are already
+// chosen. It must also take effect at least alpha slots after the one that chose it, where alpha is
+// the Multi-Paxos parameter.
 func (r *configurationMonitor) checkMembershipChange(s *Set, node protocols.NodeID, note *protocols.Note) {
 	now, ok := note.Value.(protocols.Reconfigure)
 	if !ok || !r.beginCheck() {

@@ -103,8 +103,8 @@ func (r *primaryIntegrityMonitor) onNewDelivery(s *Set, g newDelivery) {
 	}
 }
 
-// startedWithout reports whether tx was broadcast in an epoch before that of primary p, and p had
-// not delivered tx at its first broadcast.
+// startedWithout reports whether a primary began to broadcast without having delivered a
+// transaction from an earlier epoch. The argument tx is the index of that transaction.
 func (r *primaryIntegrityMonitor) startedWithout(s *Set, p *primary, tx int32) bool {
 	t := &s.tree.transactions[tx]
 	return t.primary != 0 && t.term < p.term && !s.tree.contains(p.start, tx)
@@ -120,14 +120,16 @@ type epochLeaderMonitor struct {
 	establishOnce bool
 }
 
-// leaderRecord holds a leader, its epoch, and the step at which it reported that it leads.
+// leaderRecord holds a leader, its epoch, and the simulator step in which it announced its
+// leadership.
 type leaderRecord struct {
 	leadership
 	step uint64
 }
 
-// onLeader records the first leader of each epoch. It reports a violation if another node leads
-// that epoch too or, with establishOnce, if the epoch is established again at all.
+// onLeader records the first leader of each epoch, and reports a violation if another node leads
+// that epoch too. If r.establishOnce is set, it is a violation even for the same node to establish
+// the epoch again.
 func (r *epochLeaderMonitor) onLeader(s *Set, leader leadership) {
 	r.result.Exercised++
 	before, hadLeader := r.leaders[leader.term]

@@ -14,19 +14,20 @@ import (
 // delivered transactions on state machines of its own. It executes each client request once, and
 // never expires a client's session.
 type replayer struct {
-	// tips holds, for each branch of the prefix tree of delivered sequences, a reference state
-	// machine that has executed everything up to the end of that branch.
+	// tips holds one reference state machine for each branch of the prefix tree of the transaction
+	// sequences that nodes delivered. Each has executed everything up to the end of its branch.
 	tips []*replica
 	// executions holds the result of executing each transaction, at the transaction's index.
 	executions []execution
-	// firstExecuted maps the number of a request to the first transaction that executed it, or 0.
+	// firstExecuted maps the internal number of a client request to the index of the first
+	// transaction that executed it, or 0.
 	firstExecuted []int32
-	// sawOpaqueRequest is true once a delivered request did not expose its command, which makes
-	// replay impossible.
+	// sawOpaqueRequest is true once a node has delivered a client request whose command the checker
+	// cannot extract. The expected state can then no longer be computed.
 	sawOpaqueRequest bool
 	encoder          codec.Encoder
-	// wantBytes caches the encoding of the expected state after the delivered sequence
-	// wantPosition.
+	// wantBytes caches the encoded state that a correct node would have after delivering the
+	// sequence of transactions that wantPosition identifies.
 	wantBytes    []byte
 	wantPosition position
 	// gotBytes is a buffer for the encoded state machine of a node.
@@ -45,11 +46,12 @@ type positionedReplica struct {
 
 // execution records the result of replaying a transaction that contains a client request.
 type execution struct {
-	// executed is false if the transaction has not been executed, or only repeated a request.
+	// executed is true if the reference state machine has executed this transaction. It stays false
+	// for a duplicate of an earlier client request.
 	executed bool
 	result   protocols.Result
-	// next is the index of another transaction that executed the same request in a diverging
-	// sequence of deliveries, or 0.
+	// next is the index of another transaction that executed the same client request, or 0. There
+	// can be one only if nodes have delivered diverging sequences.
 	next int32
 }
 
@@ -61,8 +63,8 @@ type replica struct {
 	lastReplies []lastReply
 	// executed is the number of commands that the replica has executed.
 	executed int
-	// lastInternal is the sequence number of the latest executed command that came from no client.
-	// Such a command may expire sessions.
+	// lastInternal is the position, among the executed commands, of the latest one that the
+	// protocol itself issued rather than a client. Such a command may expire client sessions.
 	lastInternal int
 }
 
@@ -71,8 +73,8 @@ type lastReply struct {
 	client protocols.ClientID
 	number uint64
 	result protocols.Result
-	// at is how many commands the replica had executed just after this request. It shows which
-	// client sessions were least recently used.
+	// at is the position of this request among all commands that the reference replica has
+	// executed. It shows which client sessions were least recently used.
 	at int
 }
 
@@ -86,13 +88,14 @@ func (p *replayer) canReplay(s *Set) bool {
 	return !p.sawOpaqueRequest && s.view.Setup().NewStateMachine != nil
 }
 
-// newReplica returns a replica that has executed nothing.
+// newReplica returns a model of a correct node, with a state machine that has executed nothing yet.
 func newReplica(s *Set) *replica {
 	return &replica{machine: s.view.Setup().NewStateMachine()}
 }
 
-// execute applies the command in a delivered value to the replica. It reports false, and changes
-// nothing, if the value has no command or repeats a request that was already executed.
+// execute applies the client command in a delivered transaction to this reference replica, and
+// returns the result. It returns false, and changes nothing, if the transaction has no command or
+// repeats a request that was already executed.
 func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	carrier, ok := value.(protocols.CommandCarrier)
 	if !ok {
@@ -121,8 +124,9 @@ func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	return result, true
 }
 
-// executeNewDelivery executes a transaction on the reference state machine when it is first
-// delivered after a particular prefix, and records the result.
+// executeNewDelivery executes a delivered transaction on the reference state machine, and records
+// the expected result. It is called only for the first node that delivers the transaction after a
+// particular prefix.
 func (p *replayer) executeNewDelivery(s *Set, g newDelivery) {
 	t := &s.tree.transactions[g.tx]
 	value := t.value
@@ -144,8 +148,9 @@ func (p *replayer) executeNewDelivery(s *Set, g newDelivery) {
 	}
 }
 
-// recordResult stores the result of executing transaction tx, and adds tx to the list of
-// transactions that executed the given client request, unless it is already there.
+// recordResult stores the expected result of a transaction, and notes that the transaction executed
+// a certain client request. The first two arguments are the internal numbers of the request and of
+// the transaction.
 func (p *replayer) recordResult(request, tx int32, result protocols.Result) {
 	o := &p.executions[tx]
 	if o.result = result; o.executed {
@@ -159,8 +164,8 @@ func (p *replayer) recordResult(request, tx int32, result protocols.Result) {
 	*last = tx
 }
 
-// firstExecution returns the first transaction that executed the request with the given number, or
-// 0 if none has.
+// firstExecution returns the index of the first transaction that executed a client request, or 0 if
+// none has. The argument is the request's internal number.
 func (p *replayer) firstExecution(request int32) int32 {
 	if int(request) < len(p.firstExecuted) {
 		return p.firstExecuted[request]
@@ -193,8 +198,8 @@ func (w *positionedReplica) advanceTo(s *Set, to position) {
 	}
 }
 
-// replicaForLaggingNode returns a reference state machine that has executed the given sequence of
-// transactions, which a node has delivered. It reuses the one from the node's previous check,
+// replicaForLaggingNode returns a reference state machine that has executed the same transactions
+// as a node that is behind the others. It continues the machine from that node's previous check,
 // because starting over each time would take quadratic time while a restarted node catches up.
 func (p *replayer) replicaForLaggingNode(s *Set, node protocols.NodeID, at position) *replica {
 	w := p.lagging[node]
@@ -245,8 +250,8 @@ func (p *replayer) describeDifference(s *Set, node protocols.NodeID, at position
 
 // describeCacheDifference compares a node's cached replies to clients with those that a correct
 // node would have. It returns the first difference, or an empty message. The node may have expired
-// client sessions, but only the least recently used ones, or those last used before a command that
-// came from no client.
+// some client sessions: the least recently used ones, or those last used before a command that the
+// protocol itself issued.
 func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i18n.Message {
 	newestExpired, oldestKept := lastReply{}, lastReply{at: r.executed}
 	for _, last := range r.lastReplies {
@@ -271,8 +276,9 @@ func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i
 	return i18n.Message{}
 }
 
-// describeJSON returns the JSON text of a field's expected or actual value as a message. Empty text
-// means that the field does not exist, and gives "absent".
+// describeJSON formats one side of a difference between a node's state and the expected state. The
+// argument is the JSON of the differing field. If it is empty, the field does not exist, and the
+// result is "absent".
 func describeJSON(text string) i18n.Message {
 	return i18n.First(i18n.Plain(text), i18n.New("invariant.absent"))
 }

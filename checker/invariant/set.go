@@ -30,25 +30,27 @@ type Set struct {
 	commits *commitTracker
 	// replay executes the delivered commands. It is nil if no invariant needs their results.
 	replay *replayer
-	// unknownPosition describes the first time that a node restored a snapshot matching no known
-	// sequence of deliveries, which makes the ordering invariants undecidable. It is empty if that
-	// has not happened.
+	// unknownPosition is set once a node has restored a snapshot that matches no known sequence of
+	// delivered transactions. The invariants on delivery order can then not be decided, and this
+	// message says why.
 	unknownPosition i18n.Message
 
-	// view shows the nodes at the current step. It is nil before the first step.
+	// view gives access to the nodes, disks and clocks at the simulator step being checked. It is
+	// nil before the first step.
 	view View
-	// step is the step being checked.
+	// step is the step being checked: an event of the run, with the outputs of the node that
+	// handled it.
 	step *sim.Step
 	// currentNote is the node-reported event that is being checked. It is a field so that passing a
 	// pointer to it does not allocate.
 	currentNote protocols.Note
-	// summary records what the node has done so far in the current step, such as delivering a
-	// transaction or replying to a client.
+	// summary records what the acting node has done so far in the simulator step being checked,
+	// such as delivering a transaction or replying to a client.
 	summary stepSummary
 }
 
-// stepSummary records what a node did in one step, such as delivering a transaction or replying to
-// a client. It determines which checks run at the end of the step.
+// stepSummary records what a node did while handling one event, such as delivering a transaction or
+// replying to a client. It determines which invariants are checked afterwards.
 type stepSummary struct {
 	// delivered is true if the node delivered a transaction.
 	delivered bool
@@ -59,12 +61,13 @@ type stepSummary struct {
 	deliveredRetry bool
 	// replied is true if the node replied to a client.
 	replied bool
-	// hasNoteOrReply is true if the node reported any protocol event or replied to a client.
+	// hasNoteOrReply is true if the node replied to a client or emitted a note, a report of
+	// something like a delivery or a won election.
 	hasNoteOrReply bool
 }
 
-// NewSet returns a Set that checks the given invariants. It returns an error, which suggests a
-// similar name, if an invariant is not a standard one and brings no checking code of its own.
+// NewSet returns a checker for the given invariants. Each must be a standard invariant or bring its
+// own checking code. Otherwise NewSet returns an error that suggests a similar name.
 func NewSet(invariants ...protocols.Invariant) (*Set, error) {
 	var definitions []definition
 	for _, i := range invariants {
@@ -141,8 +144,9 @@ func (s *Set) Verdicts() []verdict.Verdict {
 // sim.Observer.
 func (s *Set) Observe(w *sim.World, step *sim.Step) { s.CheckStep((*simView)(w), step) }
 
-// CheckStep checks the next step of a run. The caller must number the steps, and pass them in an
-// order in which every message is sent before it is received.
+// CheckStep checks the invariants against the next step of a run: an event, with the outputs of the
+// node that handled it. The caller must number the steps, and pass them in an order in which every
+// message is sent before it is received.
 func (s *Set) CheckStep(v View, step *sim.Step) {
 	if s.view == nil {
 		s.subscribeMonitors(v)
@@ -168,8 +172,9 @@ func (s *Set) CheckStep(v View, step *sim.Step) {
 	}
 }
 
-// checkNodeStep checks the invariants against what a node did in the current step: starting,
-// reporting protocol events, sending messages and replying to clients.
+// checkNodeStep checks the invariants against everything that a node did while handling the current
+// event. That includes booting, sending messages, replying to clients and emitting notes (reports
+// such as "became leader").
 func (s *Set) checkNodeStep(node protocols.NodeID) {
 	s.summary = stepSummary{}
 	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot {
@@ -218,8 +223,9 @@ func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 	return 0, false
 }
 
-// UsesNote reports whether any invariant of the Set looks at node-reported events of the given
-// kind. The result is valid only after the first step has been checked.
+// UsesNote reports whether any of the checked invariants looks at notes of the given kind. A note
+// is an event that a node reports, such as winning an election. The result is valid only after the
+// first step of the run has been checked.
 func (s *Set) UsesNote(kind protocols.NoteKind) bool {
 	if t, known := topicOf(kind); known && s.hasSubscribers(t) {
 		return true
@@ -331,8 +337,9 @@ func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// detectRetry remembers, for the checks at the end of the step, whether a delivered transaction
-// repeats a client request that was executed in another slot.
+// detectRetry finds out whether a delivered transaction repeats a client request that was executed
+// in another slot. It remembers the answer, so that the node's state is checked once the node has
+// finished handling the current event.
 func (s *Set) detectRetry(tx int32) {
 	if s.replay != nil && s.replay.isRetry(s, tx) {
 		s.summary.deliveredRetry = true

@@ -50,26 +50,27 @@ type factList struct {
 	// encode appends the canonical encoding of an arbitrary value, such as a proposed command, to
 	// dst.
 	encode func(dst []byte, value any) []byte
-	// data holds the encoded facts about the checkers' state, one after another.
+	// data holds the encoded facts about the invariant checkers' state, such as "n1 promised ballot
+	// 3", one after another.
 	data []byte
 	// spans holds the start and end offset in data of each encoded fact.
 	spans []span
 }
 
-// span is the range of bytes [from, to) that one item of the encoded checker state occupies in its
-// buffer.
+// span is the range of bytes [from, to) that one fact occupies in the buffer that encodes the
+// invariant checkers' state.
 type span struct{ from, to int }
 
-// add starts a new item (fact) of the encoded checker state, made of the given integers, bools and
-// strings.
+// add starts a new fact in the encoding of the invariant checkers' state. A fact is a tuple of the
+// given integers, bools and strings, such as ("promise", node, ballot).
 func (f *factList) add(parts ...any) {
 	f.spans = append(f.spans, span{from: len(f.data)})
 	f.extend(parts...)
 }
 
-// extend appends parts to the most recent item (fact) of the encoded checker state. A part must be
-// an integer, a bool or a string; other types panic. This restriction keeps the parts from escaping
-// to the heap.
+// extend appends values to the last fact (tuple) in the encoding of the invariant checkers' state.
+// Each must be an integer, a bool or a string; other types panic. This restriction keeps the
+// arguments from escaping to the heap.
 func (f *factList) extend(parts ...any) {
 	for _, part := range parts {
 		switch p := part.(type) {
@@ -94,16 +95,16 @@ func (f *factList) extend(parts ...any) {
 	f.spans[len(f.spans)-1].to = len(f.data)
 }
 
-// appendValue appends the canonical encoding of an arbitrary value to the most recent item (fact)
-// of the encoded checker state.
+// appendValue appends an arbitrary value, such as a proposed command, to the last fact (tuple) in
+// the encoding of the invariant checkers' state.
 func (f *factList) appendValue(v any) {
 	f.data = f.encode(f.data, v)
 	f.spans[len(f.spans)-1].to = len(f.data)
 }
 
-// sortedBytes returns the final encoding of the checker state: the collected items in sorted order,
-// each with a length prefix and without duplicates. They follow the first `from` bytes of the
-// buffer, which belong to the caller.
+// sortedBytes finishes the encoding of the invariant checkers' state, and returns it. The collected
+// facts are sorted, freed of duplicates and prefixed with their lengths. The argument is the number
+// of leading bytes in the buffer that belong to the caller and are kept.
 func (f *factList) sortedBytes(from int) []byte {
 	fact := func(s span) []byte { return f.data[s.from:s.to] }
 	slices.SortFunc(f.spans, func(a, b span) int { return bytes.Compare(fact(a), fact(b)) })
@@ -184,7 +185,7 @@ func (l *ballotLog) appendFacts(f *factList) {
 }
 
 // appendFacts adds the votes and decisions of every transaction to f, the encoding by which the
-// model checker tells states apart. The parameter nodes is the size of the cluster.
+// model checker tells states apart. The second argument is the number of nodes in the cluster.
 func (c *commitTracker) appendFacts(f *factList, nodes int) {
 	f.add("faulty", c.hadFault)
 	for _, t := range c.transactions {

@@ -6,8 +6,8 @@ import (
 )
 
 // compareWithReplay compares a node's state with the result of executing the transactions that it
-// has delivered, and counts that as a test of r's invariant. It returns the difference, or an empty
-// message if there is none or if the comparison is impossible.
+// has delivered. It returns the difference, or an empty message if there is none or if the
+// comparison is impossible. The comparison counts as one test of the invariant that r checks.
 func (s *Set) compareWithReplay(r *baseMonitor, node protocols.NodeID) i18n.Message {
 	n := s.tree.cursorOf(node)
 	if n.unknown || !s.replay.canReplay(s) || !r.beginCheck() {
@@ -20,8 +20,8 @@ func (s *Set) compareWithReplay(r *baseMonitor, node protocols.NodeID) i18n.Mess
 // replay of the transactions that the snapshot covers.
 type snapshotMonitor struct{ baseMonitor }
 
-// onStepEnd checks, if the node restored a snapshot in this step, that its state equals the result
-// of executing the transactions that the snapshot covers.
+// onStepEnd checks a node that has just restored a snapshot. Its state must equal the result of
+// executing the transactions that the snapshot covers.
 func (r *snapshotMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.summary.restored {
 		return
@@ -40,9 +40,9 @@ const compareInterval = 16
 // first delivery changes the state, and every reply carries the result of that delivery.
 type exactlyOnceMonitor struct{ baseMonitor }
 
-// onStepEnd checks the node's replies to clients in this step against a reference execution of the
-// delivered transactions. It also checks the node's state, after a duplicate request and at regular
-// intervals.
+// onStepEnd checks the replies that a node has just sent to clients against a reference execution
+// of the delivered transactions. It also checks the node's state, after a duplicate request and at
+// regular intervals.
 func (r *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.replay.canReplay(s) {
 		return

@@ -19,20 +19,21 @@ type View interface {
 	MissingEvidence() MissingEvidence
 	// Node returns the state of a node, or nil while the node is down.
 	Node(protocols.NodeID) protocols.Node
-	// Durable returns the synced contents of a node's disk, without the writes of the current step.
-	// It is meaningless if MissingEvidence lists Disks.
+	// Durable returns the synced contents of a node's disk, without the writes of the simulator
+	// step being checked. The result is meaningless if the source of the run cannot provide disk
+	// contents (see MissingEvidence).
 	Durable(protocols.NodeID) protocols.Disk
-	// LastRequest returns the number of the latest request that a client has sent. It is
-	// meaningless if MissingEvidence lists Clients.
+	// LastRequest returns the number of the latest request that a client has sent. The result is
+	// meaningless if the source of the run does not show the clients (see MissingEvidence).
 	LastRequest(protocols.ClientID) uint64
-	// Now returns the real time since the start of the run. It is meaningless if MissingEvidence
-	// lists Time.
+	// Now returns the true time since the start of the run, unaffected by any node's clock. The
+	// result is meaningless if the source of the run has no such time (see MissingEvidence).
 	Now() time.Duration
-	// Clock returns the reading of a node's clock at a real time. It is meaningless if
-	// MissingEvidence lists Time.
+	// Clock returns what a node's clock reads at the given true time. The result is meaningless if
+	// the source of the run has no true time (see MissingEvidence).
 	Clock(node protocols.NodeID, at time.Duration) time.Duration
-	// IsHealthy reports whether all nodes are running and can reach each other. It is meaningless
-	// if MissingEvidence lists Faults.
+	// IsHealthy reports whether all nodes are running and can reach each other. The result is
+	// meaningless if the source of the run does not show faults (see MissingEvidence).
 	IsHealthy() bool
 }
 
@@ -43,15 +44,19 @@ type Evidence int
 
 // The kinds of information about a run that an invariant may need.
 const (
-	// Disks is the content of a node's disk at the moment when the node sends a message.
+	// Disks means that an invariant needs to see what is on a node's disk at the moment when the
+	// node sends a message.
 	Disks Evidence = iota
-	// Clients is the steps in which clients send requests and receive replies.
+	// Clients means that an invariant needs to see when clients send requests and receive replies.
 	Clients
-	// Time is the real time of each step, and the readings of the nodes' clocks at that time.
+	// Time means that an invariant needs the true time of each event, and the readings of the
+	// nodes' clocks at that time.
 	Time
-	// Faults is the knowledge of which steps are faults, and of whether the cluster is healthy.
+	// Faults means that an invariant needs to know when faults occur, and whether the cluster is
+	// healthy.
 	Faults
-	// evidenceCount is the number of kinds of evidence.
+	// evidenceCount is the number of kinds of information, such as disk contents or real time, that
+	// an invariant can need.
 	evidenceCount
 )
 

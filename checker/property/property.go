@@ -26,7 +26,7 @@ const (
 )
 
 // The names under which verdicts on measurements are reported. A scenario can give expected ranges
-// for the first four.
+// for Availability, Waits, InDoubt and Happens.
 const (
 	// Availability is the share of operations that succeeded in time while faults lasted.
 	Availability = "availability"
@@ -34,18 +34,20 @@ const (
 	Waits = "waits"
 	// InDoubt is the cost of waiting for the outcome of an atomic commit after voting yes.
 	InDoubt = "in-doubt"
-	// Happens is the number of times that an event occurred.
+	// Happens names the verdicts on how often an event, such as a successful write, occurred in a
+	// run.
 	Happens = "happens"
-	// Lost holds if no acknowledged write is missing at the end. Only the model checker reports
-	// it under this name; in a simulation, lost writes are counted under Happens.
+	// Lost names the property that no acknowledged write is missing at the end of a run. Only the
+	// model checker uses this name; a simulation reports lost writes as an event count, under
+	// Happens.
 	Lost = "lost"
 	// EnoughWork holds if a real cluster served enough requests between faults for the other
 	// verdicts to be meaningful.
 	EnoughWork = "enough-work"
 )
 
-// StrictestIsolation returns the name of the isolation level that is checked in every run with
-// list-append transactions.
+// StrictestIsolation returns the name of the strictest isolation level. Every run with list-append
+// transactions is checked against that level.
 func StrictestIsolation() string {
 	levels := history.Levels()
 	return levels[len(levels)-1].Name

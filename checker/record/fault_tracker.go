@@ -9,8 +9,8 @@ import (
 	"quorumlab/sim"
 )
 
-// FaultTracker records when each fault was active. It goes by the steps that took effect, not by
-// the timeline that was planned.
+// FaultTracker records when each fault was active in a run. It observes what the simulator actually
+// did, which may differ from what the scenario planned.
 type FaultTracker struct {
 	// normal returns the delay, loss rate and other settings that a network link had before any
 	// fault.
@@ -22,8 +22,8 @@ type FaultTracker struct {
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
 	faultyMTUs map[network.Pair]uint64
-	// mtusChangedAt is the last time at which a fault changed the settings of links, while some
-	// link had an abnormal MTU just before or after the change.
+	// mtusChangedAt is the last time at which a fault reconfigured the network's links. Only
+	// changes count before or after which some link had an abnormal MTU.
 	mtusChangedAt time.Duration
 	diskLosses    []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
@@ -83,8 +83,9 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// update asks the node whether it has recovered the data that its disk lost. A running node does
-// not notice the damage until it restarts, and so counts as repaired until then.
+// update asks the affected node whether it has recovered the data that its disk lost, and records
+// the time of the repair. A running node does not notice the damage until it restarts, and so
+// counts as repaired until then.
 func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 	node := w.Nodes[l.Node-1].Node
 	if node == nil {
@@ -98,8 +99,8 @@ func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 	}
 }
 
-// observeNote counts a node that halts as crashed until it is restarted, because its process would
-// have exited.
+// observeNote handles a node's report that it has halted itself. The node counts as crashed until
+// it is restarted, because a real process would have exited.
 func (t *FaultTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Halted {
 		t.begin(Crash, target{fault: sim.CrashNode, node: step.Node}, step.Time)
@@ -142,8 +143,8 @@ func (t *FaultTracker) addInstant(kind FaultKind, affected target, now time.Dura
 	t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: now})
 }
 
-// setActive records that a fault on the affected node or partition starts now if active is true,
-// and that it ends now otherwise.
+// setActive records the start of a fault on the given node or partition if the first argument is
+// true, and the fault's end otherwise.
 func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, now time.Duration) {
 	if active {
 		t.begin(kind, affected, now)
@@ -231,7 +232,8 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 	}
 }
 
-// health returns the state of the links and disks of a cluster with the given number of nodes.
+// health summarizes which links are degraded, and which disks hang or have lost data. The argument
+// is the number of nodes in the cluster.
 func (t *FaultTracker) health(nodes int) Health {
 	h := Health{
 		LinksDegraded: len(t.degraded) > 0, FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses,

@@ -68,8 +68,8 @@ type Health struct {
 	LinksWithMTU []network.Pair
 	// FaultyMTUs holds the MTU, in bytes, of each link that has one because of a fault.
 	FaultyMTUs map[network.Pair]uint64
-	// MTUsChangedAt is the last time at which a fault changed the settings of links, while some
-	// link had an abnormal MTU just before or after the change.
+	// MTUsChangedAt is the last time at which a fault reconfigured the network's links. Only
+	// changes count before or after which some link had an abnormal MTU.
 	MTUsChangedAt time.Duration
 	// DiskHangs is true if some node's disk still hangs.
 	DiskHangs bool
@@ -93,7 +93,8 @@ func (h *Health) NeedsRepair(node protocols.NodeID, at time.Duration) bool {
 	return needsRepair(h.DiskLosses, node, at)
 }
 
-// needsRepair reports whether losses has an entry for the node that was not repaired by the given time.
+// needsRepair reports whether the node has a disk loss in the given list that was still unrepaired
+// at the given time.
 func needsRepair(losses []DiskLoss, node protocols.NodeID, at time.Duration) bool {
 	return slices.ContainsFunc(losses, func(l DiskLoss) bool { return l.Node == node && l.RepairedAt > at })
 }

@@ -16,7 +16,7 @@ import (
 // state of the nodes. Reports compare them with the client history.
 type GroundTruth struct {
 	// ReplicaValues lists every change of a key's value at a node, in order. It is empty if the
-	// nodes do not implement protocols.Replica.
+	// nodes do not expose their data (protocols.Replica).
 	ReplicaValues []measure.ReplicaValue
 	// Owners maps each key to the nodes that are responsible for it and are running at the end.
 	// It is nil if the protocol stores each key only once (protocols.Protocol.Sharded).
@@ -31,7 +31,8 @@ type GroundTruth struct {
 	// Superseded lists the IDs of the acknowledged writes that no node has at the end because a
 	// concurrent write won, as happens under last-writer-wins.
 	Superseded []int
-	// LostKnown is false if no replica is running at the end, so that Lost and Superseded are unknown.
+	// LostKnown is true if it could be determined which acknowledged writes are missing at the end
+	// of the run. That takes at least one running replica.
 	LostKnown bool
 }
 
@@ -39,7 +40,8 @@ type GroundTruth struct {
 // held over time, by inspecting the nodes after every step.
 type truthRecorder struct {
 	truth GroundTruth
-	// clients is the highest ID of a client whose requests are recorded.
+	// clients is the highest ID of a client whose requests are recorded. Higher IDs belong to
+	// special clients, such as an operator who changes the membership.
 	clients int
 	// values[i] is a copy of the data that node i+1 had when it was last inspected.
 	values []map[string]string
@@ -112,8 +114,8 @@ func (t *truthRecorder) recordCrash(w *sim.World, step *sim.Step) {
 	}
 }
 
-// recordValues records the keys whose values have changed at the node that took the step, since
-// that node was last inspected.
+// recordValues inspects the node that acted in the given simulator step, and records the keys whose
+// values have changed since its last inspection.
 func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
 	cell := &w.Nodes[step.Node-1]
 	node, ok := protocols.As[protocols.Replica](cell.Node)
@@ -144,8 +146,9 @@ func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
 	t.values[step.Node-1] = maps.Clone(store.Values)
 }
 
-// finish returns the collected facts, after adding those that depend on the final state of the run:
-// which replicas store each key, and which acknowledged writes are missing.
+// finish returns the facts that were collected by inspecting the nodes during the run. It first
+// adds those that depend on the final state: which replicas store each key, and which acknowledged
+// writes are missing.
 func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 	replicas, writes := r.Replicas(), IndexWrites(r.History)
 	t.truth.LostKnown = len(replicas) > 0
@@ -167,8 +170,8 @@ func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 	return &t.truth
 }
 
-// owners maps each key that any node ever stored to the names of those of the given replicas that
-// are responsible for storing it.
+// owners returns, for each key that any node ever stored, the names of the replicas that are
+// responsible for it. Only the given replicas are considered.
 func (t *truthRecorder) owners(replicas []Replica) map[string][]string {
 	owners := map[string][]string{}
 	for _, v := range t.truth.ReplicaValues {

@@ -26,7 +26,7 @@ func KindOf(op *history.Operation) history.Kind {
 	return op.Kind
 }
 
-// historyRecorder builds the client history from the steps of a run.
+// historyRecorder builds the history of client operations by observing the simulator's steps.
 type historyRecorder struct {
 	history history.History
 	// steps[i] holds the numbers of the simulator steps in which history[i] was invoked and
@@ -36,7 +36,8 @@ type historyRecorder struct {
 	indexByID []int
 	// lostCalls contains the IDs of the operations for which the network lost a request or reply.
 	lostCalls map[int]bool
-	// clients is the highest ID of a client whose operations are recorded.
+	// clients is the highest ID of a client whose operations are recorded. Higher IDs belong to
+	// special clients, such as an operator who changes the membership.
 	clients int
 }
 
@@ -47,8 +48,9 @@ func newHistoryRecorder(clients, operations int) historyRecorder {
 	}
 }
 
-// observe records the invocation or completion of an operation in a step. It panics with a
-// protocols.ContractError if a node replies with a value that no state machine returns.
+// observe records the invocation or completion of a client operation, if the simulator step
+// contains one. It panics with a protocols.ContractError if a node replies with a value that no
+// state machine returns.
 func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	if step.Choice.Kind == sim.Lose && step.Done {
 		r.recordLostCall(w, step.Choice.ID)
@@ -76,9 +78,9 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// recordLostCall records that the network lost a request or reply of a client operation. The number
-// call identifies the client's attempt; nothing is recorded if no client is still waiting for that
-// attempt.
+// recordLostCall records that the network lost a request or reply of a client operation. The second
+// argument identifies one attempt of a client to get a reply. Nothing is recorded if no client is
+// still waiting for that attempt.
 func (r *historyRecorder) recordLostCall(w *sim.World, call uint64) {
 	for i := range w.Clients {
 		if client := &w.Clients[i]; client.Open && client.Call == call {
@@ -87,7 +89,8 @@ func (r *historyRecorder) recordLostCall(w *sim.World, call uint64) {
 	}
 }
 
-// newOperation returns the operation that a step invokes. Its outcome is unknown until it returns.
+// newOperation returns the history entry for the operation that a client starts in the given
+// simulator step. Its outcome is unknown until it returns.
 func newOperation(w *sim.World, step *sim.Step) history.Operation {
 	c := &step.Client
 	op := history.Operation{
@@ -116,7 +119,8 @@ func SetRequest(op *history.Operation, command protocols.Command) {
 	}
 }
 
-// setRegisterRequest fills in op from a command on a single key.
+// setRegisterRequest fills in the kind, key and arguments of op from a client's command on a single
+// key, such as a read or a write.
 func setRegisterRequest(op *history.Operation, command kv.Command) {
 	op.Key = command.Key
 	switch command.Op {
@@ -173,8 +177,8 @@ func microOpsOf(t kv.Transaction) []history.MicroOp {
 }
 
 // SetResponse fills in the results of op from a node's successful reply. It returns false if no
-// state machine could have given that reply. A faulty node may send the reply to another request,
-// so only the parts that the client of op would look at are recorded.
+// state machine could have given that reply. Only the parts of the reply that fit op's kind are
+// recorded, because a faulty node may send the reply to a different request.
 func SetResponse(op *history.Operation, reply protocols.Result) (ok bool) {
 	switch result := reply.(type) {
 	case external.Answer:

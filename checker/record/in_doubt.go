@@ -14,7 +14,7 @@ import (
 // its yes vote until it learns the decision, even while it is down. During that time it can
 // neither commit nor abort, and its locks block other transactions.
 type InDoubt struct {
-	// Run is the name of the run.
+	// Run is the name of the scenario's run in which the blocking was measured.
 	Run string `json:"run"`
 	// Branches counts the transactions that were in doubt, once for each participant.
 	Branches int `json:"branches"`
@@ -106,7 +106,8 @@ func (m *inDoubtMeter) observeNote(w *sim.World, step *sim.Step, note *protocols
 	}
 }
 
-// countLocks returns how many locks a transaction holds at one participant; b identifies both.
+// countLocks returns how many locks a transaction holds at one participant. The argument b names
+// the transaction and the participant.
 func countLocks(w *sim.World, b branch) int {
 	if p, ok := protocols.As[commit.Participant](w.Nodes[b.node-1].Node); ok {
 		if resource := p.Resource(); resource != nil {
@@ -116,14 +117,16 @@ func countLocks(w *sim.World, b branch) int {
 	return 0
 }
 
-// addInterval accounts for a participant that was in doubt from the given vote until the time
-// `end`. It updates the longest wait and the total time for which locks were held.
+// addInterval records that a participant waited for a commit decision from its yes vote until the
+// given time. It updates the longest wait and the total time for which locks were held.
 func (m *inDoubtMeter) addInterval(vote yesVote, end time.Duration) {
 	m.longest = max(m.longest, end-vote.at)
 	m.lockTime += time.Duration(vote.locks) * (end - vote.at)
 }
 
-// measure returns the measurements of the named run up to now, or nil if nothing was ever in doubt.
+// measure summarizes how long participants in an atomic commit have waited for decisions so far,
+// and labels the result with the given name of the run. It returns nil if no participant was ever
+// in doubt.
 func (m *inDoubtMeter) measure(run string, now time.Duration) *InDoubt {
 	if m.branches == 0 {
 		return nil

@@ -12,15 +12,16 @@ type LeaderTracker struct {
 	term uint64
 }
 
-// Observe forgets the leader when it stops. It implements sim.Observer.
+// Observe forgets the current leader if that node crashes in the given simulator step. It
+// implements sim.Observer.
 func (l *LeaderTracker) Observe(_ *sim.World, step *sim.Step) {
 	if step.Stopped != 0 && step.Stopped == l.node {
 		l.node = 0
 	}
 }
 
-// ObserveNote records the node that took the step as the leader if it announces, through the given
-// note, that it leads in the highest term so far.
+// ObserveNote handles a note, an event that a node reports. If the note announces that the node
+// leads the highest term so far, that node becomes the current leader.
 func (l *LeaderTracker) ObserveNote(step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Leading && note.Term >= l.term {
 		l.node, l.term = step.Node, note.Term

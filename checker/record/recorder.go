@@ -26,10 +26,11 @@ type Config struct {
 	// Links returns the delay, loss rate and other settings of a network link before any fault. If
 	// it is nil, links are perfect.
 	Links func(from, to protocols.NodeID) network.Conditions
-	// FirstFault is the planned time of the first fault, or sim.Forever if none is planned. The
-	// check that the leader does not change ends at this time.
+	// FirstFault is the planned time of the first fault, or sim.Forever if none is planned. If the
+	// scenario expects a stable leader, that is checked only up to this time.
 	FirstFault time.Duration
-	// Refine makes the recorder compare each step with the protocol's specification, if it has one.
+	// Refine makes the recorder check each step of a node against the protocol's formal (TLA+)
+	// specification, if it has one.
 	Refine bool
 	// GroundTruth makes the recorder also collect facts that clients cannot observe, such as each
 	// replica's values over time. This slows the run down.
@@ -39,7 +40,8 @@ type Config struct {
 	OnNote func(w *sim.World, step *sim.Step, note *protocols.Note)
 }
 
-// Recorder is a sim.Observer that turns the steps of one run into a Recording.
+// Recorder observes each step of a simulated run, and collects the data that is needed to check the
+// run, such as the client history and the faults. It implements sim.Observer.
 type Recorder struct {
 	// Faults tracks the faults that have taken effect. A fault injector may query it during the run.
 	Faults FaultTracker
@@ -52,16 +54,18 @@ type Recorder struct {
 	inDoubt    inDoubtMeter
 	lock       lockTracker
 	invariants *invariant.Set
-	// The following observers are nil unless the configuration calls for them.
+	// stability checks that the leader does not change without a fault. This field and the next
+	// three are nil unless the configuration asks for their checks.
 	stability  *stabilityChecker
 	expiry     *expiryChecker
 	truth      *truthRecorder
 	refinement *refine.Checker
-	// noteKinds selects the kinds of node-reported event that the recording keeps.
+	// noteKinds selects which kinds of note the recording keeps. A note is an event that a node
+	// reports, such as winning an election.
 	noteKinds map[protocols.NoteKind]bool
 	notes     []Note
-	// currentNote holds the node-reported event that is being processed. It is a field because
-	// observers get a pointer to it, which would move a local variable to the heap.
+	// currentNote holds the note (an event that a node reported) that is being processed. It is a
+	// field because observers get a pointer to it, which would move a local variable to the heap.
 	currentNote protocols.Note
 	leaders     LeaderTracker
 	// explored is true if some steps of the run were chosen by the model checker.
@@ -149,8 +153,8 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeNote passes an event that a node reported in the step, such as winning an election, to
-// each tracker and checker that uses such events.
+// observeNote passes a note to each tracker and checker that uses notes. A note is an event that a
+// node reports, such as winning an election.
 func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	r.leaders.ObserveNote(step, note)
 	if r.noteKinds[note.Kind] {
@@ -171,9 +175,12 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// MarkExplored tells the recorder that the model checker chose all steps so far except the first
-// stepsBefore. Those steps all happen at one instant, so the recorder adds a nanosecond per step to
-// the times of their client operations. That preserves their order for the consistency checks.
+// MarkExplored tells the recorder that the model checker chose the most recent steps of the run.
+// The argument is the number of steps that preceded them.
+//
+// The model checker's steps all happen at one simulated instant. The recorder therefore adds a
+// nanosecond per step to the times of their client operations, which preserves their order for the
+// consistency checks.
 func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	for i, steps := range r.clients.steps {
 		op := &r.clients.history[i]
@@ -240,8 +247,9 @@ func newMilestoneTracker(milestones []protocols.Milestone) milestoneTracker {
 	return t
 }
 
-// observeNote marks the protocol's notable events (milestones) as having occurred if they match the
-// kind and text of an event that a node has reported.
+// observeNote updates the run's coverage with a note, an event that a node has reported. Each of
+// the protocol's notable events (milestones) that matches the note's kind and text is marked as
+// reached.
 func (t *milestoneTracker) observeNote(note *protocols.Note) {
 	if indexes := t.unreached[note.Kind]; len(indexes) > 0 {
 		t.unreached[note.Kind] = slices.DeleteFunc(indexes, func(i int) bool { return t.all[i].Text == "" || t.all[i].Text == note.Text })
@@ -258,7 +266,8 @@ func (t *milestoneTracker) reached() map[string]bool {
 	return reached
 }
 
-// lockTracker records until when any application held the distributed lock.
+// lockTracker tracks which application nodes hold a distributed lock, and when it was last
+// released. That shows whether the lock got stuck after a fault.
 type lockTracker struct {
 	holders []protocols.NodeID
 	// releasedAt is the last time at which a holder released the lock or crashed.
@@ -273,7 +282,8 @@ func (t *lockTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// set records whether a node holds the lock from now on.
+// set records that a node has acquired the distributed lock at the given time or, if the last
+// argument is false, has released it.
 func (t *lockTracker) set(now time.Duration, node protocols.NodeID, holds bool) {
 	if i := slices.Index(t.holders, node); i >= 0 {
 		t.holders, t.releasedAt = slices.Delete(t.holders, i, i+1), now
@@ -283,7 +293,8 @@ func (t *lockTracker) set(now time.Duration, node protocols.NodeID, holds bool) 
 	}
 }
 
-// lastHeld returns the last time, up to now, at which the lock had a holder, or 0 if it never had one.
+// lastHeld returns the latest time at which the distributed lock had a holder, or 0 if it never had
+// one. The argument is the current time.
 func (t *lockTracker) lastHeld(now time.Duration) time.Duration {
 	if len(t.holders) > 0 {
 		return now

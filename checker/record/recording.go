@@ -18,7 +18,8 @@ import (
 // faults, the final state of the cluster and the results of the invariants.
 type Recording struct {
 	Plan
-	// Steps is the number of steps that were executed.
+	// Steps is the number of events, such as message deliveries and timeouts, that the simulator
+	// executed.
 	Steps uint64
 	// Duration is the virtual time at which the run ended.
 	Duration time.Duration
@@ -40,7 +41,8 @@ type Recording struct {
 	// Health describes the state of links and disks at the end of the run, such as slow links and
 	// unrepaired data loss.
 	Health Health
-	// Membership holds the sets of voters that may be in force at the end.
+	// Membership holds the sets of voters that may be in force at the end of the run. There can be
+	// several while a membership change is unfinished.
 	Membership Membership
 	// LeaderCrashed is true if the node that led in the highest term has since crashed.
 	LeaderCrashed bool
@@ -55,8 +57,9 @@ type Recording struct {
 	InDoubt *InDoubt
 	// LockLastHeld is the last time at which an application held the distributed lock, or 0.
 	LockLastHeld time.Duration
-	// Refinement is the result of comparing the run with the protocol's specification. It is nil
-	// if that was not requested, or the protocol has no specification.
+	// Refinement is the verdict on whether the run conforms to the protocol's formal (TLA+)
+	// specification. It is nil if that check was not requested, or the protocol has no
+	// specification.
 	Refinement *verdict.Verdict
 	// Invariants holds the results of the protocol's invariants.
 	Invariants []verdict.Verdict
@@ -80,7 +83,8 @@ type Plan struct {
 	Name string
 	// Until is the virtual time at which the run is planned to end.
 	Until time.Duration
-	// Deadline is the latency above which an operation counts as unavailable.
+	// Deadline is the time within which a client operation must succeed for the system to count as
+	// available.
 	Deadline time.Duration
 	// Initial holds the values that keys have before the run.
 	Initial map[string]string
@@ -106,11 +110,12 @@ type ScheduledOperation struct {
 	Command protocols.Command
 }
 
-// StepRange holds the numbers of the steps that begin and end a client operation.
+// StepRange holds the numbers of the simulator steps in which a client operation began and ended.
 type StepRange struct {
-	// Invoke is the step in which the client sent the request.
+	// Invoke is the number of the simulator step in which the client sent the request.
 	Invoke uint64
-	// Return is the step in which the operation ended, or 0 if it never did.
+	// Return is the number of the simulator step in which the client's operation ended, or 0 if it
+	// never did.
 	Return uint64
 }
 
@@ -118,9 +123,9 @@ type StepRange struct {
 // the name of the node.
 type Note struct {
 	protocols.Note
-	// At is the virtual time of the step that emitted the note.
+	// At is the simulated time at which the node reported the event.
 	At time.Duration
-	// Node is the name of the node that emitted the note.
+	// Node is the name of the node that reported the event.
 	Node string
 }
 
@@ -131,7 +136,8 @@ type Membership struct {
 	Latest []protocols.NodeID
 	// Possible lists every set of voters that is in force at some member or may yet take effect.
 	Possible [][]protocols.NodeID
-	// Requested lists those sets in Possible that an operator has requested without getting a reply.
+	// Requested lists the sets of voters that an operator has asked for without getting a reply.
+	// They are a subset of Possible.
 	Requested [][]protocols.NodeID
 }
 
@@ -149,8 +155,8 @@ func InitialWrites(initial map[string]string) history.History {
 	return history.InitialWrites(InitialValues(initial), nil)
 }
 
-// SettleTime returns how long replicas may take to converge once faults and writes have ended.
-// It is three times the deadline of an operation.
+// SettleTime returns how long replicas may take to converge once faults and writes have ended. It
+// is three times the latency limit for a client operation.
 func (p *Plan) SettleTime() time.Duration { return 3 * p.Deadline }
 
 // ScheduledOperations yields all planned client operations: first those that were started, then
@@ -181,8 +187,9 @@ func (r *Recording) ScheduledOperations() iter.Seq[measure.Operation] {
 	}
 }
 
-// ReturnStep returns the step in which the operation with the given ID ended. It returns 0 if the
-// operation never ended, or is a write of an initial value and so is not in History.
+// ReturnStep returns the number of the simulator step in which the client operation with the given
+// ID ended. It returns 0 if the operation never ended, or is an artificial write that sets a key's
+// initial value.
 func (r *Recording) ReturnStep(id int) uint64 {
 	for i := range r.History {
 		if r.History[i].ID == id {

@@ -29,9 +29,10 @@ type expiryChecker struct {
 	sessions map[protocols.NodeID]clientSession
 	// orphans are the sessions of crashed clients that have not been checked yet.
 	orphans []orphanSession
-	// expired counts the sessions that ended in time.
+	// expired counts the sessions of crashed clients that expired in time.
 	expired uint64
-	// violation describes the first session that expired late, and step is when that was noticed.
+	// violation describes the first session that expired too late. The field step is the number of
+	// the simulator step at which that was noticed.
 	violation i18n.Message
 	step      uint64
 }
@@ -58,8 +59,9 @@ func (c *expiryChecker) observeNote(step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// observe starts the deadline for the session of a client that crashes in this step, and checks the
-// sessions whose deadlines have passed.
+// observe checks that the ZooKeeper sessions of crashed clients expire in time. If a client crashes
+// in this simulator step, it sets a deadline for that client's session. It then checks the sessions
+// whose deadlines have passed.
 func (c *expiryChecker) observe(w *sim.World, step *sim.Step) {
 	if session, connected := c.sessions[step.Stopped]; connected {
 		delete(c.sessions, step.Stopped)
@@ -75,7 +77,8 @@ func (c *expiryChecker) observe(w *sim.World, step *sim.Step) {
 	})
 }
 
-// check records a violation if a server still has the session, whose deadline has passed.
+// check is called when the ZooKeeper session of a crashed client should have expired. It records a
+// violation if some server still has the session.
 func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession) {
 	servers := w.Setup().Servers()
 	affectsServers := func(s span) bool { return s.target.fault != sim.CrashNode || int(s.target.node) <= servers }
@@ -94,7 +97,8 @@ func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession
 	c.expired++
 }
 
-// verdict returns the result of the check, which is unknown if no session was due to expire.
+// verdict says whether the ZooKeeper sessions of crashed clients expired in time. It is unknown if
+// no session was due to expire.
 func (c *expiryChecker) verdict() verdict.Verdict {
 	v := verdict.Verdict{Property: property.SessionExpiry, Status: verdict.Holds, Exercised: c.expired}
 	switch {

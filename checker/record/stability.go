@@ -16,11 +16,12 @@ import (
 // servers follow the same leader. It ends with the first fault or planned change of leader.
 type stabilityChecker struct {
 	faults *FaultTracker
-	// until is the time of the first planned fault or leadership transfer.
+	// until is the time at which the check for a stable leader ends: that of the first planned
+	// fault or leadership transfer.
 	until time.Duration
 	// leader is the node that all servers follow, or 0 while the cluster starts.
 	leader protocols.NodeID
-	// steps counts the steps that were checked.
+	// steps counts the simulator steps in which the leader's stability was checked.
 	steps uint64
 	// violation describes the first loss of the leader or of a client's connection, and step is the
 	// simulator step in which it happened.
@@ -28,13 +29,14 @@ type stabilityChecker struct {
 	step      uint64
 }
 
-// shouldCheck reports whether the step comes before any violation, fault or leadership transfer.
+// shouldCheck reports whether the leader must still be stable at the given simulator step. It need
+// not be after a fault, a leadership transfer or an earlier violation.
 func (c *stabilityChecker) shouldCheck(step *sim.Step) bool {
 	return c.violation.IsZero() && step.Time < c.until && len(c.faults.spans) == 0
 }
 
-// observe checks that the server that took the step still follows the leader on which all servers
-// first agreed.
+// observe checks that the server that acted in the given simulator step still follows the leader on
+// which all servers first agreed.
 func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
 	if !c.shouldCheck(step) || step.Node == 0 || int(step.Node) > w.Setup().Servers() {
 		return
@@ -53,7 +55,8 @@ func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeNote checks that no ZooKeeper client is disconnected or loses its session.
+// observeNote records a violation if a node reports that a ZooKeeper client was disconnected or
+// lost its session, although there has been no fault.
 func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	switch {
 	case note.Kind == protocols.TransferringLeadership:
@@ -67,12 +70,13 @@ func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *proto
 }
 
 // recordViolation records that a server lost its leader, or a client its connection, in the given
-// step. This ends the check.
+// simulator step. No later steps are checked.
 func (c *stabilityChecker) recordViolation(step *sim.Step, detail i18n.Message) {
 	c.violation, c.step = detail, step.Number
 }
 
-// verdict returns the result of the check, which is unknown if no step was checked.
+// verdict says whether the leader and the clients' connections stayed stable while there were no
+// faults. It is unknown if no simulator step was checked.
 func (c *stabilityChecker) verdict() verdict.Verdict {
 	v := verdict.Verdict{Property: property.Stability, Status: verdict.Holds, Exercised: c.steps}
 	switch {

@@ -18,7 +18,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Report is the result of checking the traces of a cluster.
+// Report is the result of replaying the trace files that a cluster's real nodes have written, and
+// checking them against the protocol's invariants and specification.
 type Report struct {
 	// Incarnations lists each lifetime of a node's process, from start to stop, that was replayed
 	// to its end. The order is by node and then by time.
@@ -35,7 +36,8 @@ type Report struct {
 	run         *Run
 }
 
-// Incarnation summarizes the trace of one node from one start until it stopped.
+// Incarnation summarizes one lifetime of a real node's process, from start to stop, as recorded in
+// its trace file.
 type Incarnation struct {
 	// Live is the configuration with which the node started.
 	*trace.Live
@@ -44,7 +46,8 @@ type Incarnation struct {
 	Mutant string
 	// Steps is the number of events that the node handled.
 	Steps uint64
-	// Hash is a hash of all steps that the node took between this start and its stop.
+	// Hash is a hash of all steps (events handled and outputs produced) of the node during this
+	// lifetime of its process.
 	Hash string
 	// Time is the time from the node's start to its last step.
 	Time time.Duration
@@ -53,15 +56,16 @@ type Incarnation struct {
 	Unfinished bool
 }
 
-// Locate returns where a step is in the trace files, given its number, counted from 1, in the
-// merged sequence of all nodes' steps.
+// Locate returns the position in the trace files of one replayed event. The argument is its number,
+// counted from 1, in the merged sequence of all nodes' events.
 func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 
-// Check replays the traces of a cluster's nodes, and checks them against the invariants of their
-// protocol and against its specification, if there is one. It calls each function in watchers after
-// each step. If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded,
-// Check returns the report so far together with the error. The report is nil if the replay cannot
-// start.
+// Check replays the trace files of a cluster's real nodes, and checks them against their protocol's
+// invariants and its formal specification, if there is one. The catalog supplies the protocol's
+// implementation. Each of the given callbacks is called after every replayed step.
+//
+// If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded, Check
+// returns the report so far together with the error. The report is nil if the replay cannot start.
 func Check(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(known, sources)
 	if err != nil {
@@ -114,8 +118,8 @@ func Check(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	return report, err
 }
 
-// forEachStep calls visit for each remaining step of the run. It returns nil at the end of the run,
-// and otherwise the error from Next or from ctx.
+// forEachStep replays the rest of the traces, and calls the given function after each step. It
+// returns nil at the end of the traces, and otherwise the error from the replay or from ctx.
 func (r *Run) forEachStep(ctx context.Context, visit func(*sim.Step)) error {
 	for {
 		step, err := r.Next()

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// FsyncDurability is the name of the property that a restarted node finds every write whose fsync
-// had completed on its disk. A simulated disk always has this property; a real disk may not.
+// FsyncDurability names the property that a disk keeps every write whose fsync had completed, even
+// across a restart. A simulated disk always has this property; a real disk may not.
 const FsyncDurability = "fsync-durability"
 
 // diskLoss is a restart at which a node's disk lacked writes whose fsync had completed.
@@ -69,8 +69,8 @@ func (h *diskHistory) addWrites(writes []protocols.Write) {
 	}
 }
 
-// has reports whether the end of a disk's log, and whether its metadata, match some state that the
-// disk is known to have had.
+// has compares a disk with all states that it is known to have had. The first result is true if the
+// end of its log matches one of them, and the second if its metadata does.
 func (h *diskHistory) has(disk *protocols.Disk) (tail, meta bool) {
 	found := tailOf(disk)
 	tail = slices.ContainsFunc(h.tails, func(t logTail) bool {
@@ -108,8 +108,8 @@ func (n *node) describeLostWrites(found *protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkRestart compares the disk that a starting node found with the writes in its trace, and
-// records any loss of synced writes in r.losses.
+// checkRestart compares the disk that a node found at startup with the writes recorded in its
+// trace. It records any loss of synced writes.
 func (r *Run) checkRestart(n *node, found *protocols.Disk) {
 	first, sameCopy := len(n.startDisks) == 0, n.rolledBackTo > 0
 	n.classifyDisk(found)
@@ -130,8 +130,9 @@ func (r *Run) checkRestart(n *node, found *protocols.Disk) {
 }
 
 // FsyncVerdict returns the verdict on whether restarted nodes found all their synced writes on
-// disk. The map says how often each node's disk was replaced on purpose; that many empty, damaged
-// or rolled-back disks are not violations. If the map is nil, no such disk is a violation.
+// disk. The map says how often each node's disk was replaced on purpose. That many disks of the
+// node may be empty, damaged or an older copy without a violation. A nil map excuses all such
+// disks.
 func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
 	if !r.MissingRecords.IsZero() {

@@ -13,9 +13,9 @@ import (
 
 // This file detects records that are missing from the traces.
 
-// canStep reports whether a node's next step can be replayed now. A received message must already
-// have been sent, unless its sender is a client or has no trace. At a restart, the trace must
-// explain the contents of the disk.
+// canStep reports whether the next event in a node's trace can be replayed now. A received message
+// must already have been sent, unless its sender is a client or has no trace. At a restart, the
+// writes in the trace must account for the contents of the disk.
 func (r *Run) canStep(n *node) bool {
 	if _, receives := n.next.Event.(protocols.Received); !receives {
 		return !n.hasUnexplainedDisk
@@ -45,9 +45,10 @@ func (r *Run) MissingRecords() i18n.Message {
 
 // classifyDisk checks whether the writes in a node's trace can account for the disk that the node
 // found at startup. A crash leaves all synced writes and a prefix of the others. An empty disk, or
-// one that the node never had, is always accepted. If the disk instead matches that of an earlier
-// start, it is marked as rolled back. Otherwise it is marked as unexplained, which means that the
-// trace has a gap.
+// one that the node never had before, is always accepted.
+//
+// If the writes do not account for it, but it equals the disk at an earlier start, it is flagged as
+// an old copy. Otherwise it is flagged as unexplained, which means that the trace has a gap.
 func (n *node) classifyDisk(found *protocols.Disk) {
 	last, isKnownDisk := n.disk, found.Serial == n.disk.Durable.Serial
 	if !isKnownDisk {
@@ -79,10 +80,11 @@ func (n *node) classifyDisk(found *protocols.Disk) {
 	}
 }
 
-// skipIncarnation replays a node's steps until its process stops, without adding them to the merged
-// run. It is used when the node started from an old copy of its disk that no peer had detected yet.
-// The first peer that detects this stops the node before accepting any message from it. If a peer
-// did accept one, that message has no sender in the merged run, which then ends.
+// skipIncarnation replays a node's trace until its process stops, but hides those steps from the
+// checks. It is used when the node started from an outdated copy of its disk.
+//
+// A peer that detects the outdated copy stops the node before accepting any message from it. If
+// some peer did accept a message, the checks would see no sender for it, so the replay ends there.
 func (n *node) skipIncarnation() error {
 	for {
 		if err := n.player.Next(); errors.Is(err, io.EOF) {
@@ -123,8 +125,8 @@ func matchesOutline(expected diskOutline, found *protocols.Disk) bool {
 		reflect.DeepEqual(expected, outlineOf(*found))
 }
 
-// completeWrites marks the node's pending writes as durable on the model of its disk, up to and
-// including the batch whose sequence number is mark.
+// completeWrites applies the node's pending writes to the model of its disk, which makes them
+// durable. The argument is the sequence number of the last batch of writes that has completed.
 func (n *node) completeWrites(mark uint64) {
 	for len(n.disk.Pending) > 0 && n.disk.Pending[0].Mark <= mark {
 		n.disk.Syncing = 1

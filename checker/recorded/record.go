@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Recording appends the steps of a real node, from one start until it stops, to a trace file. Only
-// the goroutine that drives the node may use it.
+// Recording writes a real node's trace file: each event that the node handles, with its outputs. It
+// covers one lifetime of the node's process. Only the goroutine that drives the node may use it.
 type Recording struct {
 	self     protocols.NodeID
 	started  time.Time
@@ -26,9 +26,9 @@ type Recording struct {
 }
 
 // StartRecording opens or creates the named trace file, and begins a new section for a node that is
-// starting now with the configuration l. It fills in the start time and host name itself. mutant
-// names a deliberately injected bug, or is "". An incomplete last line, which a killed process can
-// leave, is removed first.
+// starting now. The argument l is the node's configuration; the start time and host name are filled
+// in here. The argument mutant names a deliberately injected bug, or is "". An incomplete last
+// line, which a killed process can leave, is removed first.
 func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string) (*Recording, error) {
 	l.Started = time.Now()
 	l.Host, _ = os.Hostname() // Nodes without a host name count as running on one machine.

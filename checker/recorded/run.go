@@ -19,16 +19,17 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Source is the trace file of one node, as written by one or more Recordings.
+// Source is the trace file of one real node. It may cover several lifetimes of the node's process.
 type Source struct {
-	// Name is the name of the file, for errors and Locations.
+	// Name is the name of the trace file, for use in messages.
 	Name string
 	// Reader provides the contents of the file.
 	io.Reader
 }
 
-// Run replays the traces of a cluster's real nodes as one merged sequence of steps. It also gives
-// the invariant checks access to the replayed nodes and their disks.
+// Run replays the trace files of a cluster's real nodes, merging the events that they handled into
+// one sequence of steps. It also gives the invariant checks access to the replayed nodes and their
+// disks.
 type Run struct {
 	// catalog provides the protocols, and the deliberately buggy variants of them, from which the
 	// recorded nodes are recreated.
@@ -44,7 +45,8 @@ type Run struct {
 	inFlight map[messageKey]int
 	// lastRequest holds the latest request of each client.
 	lastRequest map[protocols.ClientID]protocols.Requested
-	// clientSteps queues the steps in which clients receive the replies of the latest node step.
+	// clientSteps queues the events in which clients receive the replies that a node has just sent.
+	// They are made up during the replay, because clients write no traces.
 	clientSteps []sim.Step
 	// audience infers what ZooKeeper clients observed, such as replies and watch events, from their
 	// messages with the servers. Real clients leave no trace of their own.
@@ -55,14 +57,15 @@ type Run struct {
 	// losses holds the restarts at which a disk lacked synced writes.
 	losses []diskLoss
 
-	// step is the step that Next returned most recently.
+	// step is the most recently replayed step: an event that a node handled, with its outputs.
 	step sim.Step
 	// startTime is the wall-clock time at which the first node started.
 	startTime time.Time
 	// incarnations summarizes each lifetime of a node's process, from start to stop, that has been
 	// replayed to its end.
 	incarnations []Incarnation
-	// locations[i] says where step i+1 of the merged run is in the trace files.
+	// locations holds the position in the trace files of each replayed step, in the order of the
+	// replay.
 	locations []Location
 	// missingEvidence says which kinds of information that invariants may need, such as a common
 	// real time, these traces do not provide.
@@ -77,10 +80,10 @@ type node struct {
 	file   string
 	id     protocols.NodeID
 	reader *trace.Reader
-	// incarnation says which start of the node is being replayed, counted from 1.
+	// incarnation says which lifetime of the node's process is being replayed, counted from 1.
 	incarnation int
-	// player replays the node's steps from its current or next start until it stops. It is nil at
-	// the end of the trace.
+	// player replays the current lifetime of the node's process, or the next one if the node is
+	// down. It is nil at the end of the trace.
 	player *trace.Player
 	mutant string
 	// up is true while the node is running at the current point of the replay.
@@ -91,14 +94,15 @@ type node struct {
 	formerDisks map[uint64]sim.Disk
 	// startDisks holds a summary of the disk's contents at each start of the node.
 	startDisks []diskOutline
-	// rolledBackTo is set if the node's disk is an old copy, equal to the disk at an earlier start.
-	// It is the number of that start, counted from 1, and 0 otherwise.
+	// rolledBackTo is not 0 if the node restarted with an outdated copy of its disk. It then says
+	// at which earlier start of the node, counted from 1, the disk had the same contents.
 	rolledBackTo int
 	// history holds all states that the node's disks have had according to the trace.
 	history diskHistory
-	// next is the node's next step, or nil if the node stops here or its trace has ended.
+	// next is the next event in the node's trace, or nil if the node's process stops here or its
+	// trace has ended.
 	next *sim.Step
-	// nextTime is the wall-clock time of the node's next step.
+	// nextTime is the wall-clock time of the next event in the node's trace.
 	nextTime time.Time
 	// nextMessage identifies the message that the node receives in its next step, if it receives
 	// one.
@@ -114,22 +118,24 @@ type messageKey struct {
 	hash     uint64
 }
 
-// Location says where a step of the merged run is in the trace files. A client's step has the
-// location of the node's step that replied to it. A step in which a node stops has only a Time.
+// Location says where a replayed event (a step) is in the nodes' trace files. Clients write no
+// traces, so a client's receipt of a reply has the location of the step that sent it. For a node's
+// crash, only Time is set.
 type Location struct {
 	// File is the name of the trace file.
 	File string
-	// Incarnation says to which start of the node in the trace file the step belongs, counted from
-	// 1.
+	// Incarnation says in which lifetime of the node's process the event happened, counted from 1.
 	Incarnation int
-	// Step is the number of the step since the node last started, counted from 1.
+	// Step is the number of the event among those that the node has handled since it last started,
+	// counted from 1.
 	Step uint64
 	// Time is the time since the first node started.
 	Time time.Duration
 }
 
-// NewRun returns a Run over the given traces, at most one for each node. It returns an error if a
-// trace is damaged, or if the traces do not belong to the same cluster.
+// NewRun prepares to replay the given trace files, at most one for each node. The catalog supplies
+// the implementation of the recorded protocol. NewRun returns an error if a trace is damaged, or if
+// the traces do not belong to the same cluster.
 func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	codec, err := NewCodec(known)
 	if err != nil {
@@ -161,9 +167,9 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	return r, nil
 }
 
-// addNodes extends the replayed cluster to all nodes that the configuration l lists. It is called
-// with each node's first configuration; if the cluster grew, that of the last node to join lists
-// them all.
+// addNodes extends the replayed cluster to all nodes that the given node configuration lists. It is
+// called with the first configuration in each trace. If the cluster grew, the configuration of the
+// last node to join lists them all.
 func (r *Run) addNodes(l *trace.Live) error {
 	if slices.Min(l.Nodes) < 1 || slices.Max(l.Nodes) > protocols.MaxNodeID {
 		return fmt.Errorf("the cluster has the node IDs %v, but IDs must be between 1 and %d", l.Nodes, protocols.MaxNodeID)
@@ -242,8 +248,9 @@ func (r *Run) nextIncarnation(n *node) error {
 	return nil
 }
 
-// peekStep reads a node's next step into n.next without executing it, continuing after a restart if
-// necessary. It leaves n.next nil if the node must stop first, or if its trace has ended.
+// peekStep reads the next event of a node's trace into n.next without executing it, continuing
+// after a restart if necessary. It leaves n.next nil if the node's process stops before that event,
+// or if the trace has ended.
 func (r *Run) peekStep(n *node) error {
 	n.next, n.hasUnexplainedDisk = nil, false
 	for n.player != nil {
@@ -289,10 +296,10 @@ func (r *Run) keyOf(from, to protocols.NodeID, content protocols.Message) messag
 	return messageKey{from, to, xxhash.Sum64(r.buffer)}
 }
 
-// Next replays the next step of the run and returns it. The step must not be modified, and is valid
-// until the next call. Next returns io.EOF at the end of the traces, or when missing records block
-// all nodes (see MissingRecords). Any other error means that a record is damaged, or that a node
-// behaves differently than recorded.
+// Next replays the next event in the merged traces of all nodes, and returns it with the node's
+// outputs. The result must not be modified, and is valid until the next call. Next returns io.EOF
+// at the end of the traces, or when gaps in them block all nodes (see MissingRecords). Any other
+// error means that a record is damaged, or that a node behaves differently than recorded.
 func (r *Run) Next() (*sim.Step, error) {
 	if len(r.clientSteps) > 0 {
 		r.step = r.clientSteps[0]
@@ -315,8 +322,8 @@ func (r *Run) Next() (*sim.Step, error) {
 	return r.replayStep(first)
 }
 
-// numberStep gives the current step the next number in the merged run, records where it is in the
-// trace files, and returns the step.
+// numberStep gives the event that was just replayed its sequence number among the events of all
+// nodes. It records the event's position in the trace files, and returns the event.
 func (r *Run) numberStep(at Location) *sim.Step {
 	at.Time = r.step.Time
 	r.locations = append(r.locations, at)
@@ -324,15 +331,17 @@ func (r *Run) numberStep(at Location) *sim.Step {
 	return &r.step
 }
 
-// stopNode returns a step in which the node crashes. The trace does not show when the node stopped,
-// so the step follows immediately after the node's last one.
+// stopNode ends one lifetime of a node's process in the replay, and returns a made-up step in which
+// the node crashes. The trace does not show when the node stopped, so the crash immediately follows
+// its last recorded event.
 func (r *Run) stopNode(n *node) (*sim.Step, error) {
 	n.up = false
 	r.step = sim.Step{Time: r.step.Time, Choice: sim.Choice{Kind: sim.Crash, Node: n.id}, Done: true, Stopped: n.id}
 	return r.numberStep(Location{}), r.peekStep(n)
 }
 
-// replayStep executes the node's next step, and updates the models of its disk and of the network.
+// replayStep makes the node handle the next event in its trace, and updates the models of its disk
+// and of the network.
 func (r *Run) replayStep(n *node) (*sim.Step, error) {
 	switch e := n.next.Event.(type) {
 	case protocols.Recovered:
@@ -365,8 +374,8 @@ func (r *Run) replayStep(n *node) (*sim.Step, error) {
 	return r.numberStep(at), r.peekStep(n)
 }
 
-// applyEffects records the messages, disk writes and replies of the step that the node has just
-// taken.
+// applyEffects records the messages, disk writes and replies that the node produced for the event
+// that was just replayed.
 func (r *Run) applyEffects(n *node) {
 	r.clientSteps = r.clientSteps[:0]
 	if e, ok := r.step.Event.(protocols.Received); ok && e.From > protocols.MaxNodeID {
@@ -397,8 +406,8 @@ func (r *Run) applyEffects(n *node) {
 }
 
 // queueClientNotes infers what a ZooKeeper client observed, such as a reply or a watch event, from
-// a message that it exchanges with node n. It queues a step in which the client reports those
-// events, so that invariants can check them.
+// a message that it exchanges with the given server. Real clients write no traces, so it queues a
+// made-up step in which the client reports those observations to the invariant checks.
 func (r *Run) queueClientNotes(n *node, client protocols.NodeID, message protocols.Message) {
 	var clientNotes protocols.Effects
 	for _, note := range r.audience.Notes(n.id, client, message) {

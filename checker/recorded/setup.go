@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// NewCodec returns a codec for all types that real nodes of the catalog's protocols send, store and
-// record.
+// NewCodec returns a codec for all types that real nodes send, store and write to their traces. It
+// covers every protocol in the given catalog.
 func NewCodec(known catalog.Catalog) (*codec.Codec, error) {
 	return codec.NewCodec(known.Types(), sim.Types())
 }
@@ -63,9 +63,9 @@ func newSetup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, 
 	return s, nil
 }
 
-// NewNode returns a new node with the configuration l. Unless mutant is "", the node has the
-// deliberately injected bug of that name. It returns an error if a name in l is unknown, or if the
-// protocol rejects the configuration.
+// NewNode creates a protocol node from the given configuration of a real node, looking up the
+// protocol in the catalog. The last argument names a deliberately injected bug, or is "" for none.
+// NewNode returns an error if the configuration has an unknown name, or if the protocol rejects it.
 func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Node, error) {
 	s, err := newSetup(known, l, mutant)
 	if err != nil {

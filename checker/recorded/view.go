@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim"
 )
 
-// MissingEvidence says which information that invariants may need is never in the traces of real
-// nodes: they do not show when faults began and ended.
+// MissingEvidence lists the information that some invariants need but that the traces of real nodes
+// never contain, namely when faults began and ended.
 func MissingEvidence() invariant.MissingEvidence {
 	return invariant.MissingEvidence{invariant.Faults: i18n.New("recorded.no-faults")}
 }
@@ -19,8 +19,8 @@ func MissingEvidence() invariant.MissingEvidence {
 // Setup returns the fixed settings of the recorded cluster, such as its protocol and node names.
 func (r *Run) Setup() *sim.Setup { return r.setup }
 
-// MissingEvidence says which information that invariants may need is not in these traces. Faults
-// are always missing, and so is a common real time if the nodes ran on several machines.
+// MissingEvidence lists the information that some invariants need but that these traces lack. They
+// never show faults. If the nodes ran on several machines, they also lack a common real time.
 func (r *Run) MissingEvidence() invariant.MissingEvidence { return r.missingEvidence }
 
 // Node returns the replayed state of a node. It returns nil if the node is down or has no trace, or
@@ -42,12 +42,12 @@ func (r *Run) Durable(id protocols.NodeID) protocols.Disk { return r.nodes[id-1]
 // LastRequest returns the number of the latest request that any node has received from a client.
 func (r *Run) LastRequest(client protocols.ClientID) uint64 { return r.lastRequest[client].Request }
 
-// Now returns the time of the current step, measured from the start of the first node.
+// Now returns the time of the event being replayed, measured from the start of the first node.
 func (r *Run) Now() time.Duration { return r.step.Time }
 
-// Clock returns the reading of a node's clock at the node's next step, or the largest duration if
-// there is none. That is accurate enough for checking leases, because the node cannot act before
-// that step.
+// Clock returns the reading of a node's clock at the next event in its trace, or the largest
+// duration if there is none. That is accurate enough for checking leases, because the node cannot
+// act before that event.
 func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 	if n := r.nodes[id-1]; n != nil && n.next != nil {
 		return n.next.Clock
@@ -59,6 +59,6 @@ func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 // are up and connected.
 func (r *Run) IsHealthy() bool { return false }
 
-// StartTime returns the wall-clock time at which the first node started. The times of steps are
-// relative to it.
+// StartTime returns the wall-clock time at which the first node started. The times of replayed
+// events are relative to it.
 func (r *Run) StartTime() time.Time { return r.startTime }

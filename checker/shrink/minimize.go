@@ -7,19 +7,20 @@ import (
 
 // Options configures [Minimize]. The zero value sets no limit and reports no progress.
 type Options struct {
-	// MaxTests limits how many candidate lists are tested for the failure. 0 means no limit.
+	// MaxTests limits how many sublists the minimizer tries, to see whether they still cause the
+	// failure. 0 means no limit.
 	MaxTests int
-	// Progress, if not nil, is called whenever the list has become shorter, with its new length and
-	// the number of tests so far.
+	// Progress, if not nil, is called whenever a shorter failing list has been found. It gets that
+	// list's length and the number of lists tested so far.
 	Progress func(left, tests int)
 }
 
 // Result is the outcome of [Minimize].
 type Result[T any] struct {
-	// Items is the reduced list, which still fails. It is a new slice.
+	// Items is the shortest list found that still causes the failure. It is a new slice.
 	Items []T
-	// Minimal is true if removing any single item makes the failure disappear. It is false if
-	// MaxTests was reached first.
+	// Minimal is true if removing any single item makes the failure disappear. It is false if the
+	// limit on the number of tests was reached first.
 	Minimal bool
 	// Tests is the number of candidate lists that were tested for the failure.
 	Tests int

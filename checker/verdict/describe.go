@@ -2,8 +2,8 @@ package verdict
 
 import "quorumlab/protocols/i18n"
 
-// The symbols that precede verdicts, so that readers can tell them apart without colour. They
-// describe the property: an expected violation is still shown as a violation.
+// The symbols that are printed before verdicts, so that readers can tell them apart without colour.
+// A symbol shows whether the property held, so an expected violation is still shown as a violation.
 const (
 	SymbolHolds    = "✓"
 	SymbolViolated = "✗"
@@ -13,7 +13,7 @@ const (
 	SymbolUnexpected = "!"
 )
 
-// Symbol returns the symbol that is shown before a status.
+// Symbol returns the character, such as ✓ or ✗, that stands for the status in output.
 func (s Status) Symbol() string {
 	switch s {
 	case Holds, Reachable:
@@ -26,7 +26,7 @@ func (s Status) Symbol() string {
 	return SymbolUnknown
 }
 
-// Symbol returns the symbol that is shown before the verdict.
+// Symbol returns the character, such as ✓ or ✗, that is printed before the verdict.
 func (v Verdict) Symbol() string {
 	if v.Status == Holds && v.Expected != "" && !v.AsExpected {
 		return SymbolUnexpected
@@ -54,7 +54,8 @@ func (v Verdict) Describe() i18n.Message {
 	return text
 }
 
-// withExpectation adds to text whether the verdict is what the scenario expects.
+// withExpectation extends the given description of the verdict with a remark on whether the
+// scenario expected this result.
 func (v Verdict) withExpectation(text i18n.Message) i18n.Message {
 	violationExpected := v.Expected == string(Violated)
 	switch {
@@ -85,8 +86,9 @@ func (v Verdict) Line() i18n.Message {
 	return i18n.New("verdict.line", "Symbol", v.Symbol(), "Property", PropertyName(v.Property), "Text", v.Describe())
 }
 
-// PropertyName returns the name of a property for people. In English it is the name that
-// scenarios use; other languages translate the names that textbooks have.
+// PropertyName returns the display name of a checked property. In English that is the identifier
+// that scenario files use. In other languages, textbook terms such as "linearizable" are
+// translated.
 func PropertyName(property string) i18n.Message {
 	return i18n.Lookup("verdict.property."+property, property)
 }
