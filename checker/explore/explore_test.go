@@ -16,11 +16,11 @@ import (
 // (limit+1)ⁿ states, and the counters are interchangeable.
 type clocks struct{ n, limit int }
 
-func (m clocks) Width() int         { return m.n }
-func (m clocks) Expander() Expander { return m }
-func (m clocks) Kinds() []string    { return []string{"tick", "never"} }
-func (m clocks) Bytes() uint64      { return 0 }
-func (m clocks) Actor(l Label) int  { return int(l >> 8) }
+func (m clocks) Width() int                        { return m.n }
+func (m clocks) Expander() Expander                { return m }
+func (m clocks) Kinds() []string                   { return []string{"tick", "never"} }
+func (m clocks) Bytes() uint64                     { return 0 }
+func (m clocks) Actor(l Label) int                 { return int(l >> 8) }
 func (m clocks) DescribeStep(l Label) i18n.Message { return i18n.Plain(fmt.Sprintf("tick %d", l>>8)) }
 
 func (m clocks) Properties() []Property {
