@@ -100,9 +100,17 @@ func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 // name, which may be that of the node that its clients use.
 func describeAvailability(run *Recording, side string, kind history.Kind, share measure.Share) i18n.Message {
 	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
-	text := i18n.New("check.availability.clients", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
-	if slices.Contains(run.World.Setup().Names, side) {
+	operation := i18n.Lookup("check.operation."+string(cmp.Or(kind, "request")), string(kind))
+	var text i18n.Message
+	switch isNode := slices.Contains(run.World.Setup().Names, side); {
+	case isNode && share.Total == 1:
+		text = i18n.New("check.availability.node-single", "Side", side, "Answered", share.Answered, "Operation", operation)
+	case isNode:
 		text = i18n.New("check.availability.node", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
+	case share.Total == 1:
+		text = i18n.New("check.availability.clients-single", "Side", side, "Answered", share.Answered, "Operation", operation)
+	default:
+		text = i18n.New("check.availability.clients", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
 	}
 	if share.Total >= 10 { // A percentage of fewer operations would suggest too much precision.
 		thousandths := int64(share.Answered) * 1000 / int64(share.Total)

@@ -360,10 +360,7 @@ func TestChinese(t *testing.T) {
 	r := *full.report
 	r.Lang = "zh"
 	plots := full.measurements.drawPlots(&r)
-	sections, err := r.sections(plots)
-	if err != nil {
-		t.Fatal(err)
-	}
+	sections := r.sections(plots)
 	var page strings.Builder
 	if err := r.writeMarkdown(&page, sections); err != nil {
 		t.Fatal(err)

@@ -36,11 +36,7 @@ type link struct {
 
 // sections returns the content of the report's page: first the summary, then the violations,
 // explanations and plots, and last the detailed tables.
-func (r *Report) sections(plots []plot) ([]section, error) {
-	models, err := r.modelTable()
-	if err != nil {
-		return nil, err
-	}
+func (r *Report) sections(plots []plot) []section {
 	all := []section{r.titleSection()}
 	for _, bug := range r.Bugs {
 		all = append(all, section{Text: i18n.New("report.bug.notice", "Bug", bug), Class: "bug"})
@@ -61,12 +57,12 @@ func (r *Report) sections(plots []plot) ([]section, error) {
 	for i, p := range plots {
 		all = append(all, section{Level: 3, Title: p.Title, Plot: &plots[i], Note: p.Caption})
 	}
-	all = append(all, models, section{Level: 2, Title: i18n.New("report.heading.details"), Note: i18n.New("report.note.details")})
+	all = append(all, r.modelTable(), section{Level: 2, Title: i18n.New("report.heading.details"), Note: i18n.New("report.note.details")})
 	for _, t := range r.detailTables() {
 		t.Level, t.Class = 3, "detail"
 		all = append(all, t)
 	}
-	return append(all, r.reproductionSection(), r.limitationsSection()), nil
+	return append(all, r.reproductionSection(), r.limitationsSection())
 }
 
 // titleSection returns the title of the report, with a note on its runs and seeds.

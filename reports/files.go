@@ -41,10 +41,7 @@ func (m *Measurements) Write(ctx context.Context, lab *scenarios.Lab, r *Report,
 		}
 	}
 	plots := m.drawPlots(r)
-	sections, err := r.sections(plots)
-	if err != nil {
-		return err
-	}
+	sections := r.sections(plots)
 	files := map[string]func(io.Writer) error{
 		"report.md":   func(w io.Writer) error { return r.writeMarkdown(w, sections) },
 		"report.html": func(w io.Writer) error { return r.writeHTML(w, sections) },

@@ -1,16 +1,15 @@
 package reports
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/course"
 )
 
 // columns returns the translatable column titles of a table. Each name is the last part of a
@@ -111,17 +110,13 @@ func (p *PhaseReport) describeAvailability() i18n.Message {
 }
 
 // modelTable returns the table of which consistency models each compared configuration satisfied,
-// followed by the definitions of the models in the report's language. It returns an error if the
-// language is unknown.
-func (r *Report) modelTable() (section, error) {
-	statements, err := course.TranslatedStatements(cmp.Or(r.Lang, course.English))
-	if err != nil {
-		return section{}, err
-	}
+// followed by the definitions of the models.
+func (r *Report) modelTable() section {
 	t := section{Level: 2, Class: "models", Title: i18n.New("report.heading.models"), Note: i18n.New("report.note.models"), Columns: columns("protocol")}
 	for _, m := range r.Models {
 		t.Columns = append(t.Columns, modelName(m.Name))
-		t.Items = append(t.Items, i18n.New("report.definition", "Term", modelName(m.Name), "Text", cmp.Or(statements[m.Name], m.Statement)))
+		statement := invariant.Description{Name: m.Name, Statement: m.Statement}.Describe()
+		t.Items = append(t.Items, i18n.New("report.definition", "Term", modelName(m.Name), "Text", statement))
 	}
 	for i := range r.Rows {
 		cells := []i18n.Message{r.Rows[i].Title}
@@ -130,7 +125,7 @@ func (r *Report) modelTable() (section, error) {
 		}
 		t.Rows = append(t.Rows, cells)
 	}
-	return t, nil
+	return t
 }
 
 // detailTables returns the tables at the end of a report: the injected faults, the results of each

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/sweep"
 )
 
@@ -60,7 +61,7 @@ type ShrinkResult = sweep.ShrinkResult
 // Shrink minimizes a failure by removing faults and operations, and by ending the run earlier. If
 // progress is not nil, it is called with status lines. Shrink returns an error if the failure does
 // not reproduce or ctx ends.
-func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(string)) (*ShrinkResult, error) {
+func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
 	return sweep.Shrink(ctx, l.Runner, failure, progress)
 }
 

@@ -92,7 +92,7 @@ func newTermsMenu(m *Model) *menu {
 	var onScreen, symbols, others []menuItem
 	screen := plainLowerCase(strings.Join(m.Screen(), "\n"))
 	for _, term := range terms {
-		text := m.theme.key.Render(strings.Join(term.Names, ", ")) + ": " + term.Meaning
+		text := m.theme.key.Render(strings.Join(term.Names, ", ")) + ": " + m.render(term.Meaning)
 		if term.OccursIn(screen) {
 			onScreen = append(onScreen, menuItem{text: text, heading: m.render(i18n.New("terminal.terms.on-screen"))})
 		} else {

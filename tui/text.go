@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,9 +17,9 @@ import (
 const maxTextLength = 800
 
 // WriteText prints the current run of t as plain text in the given language, with one line for each
-// step, and with commentary and violations at their steps. The run's properties must have been
-// checked.
-func WriteText(w io.Writer, t *stepper.Tree, lang string) error {
+// step, and with commentary and violations at their steps. It leaves out everything before the step
+// with the number from. The run's properties must have been checked.
+func WriteText(w io.Writer, t *stepper.Tree, from int, lang string) error {
 	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
 	title := i18n.Plain(b.Run.Title)
 	if t.Recorded != nil { // A recording has no run title, so say which nodes it is from.
@@ -30,6 +31,8 @@ func WriteText(w io.Writer, t *stepper.Tree, lang string) error {
 		fmt.Fprintf(out, "%7s %10s  %s\n", number, stepper.FormatTime(at), strings.TrimPrefix(glyph+" "+line, " "))
 	}
 	cues, violations := b.Cues(), b.Violations()
+	cues = slices.DeleteFunc(slices.Clone(cues), func(c stepper.Cue) bool { return c.Step < from })
+	violations = slices.DeleteFunc(violations, func(v stepper.PropertyProgress) bool { return v.ViolatedAt < from })
 	printCommentsUpTo := func(step int) {
 		for ; len(violations) > 0 && violations[0].ViolatedAt <= step; violations = violations[1:] {
 			printLine("", b.Time(step), violations[0].Line(), "")
@@ -45,6 +48,9 @@ func WriteText(w io.Writer, t *stepper.Tree, lang string) error {
 	}
 	printCommentsUpTo(0)
 	for row := range b.AllRows() {
+		if row.Step < from {
+			continue
+		}
 		printLine(fmt.Sprint(row.Step), b.Time(row.Step), row.Text, string(row.Kind.Glyph()))
 		printCommentsUpTo(row.Step)
 	}

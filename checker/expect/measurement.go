@@ -26,6 +26,15 @@ type Availability struct {
 // availability. It gives the client group and the kind of operation, as in "side A, reads".
 func (a Availability) Subject() string { return operationsSubject(a.Side, a.Kind) }
 
+// Describe returns a noun phrase for the measurement, such as "availability of side A, reads".
+func (a Availability) Describe() i18n.Message {
+	var operations i18n.Message
+	if a.Kind != "" {
+		operations = DescribeOperations("", a.Kind)
+	}
+	return i18n.New("expect.availability", "Side", a.Side, "Operations", operations)
+}
+
 // Wait is a scenario's expected range for the longest latency of successful operations, measured
 // from their scheduled start. If the field Since is set, the range applies instead to how long an
 // update takes to reach the nodes.
@@ -149,6 +158,8 @@ func pluralOf(kind history.Kind) string {
 type BoundProperty struct {
 	// Name identifies the property, as in "availability of side A".
 	Name string
+	// Title names the property for people, in place of Name.
+	Title i18n.Message
 	// Statement is a sentence that is true if the property holds.
 	Statement i18n.Message
 	// Label is a display text that names the measurement and its expected range. It is empty if the
@@ -164,9 +175,9 @@ type BoundProperty struct {
 // must succeed to count as available.
 func (e *Expectations) BoundProperties(deadline time.Duration) []BoundProperty {
 	var all []BoundProperty
-	add := func(name string, bound Bound, statement, label i18n.Message) {
+	add := func(name string, bound Bound, title, statement, label i18n.Message) {
 		if !slices.ContainsFunc(all, func(p BoundProperty) bool { return p.Name == name }) {
-			all = append(all, BoundProperty{Name: name, Statement: statement, Label: label, Expected: bound.Expected()})
+			all = append(all, BoundProperty{Name: name, Title: title, Statement: statement, Label: label, Expected: bound.Expected()})
 		}
 	}
 	addMeasurement := func(name string, measurement i18n.Message, bound Bound) {
@@ -174,14 +185,14 @@ func (e *Expectations) BoundProperties(deadline time.Duration) []BoundProperty {
 		if bound.Expected() == Violated {
 			statement = i18n.New("expect.statement.never", "Measurement", measurement, "Bound", bound.Describe())
 		}
-		add(name, bound, statement, i18n.New("expect.label", "Measurement", measurement, "Bound", bound.Describe()))
+		add(name, bound, measurement, statement, i18n.New("expect.label", "Measurement", measurement, "Bound", bound.Describe()))
 	}
 	for _, a := range e.Availability {
 		statement := i18n.New("expect.statement.share-answered", "Deadline", deadline, "Bound", a.Bound.Describe())
 		if a.Bound.Expected() == Violated {
 			statement = i18n.New("expect.statement.all-answered", "Deadline", deadline)
 		}
-		add(PropertyName(property.Availability, a.Subject()), a.Bound, statement, i18n.Message{})
+		add(PropertyName(property.Availability, a.Subject()), a.Bound, a.Describe(), statement, i18n.Message{})
 	}
 	for _, w := range e.Waits {
 		addMeasurement(PropertyName(property.Waits, w.Subject()), w.Describe(), w.Bound)
@@ -191,7 +202,7 @@ func (e *Expectations) BoundProperties(deadline time.Duration) []BoundProperty {
 	}
 	for _, c := range e.Happens {
 		if c.DecidesLoss() {
-			add(property.Lost, c.Count, i18n.New("expect.statement.nothing-lost"), i18n.Message{})
+			add(property.Lost, c.Count, i18n.New("expect.nothing-lost"), i18n.New("expect.statement.nothing-lost"), i18n.Message{})
 		}
 	}
 	return all

@@ -272,7 +272,7 @@ func (w *contradiction) explain(c *causalChecker) i18n.Message {
 		length := 1
 		if l := cycle[0]; l.round > 0 {
 			sentences = append(sentences, i18n.New("history.causal.inferred", "Events", c.describePath(w.justification(l)),
-				"Older", c.ops[l.from].In.describe(), "Newer", c.ops[l.to].In.describe()))
+				"Older", c.ops[l.from].In.describeState(), "Newer", c.ops[l.to].In.describeState()))
 		} else {
 			for length < len(cycle) && cycle[length].round == 0 {
 				length++

@@ -193,6 +193,16 @@ func (v Value) describe() i18n.Message {
 	return i18n.Plain(v.Text)
 }
 
+// describeState returns the value as the subject or object of a sentence about the order of a key's
+// values. An absent value is "the empty state" there, because "nothing must be newer than 1" would
+// be misread.
+func (v Value) describeState() i18n.Message {
+	if !v.Present {
+		return i18n.New("history.value.empty-state")
+	}
+	return v.describe()
+}
+
 // DescribeRequest returns a short description of what the client requested, such as "write x=1".
 func (o *Operation) DescribeRequest() i18n.Message {
 	key := quoteKey(o.Key)
@@ -269,8 +279,16 @@ func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
 		value = op.Out
 	}
 	switch {
+	case op.Kind == CAS && op.Outcome == OK && !op.Swapped && !op.Expected.Present:
+		event = "cas-absent-refused"
 	case (op.Kind == CAS || op.Kind == Transfer) && op.Outcome == OK && !op.Swapped:
 		event += "-refused"
+	case op.Kind == Read && !op.Out.Present:
+		event = "read-absent"
+	case op.Kind == Write && !op.In.Present:
+		event = "delete"
+	case op.Kind == CAS && !op.Expected.Present:
+		event = "cas-absent"
 	case op.Kind == Dequeue && !op.Out.Present:
 		event = "dequeue-empty"
 	case op.Kind == Acquire && op.Out.Present:

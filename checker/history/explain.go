@@ -190,7 +190,7 @@ func (e *explainer) revertedValue(observed Value) i18n.Message {
 			v, observes := b.observedValue()
 			if observes && b.Outcome == OK && v != observed && a.Return < b.Invoke && b.Return < e.offender.Invoke {
 				return i18n.New("history.linearizable.reverted-value", "Event", e.event(e.offender),
-					"Value", observed.describe(), "First", e.event(&a), "Second", e.event(&b))
+					"Value", observed.describeState(), "First", e.event(&a), "Second", e.event(&b))
 			}
 		}
 	}

@@ -116,7 +116,7 @@ func TestTimesInExplanations(t *testing.T) {
 	} {
 		history := History{write(1, 1, "V1", 1, c.writeReturn), read(2, 2, "", c.readInvoke, c.readReturn)}
 		result, err := Check(t.Context(), history, KV(), Options{Clock: c.clock})
-		want := "Stale read: client 2 got nothing " + c.readTime + ", although client 1's write of V1 finished " + c.writeTime + "."
+		want := "Stale read: client 2 found no value " + c.readTime + ", although client 1's write of V1 finished " + c.writeTime + "."
 		if got := render.English(result.Explanation); err != nil || got != want {
 			t.Errorf("got %s (%v)\nwant %s", got, err, want)
 		}

@@ -128,7 +128,7 @@ func (g *dependencyGraph) findLostUpdate() *finding {
 					continue
 				}
 				detail := i18n.New("history.isolation.lost-update", "First", g.describeTxn(first), "Second", g.describeTxn(reader),
-					"Key", g.model.keyName(v.key), "Value", Value{Text: v.text, Present: v.writer != initialWriter}.describe())
+					"Key", g.model.keyName(v.key), "Value", Value{Text: v.text, Present: v.writer != initialWriter}.describeState())
 				return g.newFinding(lostUpdate, detail, first, reader)
 			}
 		}

@@ -436,7 +436,7 @@ func (s *sessionChecker) explain(cycle []constraint) i18n.Message {
 	key := keyName(s.values[cycle[0].from].key)
 	sentences := []i18n.Message{i18n.New("history.session."+string(s.guarantee), "Key", key)}
 	for _, st := range cycle {
-		older, newer := s.values[st.from].value.describe(), s.values[st.to].value.describe()
+		older, newer := s.values[st.from].value.describeState(), s.values[st.to].value.describeState()
 		if len(st.evidence) == 0 {
 			sentences = append(sentences, i18n.New("history.session-order.initial", "Older", older, "Newer", newer))
 			continue

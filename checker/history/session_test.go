@@ -279,7 +279,11 @@ func checkSessionCounterexample(t *rapid.T, g Guarantee, result Result) {
 		t.Fatalf("%s: %+v", g, result)
 	}
 	for _, op := range result.Counterexample {
-		if !strings.Contains(render.English(result.Explanation), "got "+render.English(op.Out.describe())) && op.Kind == Read {
+		want := "found no value"
+		if op.Out.Present {
+			want = "got " + render.English(op.Out.describe())
+		}
+		if !strings.Contains(render.English(result.Explanation), want) && op.Kind == Read {
 			t.Fatalf("%s: %v is not explained: %s", g, op, render.English(result.Explanation))
 		}
 	}
@@ -317,6 +321,13 @@ func TestSessionCounterexamples(t *testing.T) {
 			[]int{1, 2},
 			"Own write missed: a client did not see its own write of x. Since c1 wrote a to x between 1 µs and 1.5 µs, " +
 				"then c1 got old for x between 2 µs and 2.5 µs, old must be at least as new as a. The initial value, old, is older than a.",
+		},
+		{
+			"an own write of a key without an initial value is not seen",
+			History{atKey("y", shortOp(1, 1, Write, "a")), atKey("y", shortOp(1, 2, Read, ""))},
+			ReadYourWrites,
+			[]int{1, 2},
+			"c1 found no value for y between 2 µs and 2.5 µs, the empty state must be at least as new as a.",
 		},
 		{
 			"a read goes back",

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 )
 
 // Description explains an invariant to people.
@@ -17,6 +18,10 @@ type Description struct {
 	// Source cites the paper or book that defines the invariant.
 	Source string
 }
+
+// Describe returns d.Statement as a message that can be shown in other languages. The translation
+// is looked up by d.Name; an invariant without one is shown in English.
+func (d Description) Describe() i18n.Message { return i18n.Lookup("statement."+d.Name, d.Statement) }
 
 // definition describes an invariant, and says how to check it.
 type definition struct {

@@ -18,9 +18,17 @@ type Labels struct {
 	// Text maps the ID of each message that the page's script and HTML use to its text.
 	Text map[string]string
 	// Terms is the glossary.
-	Terms []course.Term
+	Terms []Term
 	// Legend explains the glyphs of the space-time diagram.
 	Legend []Symbol
+}
+
+// Term is an entry of the glossary on the stepper's web page.
+type Term struct {
+	// Names lists the synonyms of the term.
+	Names []string `json:"names"`
+	// Meaning is the definition of the term, in the reader's language.
+	Meaning string `json:"meaning"`
 }
 
 // labelPrefixes lists the beginnings of the message IDs that stepper.js and stepper.html may use.
@@ -41,7 +49,10 @@ func labelIDs() (ids []string) {
 // newLabels returns the fixed texts of the stepper's web page in a language; "" means English.
 func newLabels(lab *scenarios.Lab, lang string) Labels {
 	labels := Labels{Text: map[string]string{}}
-	labels.Terms, _ = course.Glossary(lab, cmp.Or(lang, course.English)) // Every language has an embedded glossary.
+	terms, _ := course.Glossary(lab, cmp.Or(lang, course.English)) // Every language has an embedded glossary.
+	for _, term := range terms {
+		labels.Terms = append(labels.Terms, Term{term.Names, render.In(lang, term.Meaning)})
+	}
 	for _, id := range labelIDs() {
 		labels.Text[id] = render.In(lang, i18n.New(id))
 	}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"quorumlab/checker/record"
@@ -380,10 +379,9 @@ func (b *backend) checkExits() error {
 			continue
 		}
 		// A fault that was canceled too late explains a kill or a disk error, but never a panic.
-		output := strings.ReplaceAll(supervisor.LastLines(b.supervisor.LogFile(status.ID), 2), "\n", "; ")
-		diedOfFault := status.ExitStatus == "signal: killed" || strings.Contains(output, syscall.EIO.Error()) || strings.Contains(output, syscall.ENOSPC.Error())
-		late := b.expectedExits[status.ID] == "" && diedOfFault && time.Since(b.exitCanceledAt[status.ID]) < faultReactionTimeout
+		late := b.expectedExits[status.ID] == "" && status.DiedOfFault && time.Since(b.exitCanceledAt[status.ID]) < faultReactionTimeout
 		if b.expectedExits[status.ID] == "" && !late {
+			output := strings.ReplaceAll(supervisor.LastLines(b.supervisor.LogFile(status.ID), 2), "\n", "; ")
 			return &sim.Failure{
 				Step: b.config.Table.Steps, Time: b.config.Table.World.Now, Node: b.config.Table.World.Setup().Name(status.ID),
 				Deterministic: true, What: fmt.Sprintf("the process has ended (%s). Its output: %s", status.ExitStatus, output),

@@ -1,7 +1,6 @@
 package course
 
 import (
-	"cmp"
 	"embed"
 	"maps"
 	"slices"
@@ -9,61 +8,54 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 )
 
-// glossary holds the files that map terms and properties to their definitions.
+// glossary holds the files that map terms to their definitions.
 //
-//go:embed glossary.yaml glossary-zh.yaml properties-zh.yaml
+//go:embed glossary.yaml glossary-zh.yaml
 var glossary embed.FS
 
 // Term is an entry of the glossary: a technical term or the name of a property.
 type Term struct {
 	// Names lists the synonyms of the term.
-	Names []string `json:"names"`
+	Names []string
 	// Meaning is the definition of the term.
-	Meaning string `json:"meaning"`
+	Meaning i18n.Message
 }
 
-// Glossary returns the terms that the lessons use, followed by all invariants and properties,
-// defined in the given language. If a term has a name in that language, that name comes first.
+// Glossary returns the terms that the lessons use, followed by all invariants and properties. The
+// caller must render the definitions in the given language. If a term has a name in that language,
+// that name comes first.
 func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 	file := "glossary.yaml"
 	if lang != English {
 		file = "glossary-" + lang + ".yaml"
 	}
-	meanings, err := readDefinitions(file)
+	data, err := glossary.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	meanings, err := spec.Decode[spec.Translation](file, data)
 	if err != nil {
 		return nil, err
 	}
 	var terms []Term
 	for _, names := range slices.Sorted(maps.Keys(meanings)) {
-		term := Term{strings.Split(names, ", "), meanings[names]}
-		if own, meaning, chinese := strings.Cut(term.Meaning, "："); chinese { // A Chinese definition begins with the Chinese names.
-			term = Term{slices.Compact(append(strings.Split(own, "、"), term.Names...)), meaning}
+		term := Term{strings.Split(names, ", "), i18n.Plain(meanings[names])}
+		if own, meaning, chinese := strings.Cut(meanings[names], "："); chinese { // A Chinese definition begins with the Chinese names.
+			term = Term{slices.Compact(append(strings.Split(own, "、"), term.Names...)), i18n.Plain(meaning)}
 		}
 		terms = append(terms, term)
 	}
-	statements, err := TranslatedStatements(lang)
-	if err != nil {
-		return nil, err
-	}
 	for _, d := range append(invariant.All(l.Catalog...), property.All()...) {
 		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
-			terms = append(terms, Term{[]string{d.Name}, cmp.Or(statements[d.Name], d.Statement)})
+			terms = append(terms, Term{[]string{d.Name}, d.Describe()})
 		}
 	}
 	return terms, nil
-}
-
-// TranslatedStatements returns the statements of the invariants and properties in the given
-// language, by name. It returns nil for English, because those statements are in the definitions.
-func TranslatedStatements(lang string) (spec.Translation, error) {
-	if lang == English {
-		return nil, nil
-	}
-	return readDefinitions("properties-" + lang + ".yaml")
 }
 
 // OccursIn reports whether a lower-case text contains one of the term's names, other than as part
@@ -83,13 +75,4 @@ func (t *Term) OccursIn(text string) bool {
 		}
 		return false
 	})
-}
-
-// readDefinitions reads one of the embedded files that map terms to their definitions.
-func readDefinitions(file string) (spec.Translation, error) {
-	data, err := glossary.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	return spec.Decode[spec.Translation](file, data)
 }

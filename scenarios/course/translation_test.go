@@ -10,6 +10,8 @@ import (
 	"unicode"
 
 	"quorumlab/checker/expect"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
@@ -176,7 +178,8 @@ func TestEveryTermIsDefined(t *testing.T) {
 	for _, lang := range Languages() {
 		terms, err := Glossary(lab, lang)
 		if at := slices.IndexFunc(terms, func(term Term) bool {
-			return term.Meaning == "" || lang == "zh" && !strings.ContainsFunc(term.Meaning, func(r rune) bool { return unicode.Is(unicode.Han, r) })
+			meaning := render.In(lang, term.Meaning)
+			return meaning == "" || lang == "zh" && !strings.ContainsFunc(meaning, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 		}); at >= 0 {
 			t.Errorf("%s: %v has no definition", lang, terms[at].Names)
 		} else if err != nil {
@@ -204,5 +207,21 @@ func TestTraceOfTranslatedScenarioReplays(t *testing.T) {
 	}
 	if _, err := lab.Replay(t.Context(), &trace); err != nil {
 		t.Error(err)
+	}
+}
+
+// The statement of every built-in invariant and property has a Chinese translation.
+func TestEveryStatementIsTranslated(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range append(invariant.All(lab.Catalog...), property.All()...) {
+		if english := render.English(d.Describe()); english != d.Statement {
+			t.Errorf("%s: the English statement is %q, want %q", d.Name, english, d.Statement)
+		}
+		if render.In("zh", d.Describe()) == d.Statement {
+			t.Errorf("sim/render/zh/statement.yaml lacks statement.%s", d.Name)
+		}
 	}
 }

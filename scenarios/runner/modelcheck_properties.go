@@ -55,7 +55,7 @@ func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 // checker's type. The name must be present.
 func findProperty(descriptions []invariant.Description, name string) explore.Property {
 	at := slices.IndexFunc(descriptions, func(d invariant.Description) bool { return d.Name == name })
-	return explore.Property{Name: name, Statement: i18n.Plain(descriptions[at].Statement)}
+	return explore.Property{Name: name, Statement: descriptions[at].Describe()}
 }
 
 // suffixProperties returns the properties that the model checker can check only by simulating the

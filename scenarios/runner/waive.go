@@ -29,6 +29,8 @@ type expectationItem struct {
 	key string
 	// text identifies the item together with its bound, as in "availability of side A >= 99%".
 	text string
+	// description is text as a message that can be translated, or empty if there is no such message.
+	description i18n.Message
 	// verdict is the expected result if the item is a property, and "" otherwise.
 	verdict spec.Verdict
 	// boundName is the name under which the item's verdict is reported if the item limits a
@@ -51,13 +53,14 @@ func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
 		item.required = slices.Contains(run.Required, item.text)
 		why := reason(item)
 		if !why.IsZero() {
-			run.Unchecked = append(slices.Clip(run.Unchecked), spec.Unchecked{Run: run.Name, Expectation: item.text, Reason: why})
+			run.Unchecked = append(slices.Clip(run.Unchecked), spec.Unchecked{Run: run.Name, Expectation: item.text, Description: item.description, Reason: why})
 		}
 		return why.IsZero()
 	}
-	keepsBound := func(key, subject string, bound expect.Bound) bool {
+	keepsBound := func(key, subject string, measurement i18n.Message, bound expect.Bound) bool {
 		name := expect.PropertyName(key, subject)
-		return keeps(expectationItem{key: key, text: name + " " + bound.String(), boundName: name})
+		description := i18n.New("run.expectation.bound", "Measurement", measurement, "Bound", bound)
+		return keeps(expectationItem{key: key, text: name + " " + bound.String(), description: description, boundName: name})
 	}
 	e := &run.Expect
 	e.Properties = maps.Clone(e.Properties)
@@ -68,20 +71,24 @@ func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
 	}
 	e.Availability = filter(e.Availability, func(written spec.AvailabilityExpectation) bool {
 		a := convertAvailability(written)
-		return keepsBound(property.Availability, a.Subject(), a.Bound)
+		return keepsBound(property.Availability, a.Subject(), a.Describe(), a.Bound)
 	})
 	e.Waits = filter(e.Waits, func(written spec.WaitExpectation) bool {
 		w := convertWait(written)
-		return keepsBound(property.Waits, w.Subject(), w.Bound)
+		return keepsBound(property.Waits, w.Subject(), w.Describe(), w.Bound)
 	})
 	for _, field := range inDoubtFields(&e.InDoubt) {
-		if *field.bound != nil && !keepsBound(property.InDoubt, string(field.measure), convertBound(**field.bound, field.unit)) {
+		measurement := expect.InDoubt{Measure: field.measure}.Describe()
+		if *field.bound != nil && !keepsBound(property.InDoubt, string(field.measure), measurement, convertBound(**field.bound, field.unit)) {
 			*field.bound = nil
 		}
 	}
 	e.Happens = filter(e.Happens, func(written spec.Condition) bool {
 		c := convertCondition(run, written)
-		kept := keeps(expectationItem{key: property.Happens, text: fmt.Sprintf("%s (count %s)", c.Subject(), c.Count), condition: &c})
+		kept := keeps(expectationItem{
+			key: property.Happens, text: fmt.Sprintf("%s (count %s)", c.Subject(), c.Count), condition: &c,
+			description: i18n.New("run.expectation.count", "Event", expect.DescribePhrase(c.Subject()), "Bound", c.Count),
+		})
 		if !kept {
 			run.Sometimes = append(slices.Clip(run.Sometimes), written)
 		}
@@ -113,8 +120,7 @@ func expectationItems(run spec.Run) (items []expectationItem) {
 }
 
 // AllUnchecked lists every expectation of a run as unchecked for the given reason. It is for
-// callers
-// that skip the run, or execute it without comparing it with its expectations.
+// callers that skip the run, or execute it without comparing it with its expectations.
 func AllUnchecked(run spec.Run, reason i18n.Message) []spec.Unchecked {
 	waive(&run, func(expectationItem) i18n.Message { return reason })
 	return run.Unchecked

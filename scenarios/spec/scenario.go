@@ -127,6 +127,9 @@ type Unchecked struct {
 	Run string `json:"run"`
 	// Expectation describes what was expected, with its bound.
 	Expectation string `json:"expectation"`
+	// Description is Expectation as a message that can be translated. It is empty if there is no
+	// such message, and in a report that was read from JSON.
+	Description i18n.Message `json:"-"`
 	// Reason says why it was not checked.
 	Reason i18n.Message `json:"reason"`
 }

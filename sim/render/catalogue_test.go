@@ -67,7 +67,8 @@ func TestEveryMessageIsTranslated(t *testing.T) {
 			}
 		}
 		for _, id := range slices.Sorted(maps.Keys(translated)) {
-			if _, ok := english[id]; !ok {
+			// The English statements of invariants and properties are in their definitions.
+			if _, ok := english[id]; !ok && !strings.HasPrefix(id, "statement.") {
 				t.Errorf("%s is in the %s catalogue, but not in the English one", id, lang)
 			}
 		}

@@ -11,7 +11,8 @@
 //	  other: "{{.Count}} checks"
 //
 // A test fails if the code uses an ID that a catalogue lacks, if a catalogue has an ID that no
-// code uses, or if the placeholders differ from the arguments.
+// code uses, or if the placeholders differ from the arguments. Only statement.yaml has no English
+// version, because each invariant and property has its English statement in its definition.
 package render
 
 import (

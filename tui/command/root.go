@@ -30,7 +30,8 @@ func newRoot(s cli.Streams, own ...protocols.Protocol) (*cobra.Command, error) {
 		Short: "A lab for consensus protocols",
 		Long: "Quorumlab runs consensus protocols on a simulated cluster, injects faults, and checks the\n" +
 			"results. The same seed gives the same run on every machine. To begin, try\n" +
-			"`quorumlab run cap-partition`, or `quorumlab step` for the lessons.\n\n" + cli.ExitCodesHelp,
+			"`quorumlab run cap-partition`, or `quorumlab step` for the lessons.\n\n" +
+			"A mutant is a protocol with one bug planted on purpose, to show that the checks find it.\n\n" + cli.ExitCodesHelp,
 		Version:       runner.CodeVersion(),
 		SilenceErrors: true, SilenceUsage: true, DisableAutoGenTag: true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { env.Command = cmd },

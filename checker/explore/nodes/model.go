@@ -262,7 +262,7 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 		if at >= 0 {
 			bit = bitFirstInvariant << at
 		}
-		add(bit, d.Name, i18n.Plain(d.Statement), explore.Always, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
+		add(bit, d.Name, d.Describe(), explore.Always, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
 			(hasRequests || !slices.Contains(requestInvariants, d.Name)) &&
 			(bit != bitConservation || m.checksBalances) && (d.Name != faultFreeInvariant || !m.startsAfterFault))
 	}

@@ -13,7 +13,12 @@ import (
 	"quorumlab/sim"
 )
 
-// process is one operating-system process of a node. Supervisor.mu guards state and exitStatus.
+// ExitDiskError is the exit code with which a supervised node reports that it stopped because its
+// disk was full or had an I/O error. The number is EX_IOERR of sysexits.h.
+const ExitDiskError = 74
+
+// process is one operating-system process of a node. Supervisor.mu guards state, exitStatus
+// and diedOfFault.
 type process struct {
 	os    *os.Process
 	stdin io.Writer
@@ -22,6 +27,8 @@ type process struct {
 	state string
 	// exitStatus says how the process ended, once it has.
 	exitStatus string
+	// diedOfFault is true if the process ended by SIGKILL or with the code ExitDiskError.
+	diedOfFault bool
 }
 
 // isAlive reports whether the process is running or paused. The receiver may be nil.
@@ -95,6 +102,8 @@ func (s *Supervisor) awaitExit(id protocols.NodeID, p *process, command *exec.Cm
 	if p.exitStatus = command.ProcessState.String(); p.state != Killed {
 		p.state = Exited
 	}
+	status, _ := command.ProcessState.Sys().(syscall.WaitStatus)
+	p.diedOfFault = status.Signaled() && status.Signal() == syscall.SIGKILL || status.ExitStatus() == ExitDiskError
 	s.options.Log.Info("ended", "node", id, "state", p.state, "how", p.exitStatus)
 	close(p.done)
 }

@@ -301,6 +301,9 @@ type ProcessStatus struct {
 	State string `json:"state"`
 	// ExitStatus says how the node's last process ended, for example "exit status 1".
 	ExitStatus string `json:"exitStatus,omitempty"`
+	// DiedOfFault is true if the node's last process ended in a way that an injected fault can
+	// cause: it was killed, or its disk failed.
+	DiedOfFault bool `json:"-"`
 }
 
 // Status returns the status of each node's process, in the order of the nodes' IDs.
@@ -313,7 +316,7 @@ func (s *Supervisor) Status() []ProcessStatus {
 		if node.Removed {
 			status.State = Removed
 		} else if p := s.nodes[node.ID]; p != nil {
-			status.State, status.ExitStatus = p.state, p.exitStatus
+			status.State, status.ExitStatus, status.DiedOfFault = p.state, p.exitStatus, p.diedOfFault
 			if p.isAlive() {
 				status.PID = p.os.Pid
 			}

@@ -23,7 +23,7 @@ type MutationOptions struct {
 	// Jobs is the number of mutants that are tested at a time. 0 means 1.
 	Jobs int
 	// Progress, if not nil, is called with status lines, by one goroutine at a time. It must not block.
-	Progress func(string)
+	Progress func(i18n.Message)
 }
 
 // MutantResult says whether running a scenario with many seeds detected one planted bug (a mutant),
@@ -91,11 +91,11 @@ func (r *MutationReport) Passed() bool {
 func TestMutants(ctx context.Context, r *runner.Runner, options MutationOptions) (*MutationReport, error) {
 	report := &MutationReport{Schema: runner.ReportVersion, Mutants: make([]MutantResult, len(options.Mutants))}
 	var mu sync.Mutex // mu serializes the calls of options.Progress.
-	progress := func(format string, args ...any) {
+	progress := func(status i18n.Message) {
 		mu.Lock()
 		defer mu.Unlock()
 		if options.Progress != nil {
-			options.Progress(fmt.Sprintf(format, args...))
+			options.Progress(status)
 		}
 	}
 	err := runner.Parallel(ctx, options.Jobs, uint64(len(options.Mutants)), func(ctx context.Context, i uint64) (err error) {
@@ -110,7 +110,7 @@ func TestMutants(ctx context.Context, r *runner.Runner, options MutationOptions)
 	}
 	for _, name := range slices.Sorted(maps.Keys(lastSeeds)) {
 		if err == nil {
-			progress("%s: without mutants", name)
+			progress(i18n.New("run.progress.control", "Scenario", name))
 			err = report.runControl(ctx, r, name, Options{From: 1, To: lastSeeds[name], Jobs: options.Jobs})
 		}
 	}
@@ -142,7 +142,7 @@ func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, nam
 // to, and minimizes that failure. It tries the seed known to detect the bug, and then the allowed
 // number of seeds in order. If no seed violates that property, the first failure of another
 // property counts.
-func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progress func(format string, args ...any)) (MutantResult, error) {
+func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progress func(i18n.Message)) (MutantResult, error) {
 	result := MutantResult{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
 	scenario, err := r.LoadBuiltin(m.Scenario)
 	if err != nil {
@@ -154,7 +154,7 @@ func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progr
 		if seed == 0 || seed > uint64(m.Seeds) {
 			continue
 		}
-		progress("%s: seed %d of %d", m.Name, seed, m.Seeds)
+		progress(i18n.New("run.progress.seed", "Mutant", m.Name, "Seed", seed, "Total", m.Seeds))
 		failures, err := findFailures(ctx, r, scenario, runner.Options{Seed: seed, Mutant: m.Name, SkipHash: true})
 		if err != nil {
 			return result, err
@@ -166,7 +166,7 @@ func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progr
 	if failure == nil {
 		return result, nil
 	}
-	progress("%s: detected with seed %d, shrinking", m.Name, failure.Seed)
+	progress(i18n.New("run.progress.detected", "Mutant", m.Name, "Seed", failure.Seed))
 	shrunk, err := Shrink(ctx, r, *failure, nil)
 	if err != nil {
 		return result, err

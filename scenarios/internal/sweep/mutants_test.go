@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 )
 
@@ -69,7 +70,7 @@ func testVariants(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []M
 		wanted = append(wanted, m)
 	}
 	lab := runnerWithZab(t, func(p *protocols.Protocol) { p.Lab.Mutants = wanted })
-	report, err := TestMutants(context.Background(), lab, MutationOptions{Mutants: wanted, Jobs: jobs, Progress: func(string) {}})
+	report, err := TestMutants(context.Background(), lab, MutationOptions{Mutants: wanted, Jobs: jobs, Progress: func(i18n.Message) {}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/shrink"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
@@ -42,11 +43,11 @@ const maxShrinkTests = 4000
 // fails with the same seed (ddmin: Zeller and Hildebrandt, "Simplifying and isolating
 // failure-inducing input", 2002), and ends the run as early as possible. If progress is not nil, it
 // is called with status lines. Shrink returns an error if the failure does not reproduce or ctx ends.
-func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress func(string)) (*ShrinkResult, error) {
+func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
 	s := &shrinker{runner: r, ctx: ctx, failure: &failure, run: runner.ExpectOnly(failure.Document.Runs[0], failure.Property)}
 	if progress != nil {
 		s.options.Progress = func(left, tests int) {
-			progress(fmt.Sprintf("shrinking: %d faults and operations left after %d runs", left, s.tests+tests))
+			progress(i18n.New("run.progress.shrinking", "Left", left, "Runs", s.tests+tests))
 		}
 	}
 	result := &ShrinkResult{Failure: failure}

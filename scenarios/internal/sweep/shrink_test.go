@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -36,8 +37,8 @@ func TestShrinkIsMinimal(t *testing.T) {
 	if err != nil || len(report.Failed) != 1 {
 		t.Fatalf("%+v, %v", report, err)
 	}
-	var progress []string
-	shrunk, err := Shrink(context.Background(), lab, report.Failed[0], func(text string) { progress = append(progress, text) })
+	var progress []i18n.Message
+	shrunk, err := Shrink(context.Background(), lab, report.Failed[0], func(text i18n.Message) { progress = append(progress, text) })
 	if err != nil {
 		t.Fatal(err)
 	}

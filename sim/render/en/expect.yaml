@@ -40,3 +40,5 @@ expect.statement.never: "In no run is {{.Measurement}} {{.Bound}} (in the scenar
 expect.statement.share-answered: "The share of these requests that is answered within {{.Deadline}} is {{.Bound}}."
 expect.statement.all-answered: "All of these requests are answered within {{.Deadline}}."
 expect.statement.nothing-lost: "No acknowledged write, such as a user's session, is missing at the end."
+expect.availability: "availability of {{if .Side}}side {{.Side}}{{else}}every side{{end}}{{if .Operations}}, {{.Operations}}{{end}}"
+expect.nothing-lost: "lost"

@@ -40,3 +40,5 @@ expect.statement.never: "没有任何运行的{{.Measurement}}是{{.Bound}}（�
 expect.statement.share-answered: "这些请求在 {{.Deadline}} 内得到应答的比例为{{.Bound}}。"
 expect.statement.all-answered: "这些请求全部在 {{.Deadline}} 内得到应答。"
 expect.statement.nothing-lost: "结束时没有任何已确认的写入（例如用户的会话）丢失。"
+expect.availability: "{{if .Side}}{{.Side}} 一侧{{else}}每一侧{{end}}{{.Operations}}的可用性"
+expect.nothing-lost: "写入不丢失"

@@ -37,10 +37,9 @@ func NewProgress(w io.Writer, isTerminal bool) *ProgressLine {
 	return &ProgressLine{w: w, isTerminal: isTerminal, now: time.Now, last: time.Now()} // A quick command shows no update.
 }
 
-// Show writes a progress line immediately. The arguments are those of fmt.Sprintf.
-func (p *ProgressLine) Show(format string, args ...any) {
+// Show writes a progress line immediately.
+func (p *ProgressLine) Show(text string) {
 	p.last = p.now()
-	text := fmt.Sprintf(format, args...)
 	if !p.isTerminal {
 		fmt.Fprintln(p.w, text)
 		return
@@ -49,11 +48,10 @@ func (p *ProgressLine) Show(format string, args ...any) {
 	p.shown.Store(true)
 }
 
-// Update writes a progress line, formatted as by fmt.Sprintf, unless the previous one was written
-// too recently.
-func (p *ProgressLine) Update(format string, args ...any) {
+// Update writes a progress line, unless the previous one was written too recently.
+func (p *ProgressLine) Update(text string) {
 	if since := p.now().Sub(p.last); since >= logUpdateInterval || p.isTerminal && since >= terminalUpdateInterval {
-		p.Show(format, args...)
+		p.Show(text)
 	}
 }
 

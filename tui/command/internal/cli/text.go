@@ -45,7 +45,7 @@ func Map[T, U any](all []T, convert func(T) U) []U {
 }
 
 // Plural returns a number and an English noun, as in "1 seed" or "2,000 seeds". It is for hints and
-// progress lines, which are not translated.
+// errors, which are not translated.
 func Plural[N int | uint64](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun

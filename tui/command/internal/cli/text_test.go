@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +59,7 @@ func TestProgress(t *testing.T) {
 		p.Show("start")
 		for i, after := range []time.Duration{200 * time.Millisecond, 300 * time.Millisecond, 9500 * time.Millisecond, 100 * time.Millisecond} {
 			now = now.Add(after)
-			p.Update("%d", i+1)
+			p.Update(strconv.Itoa(i + 1))
 		}
 		p.Clear()
 		if w.String() != test.want {

@@ -44,8 +44,9 @@ func newKV(l *app) *cobra.Command {
 		Use:   "kv",
 		Short: "Read, write and watch the keys of a real cluster",
 		Long: "Kv talks to a cluster as any ZooKeeper client does, and so works with ZooKeeper servers, too. A key\n" +
-			"is a path: `a` means /a, and writing a/b creates /a if necessary. Clusters of the lab's protocols\n" +
-			"have no znodes, and get raw commands over HTTP. A write takes effect at most once, whatever\n" +
+			"is a path: `a` means /a, and writing a/b creates /a if necessary. A cluster that was started with\n" +
+			"another --protocol, such as raft, does not speak ZooKeeper's client protocol; send it commands\n" +
+			"over HTTP instead, as `cluster up` shows. A write takes effect at most once, whatever\n" +
 			"fails. The cluster is the one given by --servers or --dir, or the last one started with `cluster\n" +
 			"up`. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
 			"in time; the message says whether a write may have taken effect.",

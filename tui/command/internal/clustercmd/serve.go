@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -66,6 +67,9 @@ func newServe(l *app) *cobra.Command {
 				return cli.UsageError(cli.HelpHint(cmd), "serve needs --config FILE")
 			}
 			err := l.serve(cmd.Context(), flags)
+			if flags.followStdin && (errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC)) {
+				return &cli.ExitError{Code: supervisor.ExitDiskError, Err: err}
+			}
 			if _, failed := errors.AsType[*server.FailureError](err); failed {
 				return failure(err)
 			}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"quorumlab/network/tcp"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -24,27 +25,10 @@ import (
 // A node whose fsync hangs is not ready, says why wherever an operator looks, and still obeys SIGTERM.
 func TestHungDiskIsVisibleAndDoesNotBlockShutdown(t *testing.T) {
 	t.Parallel()
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	admin, config := "http://"+free.Addr().String(), filepath.Join(dir, "node.yaml")
-	text := fmt.Sprintf("{id: 1, cluster: test, protocol: zab, parameters: {syncLimit: 10}, data: %q, listen: {clients: '127.0.0.1:0', admin: '%s'}}",
-		filepath.Join(dir, "data"), free.Addr())
-	if err := errors.Join(os.WriteFile(config, []byte(text), 0o600), free.Close()); err != nil {
-		t.Fatal(err)
-	}
-
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	node := exec.CommandContext(ctx, cli.ProgramName, "serve", "--follow-stdin", "--config", config)
 	var log strings.Builder
-	node.Stderr = &log
-	faults, err := node.StdinPipe()
-	if err := errors.Join(err, node.Start()); err != nil {
-		t.Fatal(err)
-	}
+	node, admin, faults := startSupervisedNode(ctx, t, &log)
 	await := func(path string, status int, text string) {
 		t.Helper()
 		for body := []byte(nil); ; {
@@ -62,13 +46,7 @@ func TestHungDiskIsVisibleAndDoesNotBlockShutdown(t *testing.T) {
 	}
 	await("/readyz", http.StatusOK, "ok")
 	json.NewEncoder(faults).Encode(sim.Fault{Kind: sim.HangDisk, On: true})
-	go func() {
-		for tcp.Sleep(ctx, 100*time.Millisecond) { // A mark is a write.
-			if response, err := http.Post(admin+"/mark", "", nil); err == nil {
-				response.Body.Close()
-			}
-		}
-	}()
+	go keepWriting(ctx, admin)
 	await("/v1/status", http.StatusOK, `"diskStall":"the disk is stalled`)
 	await("/readyz", http.StatusServiceUnavailable, "fsync")
 	await("/metrics", http.StatusOK, `quorumlab_fsync_stalled{node="1"} 1`)
@@ -78,5 +56,56 @@ func TestHungDiskIsVisibleAndDoesNotBlockShutdown(t *testing.T) {
 	node.Wait()
 	if code := node.ProcessState.ExitCode(); code != cli.ExitViolated || !strings.Contains(log.String(), "an fsync is stalled") {
 		t.Errorf("exit code %d, log:\n%s", code, log.String())
+	}
+}
+
+// A supervised node whose disk is full or fails says so with its exit code.
+func TestDiskErrorHasItsOwnExitCode(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for _, fault := range []sim.Fault{{Kind: sim.FillDisk, On: true}, {Kind: sim.FailFsync}} {
+		var log strings.Builder
+		node, admin, faults := startSupervisedNode(ctx, t, &log)
+		json.NewEncoder(faults).Encode(fault)
+		go keepWriting(ctx, admin)
+		node.Wait()
+		if code := node.ProcessState.ExitCode(); code != supervisor.ExitDiskError {
+			t.Errorf("%v: exit code %d, log:\n%s", fault.Kind, code, log.String())
+		}
+	}
+}
+
+// startSupervisedNode starts a one-node cluster in a process that ends with ctx. It returns the
+// process, the URL of its admin address, and the pipe from which the node reads faults as JSON.
+func startSupervisedNode(ctx context.Context, t *testing.T, log io.Writer) (node *exec.Cmd, admin string, faults io.Writer) {
+	t.Helper()
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	admin, config := "http://"+free.Addr().String(), filepath.Join(dir, "node.yaml")
+	text := fmt.Sprintf("{id: 1, cluster: test, protocol: zab, parameters: {syncLimit: 10}, data: %q, listen: {clients: '127.0.0.1:0', admin: '%s'}}",
+		filepath.Join(dir, "data"), free.Addr())
+	if err := errors.Join(os.WriteFile(config, []byte(text), 0o600), free.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	node = exec.CommandContext(ctx, cli.ProgramName, "serve", "--follow-stdin", "--config", config)
+	node.Stderr = log
+	faults, err = node.StdinPipe()
+	if err := errors.Join(err, node.Start()); err != nil {
+		t.Fatal(err)
+	}
+	return node, admin, faults
+}
+
+// keepWriting makes the node at the given admin URL write to its disk regularly, until ctx ends.
+func keepWriting(ctx context.Context, admin string) {
+	for tcp.Sleep(ctx, 100*time.Millisecond) { // A mark is a write.
+		if response, err := http.Post(admin+"/mark", "", nil); err == nil {
+			response.Body.Close()
+		}
 	}
 }

@@ -104,7 +104,7 @@ func (b *bench) completeCommand(measure func(), cmd *cobra.Command) *cobra.Comma
 // figure; surplus numbers are ignored.
 func (b *bench) measure(values func(round int) ([]float64, error), figures ...measurement) {
 	for round := 0; round < b.rounds && b.err == nil; round++ {
-		b.Progress.Update("measuring %s: round %d of %d", figures[0].Name, round+1, b.rounds)
+		b.Progress.Update(fmt.Sprintf("measuring %s: round %d of %d", figures[0].Name, round+1, b.rounds))
 		measured, err := values(round)
 		b.err = cmp.Or(b.ctx.Err(), err)
 		for i := 0; i < len(figures) && b.err == nil; i++ {

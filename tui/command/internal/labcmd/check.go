@@ -22,6 +22,7 @@ import (
 	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
@@ -94,7 +95,7 @@ func newCheck(l *lab) *cobra.Command {
 	cli.CountFlag(cmd, &flags.MaxDepth, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
 	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")
-	l.AddVerboseFlag(cmd, "the search's speed and memory and, for a scenario, its settings, every property and every step")
+	l.AddVerboseFlag(cmd, "the search's speed and memory, all settings and, for a scenario, every property and every step")
 	l.AddLanguageFlag(cmd)
 	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken")
 	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(randomwalk.Schedulers(), ", "))
@@ -135,10 +136,10 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	}
 	started := time.Now()
 	options.Progress = func(p explore.Progress) {
-		l.Progress.Update("%s", exploreProgress(p, time.Since(started)))
+		l.updateProgress(exploreProgress(p, time.Since(started)))
 	}
 	flags.walk.Progress = func(walks int, steps uint64) {
-		l.Progress.Update("%s walks, %s steps", cli.GroupDigits(uint64(walks)), cli.GroupDigits(steps))
+		l.updateProgress(i18n.List(count("command.count.walks", walks), count("command.count.steps", steps)))
 	}
 	var result *explore.Result
 	var err error
@@ -208,10 +209,10 @@ func (c *modelCheck) warnOfUnknownTimers() {
 
 // exploreProgress formats the progress of a model-checking search as one line of at most 80
 // columns.
-func exploreProgress(p explore.Progress, elapsed time.Duration) string {
+func exploreProgress(p explore.Progress, elapsed time.Duration) i18n.Message {
 	rate := uint64(float64(p.Generated) / max(elapsed.Seconds(), 1e-3))
-	return fmt.Sprintf("%s states, %s distinct, depth %d, %s to expand, %s/s, %sB, %s",
-		abbreviateNumber(p.Generated), abbreviateNumber(p.Distinct), p.Depth, abbreviateNumber(p.Frontier), abbreviateNumber(rate), abbreviateNumber(p.Bytes), elapsed.Round(time.Second))
+	return i18n.New("command.progress.search", "States", abbreviateNumber(p.Generated), "Distinct", abbreviateNumber(p.Distinct), "Depth", p.Depth,
+		"Frontier", abbreviateNumber(p.Frontier), "Rate", abbreviateNumber(rate), "Bytes", abbreviateNumber(p.Bytes), "Elapsed", elapsed.Round(time.Second).String())
 }
 
 // abbreviateNumber formats a number with two or three digits and a metric prefix, as in "1.2M".

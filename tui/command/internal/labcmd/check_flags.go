@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -133,7 +134,7 @@ func (c *modelCheck) selectModel(name string, set map[string]string) (*modeldef.
 		return nil, err
 	}
 	if names := runNames(scenario); f.run == "" && len(names) > 1 {
-		l.Hint("checking the run %s; --run selects another: %s", names[0], strings.Join(names[1:], ", "))
+		l.Hint("%s", l.Text(i18n.New("command.check.selected-run", "Run", strconv.Quote(names[0]), "Others", i18n.Or(cli.Map(names[1:], strconv.Quote)...))))
 	}
 	c.run, f.MaxStates = &scenario.Runs[at], cmp.Or(f.MaxStates, maxScenarioStates)
 	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{*c.run}); err != nil {

@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
@@ -25,9 +26,12 @@ func (c *modelCheck) isBrief() bool { return c.run != nil && !c.lab.Verbose }
 // print writes the model checker's report as text.
 func (c *modelCheck) print(report *checkReport) {
 	l := c.lab
-	description := formatSettings(c.values)
-	if c.isBrief() {
+	var description string
+	switch {
+	case c.isBrief():
 		description = l.title(c.run.Name, c.run.Title)
+	case l.Verbose || report.Bounds == nil: // The bounds, if there are any, put the settings into words.
+		description = formatSettings(c.values)
 	}
 	cli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.name, description))
 	if report.Bounds != nil {
@@ -44,7 +48,7 @@ func (c *modelCheck) print(report *checkReport) {
 	for i, v := range report.Verdicts {
 		switch {
 		case i >= len(report.Findings): // The scenario expects a property that the model lacks.
-			l.printWithSymbol(v.Status.Symbol(), verdict.PropertyName(v.Property),
+			l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
 				i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Detail))
 		case c.isBrief() && v.Status != verdict.Violated && !report.Findings[i].Property.CheckedOnSuffixes && !report.scenarioVerdicts[i].Named:
 			hidden = append(hidden, report.scenarioVerdicts[i])
@@ -53,20 +57,34 @@ func (c *modelCheck) print(report *checkReport) {
 		}
 	}
 	if unknown := slices.DeleteFunc(slices.Clone(hidden), func(v verdict.Verdict) bool { return v.AsExpected }); len(unknown) > 0 {
-		l.printWithSymbol(verdict.SymbolUnknown, verdict.Unknown.Describe(), i18n.List(cli.Map(unknown, func(v verdict.Verdict) string { return v.Property })...))
+		l.printWithSymbol(verdict.SymbolUnknown, verdict.Unknown.Describe(), i18n.List(cli.Map(unknown, func(v verdict.Verdict) i18n.Message { return c.describeProperty(v.Property) })...))
 	}
 	l.printUnexplored(report.Unexplored)
 	if c.flags.coverage {
 		l.printCoverage(report)
 	}
 	if c.run != nil {
-		l.printHiddenCount(hidden)
+		l.printHiddenCount(hidden, len(report.scenarioVerdicts))
 		l.printOutcome(report.scenarioVerdicts)
 	}
 	if len(report.OmittedFaults) > 0 { // This comes last, because it may be the reason for the exit code.
 		text := i18n.New("command.check.omitted-faults", "Faults", i18n.Clauses(report.OmittedFaults...))
 		cli.PrintParagraph(l.Out, verdict.SymbolUnknown+" ", continuationIndent, l.Text(text))
 	}
+}
+
+// describeProperty returns the name of a property as it is shown to the user. The property may be
+// one of the scenario's bounds on a measurement, such as the availability of some clients.
+func (c *modelCheck) describeProperty(name string) i18n.Message {
+	if c.run != nil {
+		expected := runner.Expectations(c.run)
+		for _, bound := range expected.BoundProperties(c.run.Deadline) {
+			if bound.Name == name {
+				return bound.Title
+			}
+		}
+	}
+	return verdict.PropertyName(name)
 }
 
 // describeLimit says in words why a model-checking search ended early. The argument names the limit
@@ -113,7 +131,7 @@ func (c *modelCheck) printSearch(report *checkReport) {
 		l.printParagraph(c.describeCollisions(r.CollisionBound))
 	}
 	if r.Suffixes > 0 {
-		text := i18n.New("command.check.simulated", "States", count("command.count.quiescent-states", r.Suffixes), "Properties", i18n.Clauses(report.Simulated...))
+		text := i18n.New("command.check.simulated", "States", count("command.count.quiescent-states", r.Suffixes), "Properties", i18n.Clauses(cli.Map(report.Simulated, c.describeProperty)...))
 		if r.SuffixesTruncated {
 			text = i18n.Sentences(text, i18n.New("command.check.simulated-partly"))
 		}
@@ -195,7 +213,7 @@ func describeStatus(report *checkReport, index int) i18n.Message {
 // For a violation it also prints the counterexample, unless an earlier property has the same one.
 func (c *modelCheck) printFinding(report *checkReport, index int) {
 	l, f, v := c.lab, &report.Findings[index], &report.Verdicts[index]
-	l.printWithSymbol(v.Status.Symbol(), verdict.PropertyName(v.Property),
+	l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
 		i18n.New("verdict.with-detail", "Text", describeStatus(report, index), "Detail", v.Statement))
 	if f.Verdict != verdict.Violated {
 		l.printDetail(v.Detail)
@@ -203,7 +221,7 @@ func (c *modelCheck) printFinding(report *checkReport, index int) {
 	}
 	sameAs := propertyWithSamePath(report.Findings[:index], f)
 	if sameAs != "" && v.Length > 0 {
-		l.printDetail(i18n.New("command.check.same-counterexample", "Property", sameAs))
+		l.printDetail(i18n.New("command.check.same-counterexample", "Property", c.describeProperty(sameAs)))
 	} else if len(v.Outline) > 0 {
 		if c.isBrief() {
 			l.printDetail(i18n.New("command.check.outline-only"))

@@ -40,11 +40,11 @@ func refuseUnplayedExpectations(all, played []spec.Run) error {
 func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 	for len(unchecked) > 0 {
 		first := unchecked[0]
-		var group []string
+		var group []i18n.Message
 		unchecked = slices.DeleteFunc(slices.Clone(unchecked), func(u spec.Unchecked) bool {
 			same := u.Run == first.Run && u.Reason.Equal(first.Reason)
 			if same {
-				group = append(group, u.Expectation)
+				group = append(group, i18n.First(u.Description, i18n.Plain(u.Expectation)))
 			}
 			return same
 		})

@@ -14,6 +14,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -82,7 +83,7 @@ func TestSelectFailures(t *testing.T) {
 func TestExploreProgress(t *testing.T) {
 	p := explore.Progress{Generated: 299_995_000, Distinct: 160_000_000, Depth: 153, Frontier: 12_345_678, Bytes: 5_920_000_000}
 	want := "300M states, 160M distinct, depth 153, 12M to expand, 397k/s, 5.9GB, 12m36s"
-	if got := exploreProgress(p, 756*time.Second); got != want || len(got) >= 80 {
+	if got := render.English(exploreProgress(p, 756*time.Second)); got != want || len(got) >= 80 {
 		t.Errorf("found %q, want %q", got, want)
 	}
 }
@@ -90,11 +91,11 @@ func TestExploreProgress(t *testing.T) {
 func TestSweepProgress(t *testing.T) {
 	p := scenarios.SweepProgress{Done: 10, Total: 30, Failed: 1, Steps: 5_000_000}
 	want := "10 of 30 seeds, 1 failure, 1,000,000 steps/s, 5s elapsed, about 10s left"
-	if got := sweepProgress(p, 5*time.Second); got != want {
+	if got := render.English(sweepProgress(p, 5*time.Second)); got != want {
 		t.Errorf("found %q, want %q", got, want)
 	}
 	p.Total = 1 << 40
-	if got := sweepProgress(p, 5*time.Second); !strings.HasSuffix(got, "about 152709948 h left") {
+	if got := render.English(sweepProgress(p, 5*time.Second)); !strings.HasSuffix(got, "about 152709948 h left") {
 		t.Errorf("found %q", got)
 	}
 }

@@ -37,8 +37,8 @@ func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 			wanted = append(wanted, m)
 		}
 	}
-	l.Progress.Show("looking for %s", cli.Plural(len(wanted), "mutant"))
-	report, err := l.TestMutants(ctx, scenarios.MutationOptions{Mutants: wanted, Jobs: flags.jobs, Progress: func(text string) { l.Progress.Update("%s", text) }})
+	l.showProgress(i18n.New("command.progress.mutants", "Count", len(wanted)))
+	report, err := l.TestMutants(ctx, scenarios.MutationOptions{Mutants: wanted, Jobs: flags.jobs, Progress: l.updateProgress})
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 	controls := map[string]*runner.ControlCheck{}
 	report := mutantChecks{Schema: 1, Mutants: []*runner.MutantCheck{}}
 	for i := range wanted {
-		l.Progress.Show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
+		l.showProgress(i18n.New("command.progress.mutant", "Mutant", wanted[i].Name, "Index", i+1, "Total", len(wanted)))
 		result, err := l.CheckMutant(ctx, &wanted[i], flags.Options, controls)
 		if err != nil && ctx.Err() != nil && len(report.Mutants) > 0 {
 			break

@@ -34,7 +34,7 @@ func newNew(l *lab) *cobra.Command {
 		Short: "Write a Go module with a small working protocol to start from",
 		Long: "It writes a module with a node, its messages, an invariant, a mutant, a scenario and tests,\n" +
 			"all of which pass. Its main.go is this program with your protocol added, so every command\n" +
-			"works on it. Start by reading NAME/protocol.go.\n\n" +
+			"works on it. Start by reading NAME/node.go.\n\n" +
 			"The module uses a checkout of quorumlab through a replace directive in its go.mod.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab new protocol mine && cd mine && go test ./... && go run . step mine",
 		Args:    cli.OneArg("a name"),
@@ -102,7 +102,7 @@ func (l *lab) writeProtocolModule(ctx context.Context, name, dir, checkout strin
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		fmt.Fprintln(l.Out, filepath.Join(dir, file))
 	}
-	l.Hint("try:\n  cd %s\n  go test ./...\n  go run . step %s\nthen read %s", cli.QuoteArgument(dir), name, filepath.Join(pkg, "protocol.go"))
+	l.Hint("try:\n  cd %s\n  go test ./...\n  go run . step %s\nthen read %s", cli.QuoteArgument(dir), name, filepath.Join(pkg, "node.go"))
 	return nil
 }
 

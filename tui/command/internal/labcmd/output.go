@@ -22,6 +22,13 @@ const (
 // printLine prints a message on a line of its own.
 func (l *lab) printLine(m i18n.Message) { fmt.Fprintln(l.Out, l.Text(m)) }
 
+// showProgress replaces the progress line on the standard error with a message.
+func (l *lab) showProgress(m i18n.Message) { l.Progress.Show(l.Text(m)) }
+
+// updateProgress replaces the progress line on the standard error with a message, unless the line
+// was written too recently.
+func (l *lab) updateProgress(m i18n.Message) { l.Progress.Update(l.Text(m)) }
+
 // printParagraph prints a message as an indented and wrapped item. It prints nothing for an empty message.
 func (l *lab) printParagraph(m i18n.Message) {
 	if !m.IsZero() {
@@ -95,16 +102,17 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 }
 
 // printHiddenCount prints one line that counts, by status, the check results that are not shown
-// without --verbose. It prints nothing if that flag is set.
-func (l *lab) printHiddenCount(verdicts []verdict.Verdict) {
-	counts, total := map[verdict.Status]int{}, 0
+// without --verbose. total is the number of all checks, whether shown or not. It prints nothing if
+// that flag is set.
+func (l *lab) printHiddenCount(verdicts []verdict.Verdict, total int) {
+	counts, hidden := map[verdict.Status]int{}, 0
 	for _, v := range verdicts {
 		if !v.IsFeatured() {
 			counts[v.Status]++
-			total++
+			hidden++
 		}
 	}
-	if total == 0 || l.Verbose {
+	if hidden == 0 || l.Verbose {
 		return
 	}
 	var parts []i18n.Message
@@ -113,7 +121,7 @@ func (l *lab) printHiddenCount(verdicts []verdict.Verdict) {
 			parts = append(parts, i18n.New("command.hidden."+string(status), "Count", counts[status]))
 		}
 	}
-	fmt.Fprintln(l.Out, l.Paint.Faint(l.Text(i18n.New("command.verdicts.hidden", "Count", total, "Statuses", i18n.List(parts...)))))
+	fmt.Fprintln(l.Out, l.Paint.Faint(l.Text(i18n.New("command.verdicts.hidden", "Count", hidden, "Total", total, "Statuses", i18n.List(parts...)))))
 }
 
 // printOutcome prints one line that says whether all verdicts are as expected.
@@ -131,16 +139,15 @@ func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 			unexpected++
 		}
 	}
-	checks := count("command.count.checks", passed)
 	switch {
 	case unexpected > 0:
 		l.printConclusion(verdict.Violated, i18n.New("command.outcome.unexpected", "Count", unexpected, "Total", len(verdicts)))
 	case unknown > 0:
 		l.printConclusion(verdict.Unknown, i18n.New("command.outcome.unknown", "Count", unknown, "Total", len(verdicts)))
 	case vacuous > 0:
-		l.printConclusion(verdict.Holds, i18n.New("command.outcome.partly-exercised", "Checks", checks, "Count", vacuous))
+		l.printConclusion(verdict.Holds, i18n.New("command.outcome.partly-exercised", "Passed", passed, "Total", len(verdicts), "Count", vacuous))
 	default:
-		l.printConclusion(verdict.Holds, i18n.New("command.outcome.passed", "Checks", checks))
+		l.printConclusion(verdict.Holds, i18n.New("command.outcome.passed", "Checks", count("command.count.checks", passed)))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -73,7 +74,7 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 		return err
 	}
 	if len(all) > 1 {
-		l.Hint("this is %[2]s of the runs %[1]s; --run selects another", strings.Join(runNames(opened.Scenario), ", "), opened.Scenario.Runs[first].Name)
+		l.Hint("exporting the run %q; use --run to choose among %s", opened.Scenario.Runs[first].Name, strings.Join(cli.Map(runNames(opened.Scenario), strconv.Quote), ", "))
 	}
 	// The output is built in memory first, so that a failure leaves no file.
 	var content bytes.Buffer

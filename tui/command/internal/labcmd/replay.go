@@ -301,7 +301,7 @@ func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *rec
 	}
 	l.printVerdicts(report.Verdicts)
 	l.printStepCommands(names, report.Verdicts, checked)
-	l.printHiddenCount(report.Verdicts)
+	l.printHiddenCount(report.Verdicts, len(report.Verdicts))
 	l.printOutcome(report.Verdicts)
 	l.printLine(i18n.New("command.replay.same-effects", "Steps", count("command.count.steps", report.Steps), "Count", len(report.Incarnations)))
 	if slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "single-system-image" }) {

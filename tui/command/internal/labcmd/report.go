@@ -148,10 +148,10 @@ func (l *lab) collectReportData(ctx context.Context, flags reportFlags) (*report
 	if err != nil {
 		return nil, err
 	}
-	l.Progress.Show("report: %s, %s", cli.Plural(len(rows), "row"), cli.Plural(len(seeds), "seed"))
+	l.showProgress(i18n.New("command.progress.report", "Count", len(rows), "Seeds", count("command.count.seeds", len(seeds))))
 	started := time.Now()
 	return reports.Collect(ctx, l.Lab, rows, seeds, func(done, of int) {
-		l.Progress.Update("report: %d of %d runs (%d %%), %.0f s", done, of, 100*done/of, time.Since(started).Seconds())
+		l.updateProgress(i18n.New("command.progress.report-runs", "Done", done, "Total", of, "Percent", 100*done/of, "Seconds", int(time.Since(started).Seconds())))
 	})
 }
 

@@ -214,6 +214,6 @@ func (l *lab) printSummary(report *runner.Report) {
 		return slices.ContainsFunc(report.Runs, func(r runner.Result) bool { return r.Run.Name == u.Run })
 	}
 	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), wasExecuted), true)
-	l.printHiddenCount(report.Verdicts)
+	l.printHiddenCount(report.Verdicts, len(report.Verdicts))
 	l.printOutcome(report.Verdicts)
 }

@@ -76,8 +76,9 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 		return cli.WithFileName(name, err)
 	}
 	out = cmp.Or(out, cli.InsertBeforeExtension(name, ".shrunk"))
-	l.Progress.Show("shrinking seed %d of %s/%s, which fails in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property)
-	shrunk, err := l.Shrink(ctx, failure, func(text string) { l.Progress.Update("%s", text) })
+	l.showProgress(i18n.New("command.progress.shrink", "Seed", failure.Seed, "Scenario", failure.Scenario, "Run", failure.Run,
+		"Property", verdict.PropertyName(failure.Property)))
+	shrunk, err := l.Shrink(ctx, failure, l.updateProgress)
 	if err != nil {
 		return err
 	}
@@ -107,8 +108,8 @@ func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, fol
 	for _, i := range selectFailures(failed, maxSavedFailures) {
 		f := &failed[i]
 		document := f.Document
-		shrunk, err := l.Shrink(ctx, *f, func(text string) {
-			l.Progress.Update("seed %d of %s/%s: %s", f.Seed, f.Scenario, f.Run, text)
+		shrunk, err := l.Shrink(ctx, *f, func(text i18n.Message) {
+			l.updateProgress(i18n.New("command.progress.failure", "Seed", f.Seed, "Scenario", f.Scenario, "Run", f.Run, "Text", text))
 		})
 		switch {
 		case err == nil:

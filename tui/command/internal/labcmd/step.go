@@ -43,7 +43,7 @@ func newStep(l *lab) *cobra.Command {
 			"remembers which lessons you have completed.\n\n" +
 			"Every intervention creates a branch, which continues with the same seed. The key e saves a\n" +
 			"branch as a trace for replay. If standard input or output is not a terminal, step prints the\n" +
-			"run with one line for each step.\n\n" +
+			"run with one line for each step, beginning at the step that --at selects.\n\n" +
 			"Keys:\n" + tui.KeyTable("    ") + "\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab step\n" +
 			"  quorumlab step cap-partition\n" +
@@ -98,6 +98,9 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 		return err
 	}
 	first, all, err := opened.selectRuns(flags.run, start)
+	if flags.at != "" { // A step belongs to one run.
+		all = []int{first}
+	}
 	if err == nil && flags.branch != "" {
 		all, err = []int{first}, applyBranchFlag(opened.Source, first, flags.branch)
 	}
@@ -109,7 +112,7 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 	case onScreen:
 		return l.showScreen(ctx, argument, flags, tui.Options{Source: opened.Source, Run: first, Step: start, Verify: opened.verify})
 	}
-	return l.printRunSteps(ctx, opened.Source, all)
+	return l.printRunSteps(ctx, opened.Source, all, start)
 }
 
 // showScreen runs the full-screen interactive debugger on the terminal. The argument is what the
@@ -198,7 +201,8 @@ func applyBranchFlag(s *stepper.Source, run int, branch string) error {
 }
 
 // printRunSteps executes the runs with the given indices, and prints their steps as text or JSON.
-func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []int) error {
+// It begins at the step with the number start, or at the first violation for stepper.AtViolation.
+func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []int, start int) error {
 	printed := stepJSON{Schema: 1, Scenario: source.Scenario.Name, Seed: source.Seed, Mutant: source.Mutant}
 	report := &runner.Report{}
 	for _, run := range runs {
@@ -208,9 +212,10 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 		}
 		result := t.Branch().Result()
 		report.Runs, report.Verdicts = append(report.Runs, *result), append(report.Verdicts, result.Verdicts...)
+		from := l.firstPrintedStep(t.Branch(), start)
 		if l.JSON {
-			printed.Runs = append(printed.Runs, cli.JSONObject{"run": t.Branch().Run.Name, "steps": eventsOf(t), "verdicts": result.Verdicts})
-		} else if err := tui.WriteText(l.Out, t, l.Lang); err != nil {
+			printed.Runs = append(printed.Runs, cli.JSONObject{"run": t.Branch().Run.Name, "steps": eventsOf(t, from), "verdicts": result.Verdicts})
+		} else if err := tui.WriteText(l.Out, t, from, l.Lang); err != nil {
 			return cli.InternalError(err)
 		} else if result.Failure != nil {
 			cli.PrintStack(l.Out, result.Failure.Stack)
@@ -218,6 +223,20 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 	}
 	l.PrintResult(printed, func() {}) // The text has been printed already.
 	return cli.ExitWith(exitCodeOf(report))
+}
+
+// firstPrintedStep returns the number of the step with which the printed form of a run begins.
+// start is a step number, which is limited to the run's last step, or stepper.AtViolation for the
+// first violation. If there is no violation, the function prints a hint and returns 0.
+func (l *lab) firstPrintedStep(run *stepper.Branch, start int) int {
+	if start != stepper.AtViolation {
+		return min(start, run.Len())
+	}
+	if violations := run.Violations(); len(violations) > 0 {
+		return violations[0].ViolatedAt
+	}
+	l.Hint("--at violation: nothing is violated in the run %q, so all its steps are printed", run.Run.Name)
+	return 0
 }
 
 // stepJSON is the output of `step --json`, which lists every simulator step of a scenario's runs.
@@ -241,10 +260,14 @@ type eventJSON struct {
 }
 
 // eventsOf returns, in their JSON form, the steps of the execution that the debugger currently
-// shows. The tree holds that execution and its alternatives.
-func eventsOf(t *stepper.Tree) (events []eventJSON) {
+// shows, beginning with the step whose number is from. The tree holds that execution and its
+// alternatives.
+func eventsOf(t *stepper.Tree, from int) (events []eventJSON) {
 	branch, name := t.Branch(), t.World().Setup().Name
 	for row := range branch.AllRows() {
+		if row.Step < from {
+			continue
+		}
 		events = append(events, eventJSON{row.Step, int64(branch.Time(row.Step)), string(row.Kind), name(row.Node), name(row.From), row.Cause, render.English(row.Text)})
 	}
 	return events

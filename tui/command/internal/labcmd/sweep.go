@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
@@ -130,9 +131,10 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 			return cli.FileError(flags.keep, err)
 		}
 	}
-	l.Progress.Show("sweep of %s: seeds %s, %d at a time", strings.Join(cli.Map(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name }), ", "), flags.seeds, sweep.Jobs)
+	scenarioNames := cli.Map(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name })
+	l.showProgress(i18n.New("command.progress.sweep", "Scenarios", i18n.List(scenarioNames...), "Seeds", flags.seeds, "Jobs", sweep.Jobs))
 	started := time.Now()
-	sweep.Progress = func(p scenarios.SweepProgress) { l.Progress.Update("%s", sweepProgress(p, time.Since(started))) }
+	sweep.Progress = func(p scenarios.SweepProgress) { l.updateProgress(sweepProgress(p, time.Since(started))) }
 	report, err := l.Sweep(ctx, sweep)
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err

@@ -136,7 +136,7 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 
 // sweepProgress formats the progress of simulating many seeds as one line, with an estimate of the
 // remaining time.
-func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) string {
+func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) i18n.Message {
 	left := "?"
 	if p.Done > 0 {
 		hours := elapsed.Hours() / float64(p.Done) * float64(p.Total-p.Done)
@@ -146,8 +146,8 @@ func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) string {
 		}
 	}
 	rate := uint64(float64(p.Steps) / max(elapsed.Seconds(), 0.001))
-	return fmt.Sprintf("%d of %d seeds, %s, %s steps/s, %v elapsed, about %s left",
-		p.Done, p.Total, cli.Plural(p.Failed, "failure"), cli.GroupDigits(rate), elapsed.Round(time.Second), left)
+	return i18n.New("command.progress.seeds", "Done", p.Done, "Total", p.Total, "Failures", count("command.count.failures", p.Failed),
+		"Rate", cli.GroupDigits(rate), "Elapsed", elapsed.Round(time.Second).String(), "Left", left)
 }
 
 // newMerge returns the command `sweep merge`. When a range of seeds was split into parts (shards)
