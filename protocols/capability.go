@@ -29,8 +29,9 @@ type Replica interface {
 	StateMachine() StateMachine
 }
 
-// Replicator is a Replica on top of which another node, such as the ZooKeeper service, can be
-// built. The outer node submits its commands as client 0, which has no session.
+// Replicator is a consensus node that another node, such as the ZooKeeper service, can embed in
+// order to replicate its commands. The embedding node submits those commands under client ID 0,
+// which has no session.
 type Replicator interface {
 	Replica
 	// CurrentLeader returns the leader as far as this node knows. It returns 0 if the node knows
@@ -54,9 +55,10 @@ type ResultCache interface {
 	CachedResult(client ClientID, request uint64) (result Result, found, expired bool)
 }
 
-// UncommittedLog is a ResultCache that exposes the log entries which it has not yet applied. The
-// node does not know whether they are committed. An operator may include them in a backup when
-// the other nodes' disks are permanently lost.
+// UncommittedLog is a node that exposes the log entries which it has not yet applied, in addition
+// to its cached results of client requests. The node does not know whether those entries are
+// committed. An operator may include them in a backup when the other nodes' disks are permanently
+// lost.
 type UncommittedLog interface {
 	ResultCache
 	// UncommittedEntries returns the unapplied log entries in order, and the epoch of the log. An

@@ -136,8 +136,8 @@ func (c Config) ReadParameters(parameters []Parameter) *ParameterReader {
 	return r
 }
 
-// Result returns the given node, or the first error found while reading the parameters. A
-// protocol's constructor calls it in its return statement.
+// Result returns the given node, or else the first error found while reading the protocol's
+// configuration parameters. A protocol's constructor calls it in its return statement.
 func (r *ParameterReader) Result(node Node) (Node, error) {
 	if r.Err != nil {
 		return nil, r.Err
@@ -145,15 +145,16 @@ func (r *ParameterReader) Result(node Node) (Node, error) {
 	return node, nil
 }
 
-// Require records an error with the formatted text if ok is false.
+// Require records a configuration error if ok is false. The error's text is built from the
+// remaining arguments, as by fmt.Errorf.
 func (r *ParameterReader) Require(ok bool, format string, about ...any) {
 	if !ok && r.Err == nil {
 		r.Err = fmt.Errorf(format, about...)
 	}
 }
 
-// Fail records that the named parameter is invalid, unless an error is already recorded. The
-// argument must completes the sentence "must be …", and with names any other parameters that
+// Fail records that the named parameter is invalid, unless an error is already recorded. The second
+// argument completes the sentence "must be …". Any further arguments name other parameters that
 // conflict with the value.
 func (r *ParameterReader) Fail(name, must string, with ...string) {
 	if r.Err == nil {
@@ -162,7 +163,7 @@ func (r *ParameterReader) Fail(name, must string, with ...string) {
 }
 
 // Number returns the named parameter as an integer. It records an error unless the value is between
-// lowest and 1<<31 - 1.
+// the given minimum and 1<<31 - 1.
 func (r *ParameterReader) Number(name string, lowest uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 31)
 	if err != nil || number < lowest {
@@ -171,7 +172,8 @@ func (r *ParameterReader) Number(name string, lowest uint64) uint64 {
 	return number
 }
 
-// Between returns the named parameter as an integer between least and most, inclusive.
+// Between returns the named parameter as an integer. It records an error unless the value is within
+// the given bounds, inclusive.
 func (r *ParameterReader) Between(name string, least, most uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 64)
 	if err != nil || number < least || number > most {
@@ -180,8 +182,8 @@ func (r *ParameterReader) Between(name string, least, most uint64) uint64 {
 	return number
 }
 
-// Ticks reads the named parameter as a number of ticks, and returns it as a duration. It records an
-// error if the number is below lowest.
+// Ticks reads the named parameter as a number of ticks, the configured unit of timeouts, and
+// returns it as a duration. It records an error if the number is below the given minimum.
 func (r *ParameterReader) Ticks(name string, lowest uint64) time.Duration {
 	return time.Duration(r.Number(name, lowest)) * r.Tick
 }

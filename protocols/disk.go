@@ -137,10 +137,19 @@ type SetLabel struct {
 	Label Record
 }
 
-func (SetLabel) isWrite()     {}
-func (Append) isWrite()       {}
-func (SetMeta) isWrite()      {}
-func (Truncate) isWrite()     {}
+// isWrite marks SetLabel as a kind of disk write.
+func (SetLabel) isWrite() {}
+
+// isWrite marks Append as a kind of disk write.
+func (Append) isWrite() {}
+
+// isWrite marks SetMeta as a kind of disk write.
+func (SetMeta) isWrite() {}
+
+// isWrite marks Truncate as a kind of disk write.
+func (Truncate) isWrite() {}
+
+// isWrite marks SaveSnapshot as a kind of disk write.
 func (SaveSnapshot) isWrite() {}
 
 // GroupCommit batches a node's disk writes, so that one Persist is in flight at a time and all
@@ -171,7 +180,7 @@ func (g *GroupCommit) Queue(write Write) uint64 {
 // Due reports whether writes are waiting and the disk is idle.
 func (g *GroupCommit) Due() bool { return !g.Writing && len(g.Waiting) > 0 }
 
-// Flush asks the disk, through out, to write and sync all waiting writes as one batch. It may be
+// Flush appends to out a request to write and sync all waiting disk writes as one batch. It may be
 // called only if writes are waiting and the disk is idle, as Due reports.
 func (g *GroupCommit) Flush(out *Effects) {
 	g.Mark++
@@ -179,7 +188,7 @@ func (g *GroupCommit) Flush(out *Effects) {
 	g.Writing, g.Submitted, g.Waiting = true, g.Queued, nil
 }
 
-// Done records that the disk has synced the batch of writes with the sequence number mark. It
+// Done records that the disk has synced the batch of writes with the given sequence number. It
 // reports whether that is the batch in flight, and otherwise does nothing.
 func (g *GroupCommit) Done(mark uint64) bool {
 	if !g.Writing || mark != g.Mark {

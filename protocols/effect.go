@@ -6,12 +6,13 @@ import (
 )
 
 // Effect is an action that a node asks the simulator or server that runs it to perform: one of
-// Send, SetTimer, CancelTimer, Persist, Reply and Note. The effects of a step are independent of
-// each other. In particular, a message is never held back until an earlier disk write has
-// completed.
+// Send, SetTimer, CancelTimer, Persist, Reply and Note. The effects with which a node responds to
+// one event are independent of each other. In particular, a message is never held back until an
+// earlier disk write has completed.
 type Effect interface{ isEffect() }
 
-// Effects collects the effects of one step, in order.
+// Effects collects, in order, the actions that a node asks for while it handles one event, such as
+// sending a message or writing to disk.
 type Effects []Effect
 
 // Send sends a message to a peer.
@@ -103,12 +104,23 @@ const (
 	Indefinite = "indefinite error"
 )
 
-func (Send) isEffect()        {}
-func (SetTimer) isEffect()    {}
+// isEffect marks Send as an action that a node can ask for.
+func (Send) isEffect() {}
+
+// isEffect marks SetTimer as an action that a node can ask for.
+func (SetTimer) isEffect() {}
+
+// isEffect marks CancelTimer as an action that a node can ask for.
 func (CancelTimer) isEffect() {}
-func (Persist) isEffect()     {}
-func (Reply) isEffect()       {}
-func (Note) isEffect()        {}
+
+// isEffect marks Persist as an action that a node can ask for.
+func (Persist) isEffect() {}
+
+// isEffect marks Reply as an action that a node can ask for.
+func (Reply) isEffect() {}
+
+// isEffect marks Note as an action that a node can ask for.
+func (Note) isEffect() {}
 
 // Send adds the effect that sends a message to another node.
 func (e *Effects) Send(to NodeID, message Message) {
@@ -124,8 +136,8 @@ func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
 	}
 }
 
-// SetTimer adds the effect that starts or restarts a timer, which fires once after a delay between
-// shortest and longest.
+// SetTimer adds the effect that starts or restarts a timer. The timer fires once, after a delay
+// between the two given bounds.
 func (e *Effects) SetTimer(timer Timer, shortest, longest time.Duration) {
 	*e = append(*e, SetTimer{Timer: timer, Min: shortest, Max: longest})
 }
@@ -152,8 +164,8 @@ func (e *Effects) Refuse(client ClientID, request uint64, refusal string) {
 	*e = append(*e, Reply{Client: client, Request: request, Refusal: refusal})
 }
 
-// Note adds the effect that reports a protocol event, such as an election won, to the checkers and
-// the trace.
+// Note adds the effect that reports a note, a milestone such as an election won, to the invariant
+// checkers and the trace.
 func (e *Effects) Note(note Note) {
 	*e = append(*e, note)
 }

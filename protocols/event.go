@@ -11,9 +11,10 @@ type Recovered struct {
 	Disk Disk
 }
 
-// Received delivers a message. On a datagram link, messages may be duplicated, delayed and
-// reordered. On a stream link, the messages of one sender arrive in order, and without gaps between
-// two Disconnected events. A node must ignore a message of a type that it does not know.
+// Received is the event that delivers a message to a node. On a UDP-like link, messages may be
+// duplicated, delayed and reordered. On a TCP-like link, the messages of one sender arrive in
+// order, and none is lost unless a Disconnected event reports it. A node must ignore a message of a
+// type that it does not know.
 type Received struct {
 	// From is the sender.
 	From NodeID
@@ -46,7 +47,8 @@ type Requested struct {
 	Command Command
 }
 
-// Persisted reports that a Persist effect, and every earlier one, is on stable storage.
+// Persisted is the event that tells a node that a batch of disk writes which it asked for, and
+// every earlier batch, is on stable storage.
 type Persisted struct {
 	// Mark is the sequence number that the node gave the disk write that has completed.
 	Mark uint64
@@ -60,11 +62,22 @@ type Disconnected struct {
 	Peer NodeID
 }
 
-func (Recovered) isEvent()    {}
-func (Received) isEvent()     {}
-func (TimerFired) isEvent()   {}
-func (Requested) isEvent()    {}
-func (Persisted) isEvent()    {}
+// isEvent marks Recovered as an input to a node.
+func (Recovered) isEvent() {}
+
+// isEvent marks Received as an input to a node.
+func (Received) isEvent() {}
+
+// isEvent marks TimerFired as an input to a node.
+func (TimerFired) isEvent() {}
+
+// isEvent marks Requested as an input to a node.
+func (Requested) isEvent() {}
+
+// isEvent marks Persisted as an input to a node.
+func (Persisted) isEvent() {}
+
+// isEvent marks Disconnected as an input to a node.
 func (Disconnected) isEvent() {}
 
 // Origin returns the client that sent the request, and the client's number for the request.

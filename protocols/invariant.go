@@ -7,8 +7,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Invariant is a property that every run of a protocol must have. A protocol either defines an
-// invariant itself, by giving NewWatcher, or names one of the checker's with StandardInvariants.
+// Invariant is a property that every execution of a protocol must have. A protocol either supplies
+// its own check, in the field NewWatcher, or refers to a built-in check by name, with
+// StandardInvariants.
 type Invariant struct {
 	// Name identifies the invariant in scenarios and verdicts, such as "log-matching".
 	Name string
@@ -26,8 +27,9 @@ type Invariant struct {
 	Timed bool
 }
 
-// StandardInvariants refers by name to invariants that package checker/invariant implements.
-// `quorumlab list invariants` shows the names.
+// StandardInvariants returns references to the built-in invariants with the given names, for a
+// protocol to list among its own. Package checker/invariant implements them, and `quorumlab list
+// invariants` shows their names.
 func StandardInvariants(names ...string) []Invariant {
 	list := make([]Invariant, len(names))
 	for i, name := range names {
@@ -46,10 +48,10 @@ func (p Protocol) HasInvariant(name string) bool {
 	return IndexOfInvariant(p.Lab.Invariants, name) >= 0
 }
 
-// Watcher checks one run against an Invariant by observing its notes, the protocol events that
-// nodes report, such as an election won. Like a Node, a Watcher is deterministic and is a pointer
-// to exported plain data. It is part of every state that the model checker explores, so it should
-// store only what later verdicts depend on.
+// Watcher checks an invariant during one execution of a protocol. It observes notes, the milestones
+// that nodes report, such as an election won. Like a Node, a Watcher must be deterministic, and be
+// a pointer to a struct of exported plain data. It is part of every state that the model checker
+// explores, so it should store only what later verdicts depend on.
 type Watcher interface {
 	// Observe processes one event that a node has reported. It says whether the event could have
 	// violated the invariant, and returns a description of the violation, or an empty text if there
@@ -57,10 +59,10 @@ type Watcher interface {
 	Observe(note NoteEvent) (exercised bool, violation i18n.Message)
 }
 
-// LivenessWatcher checks a property of the form "some node eventually reports a certain event". The
-// checker calls Pending once the cluster has been free of faults for long enough; if that never
-// happens, the verdict is vacuous. Observe only reports whether an event has created such an
-// obligation.
+// LivenessWatcher checks a property of the form "some node eventually reports a certain milestone".
+// Its Observe method finds no violations, and only says whether an event has made such a report
+// necessary. Pending is called once the cluster has been free of faults for long enough. If that
+// never happens, the property counts as untested.
 type LivenessWatcher interface {
 	Watcher
 	// Pending describes the event that is still missing, and returns the time from which it has

@@ -44,8 +44,9 @@ type Mutant struct {
 	Protocol string
 }
 
-// MutantRule is a function that plants a bug for mutation testing. It performs one step of the
-// correct node m.Inner, and alters the event, the node or the effects. It must be deterministic.
+// MutantRule is a function that plants a bug for mutation testing. It is called in place of the
+// Step method of the correct node, m.Inner. It passes the event on to that node, but alters the
+// event, the node's state or the node's outputs. It must be deterministic.
 type MutantRule func(m *MutantNode, now time.Duration, event Event, out *Effects)
 
 // MutantNode is the state of a node with a planted bug: the correct node, plus what the code that
@@ -71,9 +72,10 @@ type MutantNode struct {
 	Value any
 }
 
-// MutantCheck says how the model checker (`check --mutant`) finds a planted bug. The search starts
-// from the protocol's initial state or, if the bug needs a certain history such as a lagging
-// follower, from a state that a scenario has reached.
+// MutantCheck says how the model checker (`check --mutant`) finds a bug that was planted for
+// mutation testing. The search normally starts from the protocol's initial state. If the bug needs
+// a certain history, such as a lagging follower, it starts from the state that a scripted
+// simulation (a scenario) has reached.
 type MutantCheck struct {
 	// Bounds overrides the protocol's default bounds. Fewer faults give a shorter counterexample.
 	Bounds map[string]string

@@ -14,8 +14,8 @@ const MaxNodeID NodeID = 1000
 // a higher ID.
 type ClientID uint32
 
-// MaxClientID is the highest client ID in a scenario. The IDs above it belong to nodes that act as
-// clients of other nodes.
+// MaxClientID is the highest ID of an ordinary simulated client. The IDs above it belong to nodes
+// that act as clients of other nodes.
 const MaxClientID ClientID = 1<<12 - 1
 
 // Node is one participant in a protocol, written as a deterministic state machine. Step processes

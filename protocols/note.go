@@ -22,11 +22,13 @@ type Note struct {
 // the user.
 type Nonce uint64
 
-// NoteKind says which protocol event, such as an election won or a command applied, a Note reports.
+// NoteKind says which milestone of a protocol, such as an election won or a command applied, a node
+// reports in a Note.
 type NoteKind string
 
-// These are the kinds of note that the standard invariants of replicated logs read. Package notes
-// has those of Paxos, atomic commit and coordination, and a protocol may define its own.
+// These are the kinds of note, a milestone that a node reports, that the built-in invariant checks
+// for replicated logs read. Package notes has the kinds for Paxos, atomic commit and coordination,
+// and a protocol may define its own.
 const (
 	// Role reports that the node takes the role named in Text.
 	Role NoteKind = "role"
@@ -61,8 +63,8 @@ const (
 	MembershipChanged NoteKind = "configured"
 )
 
-// QuorumLostNote returns the event with which a node reports that too many voters' disks are lost
-// or damaged to form a quorum. The cluster then waits for the disks of the given nodes, or for an
+// QuorumLostNote returns the report that a node makes when too many voters' disks are lost or
+// damaged to form a quorum. The cluster then waits for the disks of the given nodes, or for an
 // operator to restore a backup.
 func QuorumLostNote(missing []NodeID) Note {
 	return Note{Kind: VotesLost, Value: missing, Text: "most voting disks are missing or damaged: the nodes wait for them"}
@@ -78,8 +80,9 @@ type Milestone struct {
 	Text string
 }
 
-// Milestones returns, for each kind of protocol event, a pattern that matches all events of that
-// kind. A protocol lists such patterns to say which events its tests must reach.
+// Milestones returns one pattern for each given kind of note, an event that a node reports, such as
+// an election won. The pattern matches all notes of that kind. A protocol lists such patterns to
+// say which events its tests must reach.
 func Milestones(kinds ...NoteKind) []Milestone {
 	list := make([]Milestone, len(kinds))
 	for i, kind := range kinds {
@@ -88,8 +91,9 @@ func Milestones(kinds ...NoteKind) []Milestone {
 	return list
 }
 
-// Milestones returns, for each of the texts, a pattern that matches the protocol events of kind k
-// with that text. A protocol lists such patterns to say which events its tests must reach.
+// Milestones returns one pattern for each given text. The pattern matches the notes (events that
+// nodes report, such as an election won) of kind k that carry that text. A protocol lists such
+// patterns to say which events its tests must reach.
 func (k NoteKind) Milestones(texts ...string) []Milestone {
 	list := make([]Milestone, len(texts))
 	for i, text := range texts {
@@ -98,7 +102,7 @@ func (k NoteKind) Milestones(texts ...string) []Milestone {
 	return list
 }
 
-// String returns the kind and the text, separated by a space.
+// String returns the kind and the text of the reported events that m matches, separated by a space.
 func (m Milestone) String() string {
 	if m.Text == "" {
 		return string(m.Kind)

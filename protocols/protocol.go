@@ -46,8 +46,8 @@ type Protocol struct {
 	Lab Lab
 }
 
-// Lab describes how a protocol is tested and shown. A real server reads none of it, and every
-// field is optional.
+// Lab holds what the simulator, the model checker and the reports need in order to test and present
+// a protocol, such as its invariants. A real server reads none of it, and every field is optional.
 type Lab struct {
 	// Invariants are the properties that every run of the protocol must have.
 	Invariants []Invariant
@@ -88,7 +88,8 @@ type Lab struct {
 	SettleTicks func(parameters map[string]string) int
 }
 
-// Variant is one configuration of a protocol that `report` compares with others.
+// Variant is one configuration of a protocol that the command `quorumlab report` includes in its
+// comparison of protocols.
 type Variant struct {
 	// ID identifies the variant on the command line, such as "async-primary-backup".
 	ID string
@@ -134,14 +135,14 @@ func (p Protocol) GuaranteesProgress(parameters map[string]string, members, heal
 	return p.Lab.CanProgress == nil || p.Lab.CanProgress(parameters, members, healthy)
 }
 
-// intersect returns the members that are also in nodes.
+// intersect returns the IDs in the first list that are also in the second.
 func intersect(members, nodes []NodeID) []NodeID {
 	return slices.DeleteFunc(slices.Clone(members), func(id NodeID) bool { return !slices.Contains(nodes, id) })
 }
 
-// GuaranteesRepair reports whether the protocol, with the given parameters, must recover the data
-// that nodes have lost from their disks. The argument up lists the nodes that are running and
-// connected, and intact lists those that have lost nothing.
+// GuaranteesRepair reports whether the protocol, with the given parameters and voting members, must
+// recover the data that nodes have lost from their disks. The argument "up" lists the nodes that
+// are running and connected. The argument "intact" lists those that have lost nothing.
 func (p Protocol) GuaranteesRepair(parameters map[string]string, members, up, intact []NodeID) bool {
 	if p.Lab.CanRepair == nil {
 		return p.GuaranteesProgress(parameters, members, intact)

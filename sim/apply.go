@@ -8,8 +8,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// deliver passes a packet to its receiver. A datagram is lost if the link is cut or the receiver is
-// down, whereas a stream holds its packets while the link is cut.
+// deliver passes the packet that c names to the receiving node. If the link is cut, a packet on a
+// UDP-like link is lost, whereas a TCP-like link keeps it until the link heals. A UDP-like packet
+// is also lost if the receiver is down.
 func (w *World) deliver(c Choice, step *Step) {
 	receiver := w.machine(c.Peer)
 	if receiver.Up && receiver.Paused {
@@ -28,8 +29,9 @@ func (w *World) deliver(c Choice, step *Step) {
 	}
 }
 
-// applyNetworkFault drops, duplicates or corrupts a packet in flight, or breaks a connection, as c
-// says. It records the result in step.
+// applyNetworkFault carries out the network fault that c describes: it drops, duplicates or
+// corrupts a packet in flight, or breaks a connection. It writes what happened to the record of the
+// current simulation step.
 func (w *World) applyNetworkFault(c Choice, step *Step) {
 	switch c.Kind {
 	case Drop:
@@ -92,8 +94,8 @@ func (w *World) sync(c Choice, step *Step) {
 	w.handle(machine, protocols.Persisted{Mark: mark}, step)
 }
 
-// crash stops a node. Messages that it has sent may still arrive, messages in flight to it on
-// streams are lost, and the connections of its clients break.
+// crash stops the node that c names. Messages that the node has sent may still arrive. Messages on
+// their way to it over TCP-like links are lost, and the connections of its clients break.
 func (w *World) crash(c Choice, step *Step) {
 	machine := w.machine(c.Node)
 	if !machine.canStop(c) {
@@ -134,7 +136,8 @@ func (w *World) restart(c Choice, step *Step) {
 	w.handle(machine, protocols.Recovered{Disk: machine.Disk.Image()}, step)
 }
 
-// handle passes an event to a node and performs the resulting effects.
+// handle passes an event to the node that runs on the given simulated machine. It then carries out
+// the actions that the node asks for, such as sending messages, setting timers and writing to disk.
 func (w *World) handle(machine *Machine, event protocols.Event, step *Step) {
 	step.Node, step.Event, step.Clock = machine.ID, event, machine.Clock.Read(w.Now)
 	machine.Node.Step(step.Clock, event, &step.Effects)
@@ -160,10 +163,11 @@ func (w *World) handle(machine *Machine, event protocols.Event, step *Step) {
 	}
 }
 
-// FromNewer simulates a rolling upgrade: it changes the effects of a node's step into those that a
-// newer version of the program might have. Each message is encoded with an extra field and decoded
-// again. After a start or a timer, each message is also followed by one of an unknown type.
-// FromNewer panics if the codec cannot decode a message.
+// FromNewer simulates a rolling upgrade. It takes the effects (outputs) with which a node responded
+// to an event, and returns those that a newer version of the program might have produced. Each
+// message is encoded with an extra field and decoded again. If the event is the node's start or a
+// timer, each message is also followed by one of an unknown type. FromNewer panics if a message
+// cannot be decoded.
 func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (newer protocols.Effects) {
 	for _, effect := range effects {
 		e, sends := effect.(protocols.Send)
@@ -184,7 +188,8 @@ func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (new
 	return newer
 }
 
-// send puts a message on its link, and records in step whether it is in flight or lost.
+// send puts a node's outgoing message on the simulated link to its receiver. The record of the
+// current simulation step is updated to say whether the message is in flight or lost.
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	if why := e.CheckAddress(from, len(w.Nodes)); why != "" {
 		panic(why)
@@ -201,8 +206,9 @@ func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	}
 }
 
-// setTimer starts a node's timer, replacing any earlier setting of the same timer, and records it
-// in step so that it gets scheduled. It panics if the range of delays is invalid.
+// setTimer starts a node's timer, replacing any earlier setting of the same timer. It lists the
+// timer in the record of the current simulation step, from which the scheduler learns of it. It
+// panics if the timer's range of delays is invalid.
 func (w *World) setTimer(machine *Machine, e protocols.SetTimer, step *Step) {
 	if e.Min < 0 || e.Max < e.Min {
 		panic(fmt.Sprintf("sim: timer %q has the invalid range %v to %v", e.Timer.Name, e.Min, e.Max))
@@ -222,9 +228,9 @@ func (w *World) setTimer(machine *Machine, e protocols.SetTimer, step *Step) {
 	machine.Timers = append(machine.Timers, pending)
 }
 
-// recordMarkers adds the given markers to the packets that the step has sent, so that their
-// delivery gets scheduled. A marker is a pseudo-packet that tells its receiver that the connection
-// has broken.
+// recordMarkers adds markers to the list of packets sent in the current simulation step, so that
+// their delivery gets scheduled. A marker is a pseudo-packet that tells its receiver that the
+// connection has broken.
 func recordMarkers(markers []network.Marker, step *Step) {
 	for _, m := range markers {
 		step.Sent = append(step.Sent, PacketRef{From: m.From, To: m.To, ID: m.ID, Marker: true})

@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// auditor checks that nodes are deterministic. It executes some steps a second time on a copy of
-// the node, and compares the effects and the resulting states.
+// auditor checks that nodes are deterministic. For a sample of the events that nodes handle, it
+// lets a copy of the node handle the same event, and compares the outputs and the resulting states.
 type auditor struct {
 	count   uint64
 	node    protocols.NodeID
@@ -16,8 +16,9 @@ type auditor struct {
 	failure error
 }
 
-// before prepares the determinism check for every n-th step: it copies the node that is about to
-// handle the event c, so that the step can be repeated on the copy.
+// before prepares a check that nodes are deterministic, which is made on a periodic sample of
+// events. It copies the node that is about to handle the event c, so that the copy can later handle
+// the same event.
 func (a *auditor) before(s *Simulator, c Choice) {
 	a.copy = nil
 	if s.config.AuditEvery == 0 {
@@ -34,8 +35,9 @@ func (a *auditor) before(s *Simulator, c Choice) {
 	a.node, a.copy = id, s.World.setup.Codec.Clone(s.World.machine(id).Node).(protocols.Node)
 }
 
-// after completes the determinism check of a step: it repeats the step on the copy of the node that
-// was made before, and records a Failure if the effects or the resulting states differ.
+// after completes a check that a node is deterministic. It passes the event that the node has just
+// handled to a copy of the node made beforehand, and records a failure if the outputs or the
+// resulting states differ.
 func (a *auditor) after(s *Simulator) {
 	if a.copy == nil || s.step.Node != a.node {
 		return

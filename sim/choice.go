@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Kind says which type of event a scheduling Choice stands for, such as a packet's delivery, a
-// timer or a crash.
+// Kind is the type of an event that the simulator can make happen next, such as a packet's
+// delivery, the firing of a timer or a crash.
 type Kind uint8
 
 // These are the kinds of event that a scheduler can choose to happen next. In each comment, ID,
@@ -65,7 +65,8 @@ const (
 	SnapshotLost = 2
 )
 
-// kindNames holds the name under which each kind of scheduling choice appears in traces.
+// kindNames holds the name under which each kind of simulated event, such as a delivery or a crash,
+// appears in trace files.
 var kindNames = [...]string{
 	Deliver: "deliver", Drop: "drop", Duplicate: "duplicate", Corrupt: "corrupt", Break: "break",
 	Fire: "fire", Sync: "sync", FailSync: "fail-sync", Crash: "crash", Restart: "restart",
@@ -73,7 +74,7 @@ var kindNames = [...]string{
 	Lose: "lose",
 }
 
-// String returns the kind's name as it appears in traces.
+// String returns the name under which this kind of simulated event appears in trace files.
 func (k Kind) String() string {
 	if int(k) < len(kindNames) && kindNames[k] != "" {
 		return kindNames[k]
@@ -183,8 +184,9 @@ type PendingTimer struct {
 	Set time.Duration
 }
 
-// reset clears the record of a step for reuse, except for its Number and Time. It runs before every
-// step, and clearing the fields one by one is several times faster than assigning a zero Step.
+// reset clears the record of a simulation step for reuse, except for its Number and Time. It runs
+// before every step, and clearing the fields one by one is several times faster than assigning a
+// zero Step.
 func (s *Step) reset() {
 	s.Choice, s.Fault, s.Done = Choice{}, nil, false
 	s.Node, s.Clock, s.Event, s.Effects = 0, 0, nil, s.Effects[:0]

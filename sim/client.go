@@ -92,8 +92,9 @@ const (
 	TimedOut = "timeout"
 )
 
-// ClientStep records what a client did in a step. If neither Invoked nor Returned is true, the
-// client retried its operation at another node.
+// ClientStep records what a simulated client did in one step of the simulation: it began an
+// operation, learned its outcome or, if neither Invoked nor Returned is true, retried it at another
+// node.
 type ClientStep struct {
 	// Client is the client, or 0 if no client took part in the step.
 	Client protocols.ClientID

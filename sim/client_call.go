@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// invoke starts the client's next operation.
+// invoke makes a simulated client start the next of its planned operations, by sending the request
+// to a node.
 func (w *World) invoke(id protocols.ClientID, step *Step) {
 	client := w.client(id)
 	if client.Open || client.Next >= len(client.Script) {
@@ -36,7 +37,8 @@ func (w *World) sendRequest(client *Client, step *Step) {
 }
 
 // arrive delivers a client's request to its node, or the node's reply to the client, whichever is
-// in flight for the call with the given ID. A partition between them loses it instead.
+// in flight. The ID identifies the pair of request and reply. If a partition separates the client
+// from the node, the message is lost instead.
 func (w *World) arrive(id uint64, step *Step) {
 	at := w.callIndex(id)
 	if at < 0 || (w.Calls[at].Waiting && !w.Calls[at].Answered) {
@@ -107,8 +109,8 @@ func (w *World) callIndex(id uint64) int {
 }
 
 // reaches reports whether a message can pass between a client and a node, in the given direction.
-// The client is represented by the ID of the node at whose location it runs, or by 0 if no
-// partition affects it.
+// Either end may be the client. Each client is located next to some node and shares its partitions,
+// so it is identified here by that node's ID, or by 0 if no partition affects it.
 func (w *World) reaches(from, to protocols.NodeID) bool {
 	return from == to || from == 0 || to == 0 || w.Network.Reachable(from, to)
 }
@@ -140,8 +142,8 @@ func (w *World) deliverReply(client *Client, call Call, step *Step) {
 	w.retry(client, call.Refusal, step)
 }
 
-// expire makes a client's request time out. The client then tries its next node, or gives up
-// without knowing the outcome.
+// expire makes the client request that c names time out. The client then retries at another node
+// or, if it has none left to try, gives up without knowing the outcome.
 func (w *World) expire(c Choice, step *Step) {
 	client := w.client(c.Client)
 	if !client.Open || client.Call != c.ID {
@@ -155,9 +157,9 @@ func (w *World) expire(c Choice, step *Step) {
 	w.retry(client, TimedOut, step)
 }
 
-// retry sends the client's current operation to the next node on the client's list, or ends the
-// operation if none is left. The outcome is then Fail if every attempt definitely failed, and
-// unknown otherwise.
+// retry resends a client's current operation, which has just failed for the given reason, to the
+// next node that the client has not tried. If none is left, the operation ends: as failed if every
+// attempt definitely failed, and otherwise with an unknown outcome.
 func (w *World) retry(client *Client, reason string, step *Step) {
 	if client.Attempt < len(client.Contacts) {
 		w.sendRequest(client, step)
@@ -171,7 +173,8 @@ func (w *World) retry(client *Client, reason string, step *Step) {
 	step.Client.Reason = reason
 }
 
-// finish ends the client's current operation with the given outcome, and records that in step.
+// finish ends the client's current operation with the given outcome, and writes that to the record
+// of the current simulation step.
 func (w *World) finish(client *Client, outcome Outcome, step *Step) {
 	operation := client.Script[client.Next-1]
 	client.Open = false

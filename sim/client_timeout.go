@@ -14,7 +14,8 @@ type clientTimeout struct {
 	at     time.Duration
 }
 
-// scheduleTimeout schedules the timeout of a client's latest call.
+// scheduleTimeout schedules the moment at which a client stops waiting for the reply to its latest
+// request.
 func (s *Simulator) scheduleTimeout(client *Client) {
 	s.scheduled++
 	p := &s.timeouts[client.ID-1]
@@ -27,7 +28,7 @@ func (s *Simulator) scheduleTimeout(client *Client) {
 	}
 }
 
-// queueTimeout puts the timeout of a client's latest call into the event queue.
+// queueTimeout puts the timeout of a client's latest request into the simulator's event queue.
 func (s *Simulator) queueTimeout(p *clientTimeout) {
 	p.queued, p.at = p.last.choice.ID, p.last.at
 	s.queue.push(p.last)
@@ -47,8 +48,9 @@ func (s *Simulator) timeoutIsStale(c Choice) bool {
 	return over
 }
 
-// postponeTimeout delays a client's timeout. It reports whether the timeout was pending, and
-// whether it is in the event queue, where the caller must then delay it too.
+// postponeTimeout delays c, the timeout of a client's request, by the given duration. It reports
+// whether the timeout was pending, and whether it also has an entry in the event queue. The caller
+// must delay that entry itself.
 func (s *Simulator) postponeTimeout(c Choice, by time.Duration) (pending, inQueue bool) {
 	p := &s.timeouts[c.Client-1]
 	if p.queued == 0 || p.last.choice != c || p.last.at > Forever-by {

@@ -17,7 +17,7 @@ type Clock struct {
 // million is the denominator of a clock's drift, which is given in parts per million.
 const million = 1_000_000
 
-// Read returns what the node's clock shows at the simulated time now. That time must not precede
+// Read returns what the node's clock shows at the given simulated time. That time must not precede
 // the clock's last jump or change of drift.
 func (c Clock) Read(now time.Duration) time.Duration {
 	return c.Reading + c.AdvanceIn(now-c.Base)
@@ -39,14 +39,14 @@ func (c Clock) AdvanceIn(d time.Duration) time.Duration {
 	return d + (d/million)*time.Duration(c.Drift) + (d%million)*time.Duration(c.Drift)/million
 }
 
-// Jump moves the clock forward by the given amount at the time now, or backward if the amount is
-// negative.
+// Jump moves a node's clock forward by a duration, or backward if the duration is negative. The
+// first argument is the current simulated time.
 func (c *Clock) Jump(now, by time.Duration) {
 	c.Base, c.Reading = now, c.Read(now)+by
 }
 
-// SetDrift makes the clock run fast or slow from the simulated time now on. The drift is in parts
-// per million, and negative for a slow clock.
+// SetDrift makes a node's clock run fast or slow, starting at the given simulated time. The drift
+// is in parts per million, and negative for a slow clock.
 func (c *Clock) SetDrift(now time.Duration, drift int64) {
 	c.Base, c.Reading = now, c.Read(now)
 	c.Drift = drift

@@ -50,8 +50,9 @@ func (d *Disk) CompleteSync() uint64 {
 	return mark
 }
 
-// apply makes one write durable. The exception is a snapshot that may be written in the background:
-// it is only started, and is completed before the next snapshot.
+// apply makes one write to the simulated disk durable. The exception is a snapshot that the node
+// allows to be written in the background. Such a write is only started here, and completes at the
+// latest when the next snapshot is written.
 func (d *Disk) apply(write protocols.Write) {
 	save, saves := write.(protocols.SaveSnapshot)
 	if saves && d.Saving != nil {
@@ -65,8 +66,9 @@ func (d *Disk) apply(write protocols.Write) {
 	}
 }
 
-// SavesSnapshot reports whether a snapshot would be being written in the background once the given
-// number of unsynced writes has reached the disk. A crash at that point could lose the snapshot.
+// SavesSnapshot reports whether a crash could lose a snapshot that is being written in the
+// background. The argument keep is the number of unsynced writes that are assumed to reach the disk
+// before the crash.
 func (d *Disk) SavesSnapshot(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {
@@ -119,8 +121,8 @@ func (d *Disk) Crash(keep int, saved bool) {
 }
 
 // AfterCrash returns a copy of what the disk would hold after a crash that loses all unsynced
-// writes. A snapshot that is being written in the background is included if saved is true. The disk
-// itself is not changed.
+// writes. The argument says whether a snapshot that is being written in the background survives.
+// The disk itself is not changed.
 func (d *Disk) AfterCrash(saved bool) protocols.Disk {
 	left := Disk{Durable: d.Copy(), Saving: d.Saving}
 	left.Crash(0, saved)
@@ -166,8 +168,8 @@ func (d *Disk) CorruptSnapshot() bool {
 
 // Replace replaces the disk's contents with an earlier copy, as when an operator restores an old
 // backup. It increments the disk's serial number, which tells the protocol that the node may have
-// forgotten its promises. In reality the node would learn that from its peers. A rollback that
-// nobody can detect is not modeled, because no protocol could be safe with it.
+// forgotten its promises. In reality the node would learn that from its peers. An undetectable
+// return to old disk contents is not modeled, because no protocol could be safe with it.
 func (d *Disk) Replace(earlier protocols.Disk) {
 	serial := d.Durable.Serial + 1
 	d.Durable = (&Disk{Durable: earlier}).Copy()

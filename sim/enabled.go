@@ -5,11 +5,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choices returns every event that can happen next, each once, in an order that depends only on the
-// state: those of links, connections, nodes, clients and client requests. The breaking of a
-// connection is listed with the lower node ID first. The list includes every possible fault, so it
-// is long if many packets are in flight or many writes are unsynced; the caller decides which
-// faults to allow.
+// Choices returns every event that can happen next in the simulated system, each once. The order
+// depends only on the state: first the events of links, then those of connections, nodes, clients
+// and client requests. The breaking of a connection is listed with the lower node ID first.
+//
+// The list includes every possible fault, so it is long if many packets are in flight or many
+// writes are unsynced. The caller decides which faults to allow.
 func (w *World) Choices() []Choice {
 	var choices []Choice
 	for i := range w.Network.Links {
@@ -62,7 +63,8 @@ func (w *World) addPackets(choices []Choice, link *network.Link) []Choice {
 	return choices
 }
 
-// withKind returns a copy of the choice with the given kind.
+// withKind returns a copy of the simulated event c with another kind, for example the loss of a
+// packet in place of its delivery.
 func (c Choice) withKind(kind Kind) Choice {
 	c.Kind = kind
 	return c
@@ -102,8 +104,9 @@ func (c *Machine) addChoices(choices []Choice) []Choice {
 	return c.addCrashes(choices, Crash)
 }
 
-// addCrashes appends to choices one crash of this node, or one failed fsync if kind says so, for
-// every possible content of the disk afterwards.
+// addCrashes appends to the list of possible next events one crash of this node for every content
+// that its disk could have afterwards. The argument kind selects between ordinary crashes and
+// failed fsyncs, which also stop the node.
 func (c *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 	for keep := range c.Disk.Unsynced() + 1 {
 		for id := range uint64(Torn + SnapshotLost + 1) {
@@ -115,8 +118,9 @@ func (c *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 	return choices
 }
 
-// canStop reports whether the crash or failed fsync that choice describes is possible now. The node
-// must be up, and the writes that choice keeps, tears or loses must exist on its disk.
+// canStop reports whether the given crash or failed fsync is possible now. Such an event specifies
+// which unsynced writes survive, are partly written or are lost. Those writes must exist on the
+// node's disk, and the node must be up.
 func (c *Machine) canStop(choice Choice) bool {
 	keep, unsynced := uint64(choice.Keep), uint64(c.Disk.Unsynced())
 	return c.Up && keep <= unsynced && choice.ID <= Torn+SnapshotLost &&
@@ -138,8 +142,8 @@ func (c *Client) addChoices(choices []Choice) []Choice {
 }
 
 // canArrive reports whether a client's request, or the reply to it, is in flight and can be
-// delivered now. A request to a paused node cannot. A partition does not prevent the delivery step,
-// but makes it lose the request or the reply.
+// delivered now. A request to a paused node cannot. Partitions are ignored here: a delivery across
+// one can be attempted, and loses the message.
 func (w *World) canArrive(call *Call) bool {
 	if call.Answered {
 		return true

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Fault starts or ends one disturbance of a run, such as a crash or a partition. The documentation
-// of each FaultKind names the fields that it uses.
+// Fault starts or ends one disturbance of a simulation, such as a crash or a partition. The
+// documentation of each FaultKind names the fields that it uses.
 type Fault struct {
 	// Kind says what happens.
 	Kind FaultKind `json:"kind"`
@@ -177,8 +177,8 @@ func (k FaultKind) Traits() FaultTraits { return faultTraits[k] }
 // than ends it. It is meaningful only for kinds of fault that are switched on and off.
 func (f *Fault) Starts() bool { return f.On || f.By > 0 }
 
-// injectFault applies the part of a fault that changes the state of the network, the disks, the
-// clocks or the configurations. The Simulator handles the part that affects the timing of events.
+// injectFault applies a fault to the state of the simulated network, disks, clocks or
+// configurations. Any effect of the fault on the timing of future events is left to the Simulator.
 func (w *World) injectFault(f *Fault, step *Step) {
 	step.reset()
 	step.Choice, step.Fault, step.Done = Choice{}, f, true
@@ -237,8 +237,9 @@ func (w *World) heal(f *Fault) {
 	}
 }
 
-// InjectFault starts or ends a fault now. Observers see it as a step. If a node panics while it
-// restarts, the error is a *Failure.
+// InjectFault starts or ends a fault, such as a crash or a partition, at the current simulated
+// time. The simulation's observers are told of it as of any other event. If the fault restarts a
+// node and the node panics, the error is a *Failure.
 func (s *Simulator) InjectFault(f Fault) (err error) {
 	defer s.recoverPanic(&err)
 	switch f.Kind {
@@ -270,9 +271,9 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 	return s.auditor.failure
 }
 
-// injectFault applies a fault other than a crash, restart, pause, resume or broken connection,
-// which are handled like scheduled events. It adjusts the timing of future events, changes the
-// simulated state, and shows the fault to the observers as a step.
+// injectFault applies a fault: it adjusts the timing of future events, changes the simulated state,
+// and tells the simulation's observers. It is not used for crashes, restarts, pauses, resumptions
+// or broken connections, which are handled like scheduled events.
 func (s *Simulator) injectFault(f Fault) {
 	switch f.Kind {
 	case CrashAtSync:
@@ -299,8 +300,8 @@ func (s *Simulator) injectFault(f Fault) {
 	}
 }
 
-// setLinks gives the listed links, or all links if pairs is nil, new network conditions such as
-// delay and loss.
+// setLinks gives network links new conditions, such as delay and loss. Each pair of nodes names one
+// link, and nil means all links.
 func (s *Simulator) setLinks(pairs []network.Pair, c network.Conditions) {
 	for i := range s.links {
 		pair := network.Pair{From: protocols.NodeID(i/len(s.nodes) + 1), To: protocols.NodeID(i%len(s.nodes) + 1)}
@@ -317,9 +318,11 @@ func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node. The argument keep is the number of unsynced writes that still reach the disk.
-// If it is negative or too large, all of them do, and so does a snapshot that is being written in
-// the background. If that snapshot is the only write and keep is 0, it is lost.
+// crash stops a node. The argument keep is the number of unsynced writes that still reach the disk,
+// and torn says whether the first lost write is partly written.
+//
+// If keep is negative or too large, all writes survive, including a snapshot that is being written
+// in the background. If that snapshot is the only write and keep is 0, it is lost.
 func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	disk := &s.World.machine(node).Disk
 	unsynced := disk.Unsynced()

@@ -29,9 +29,9 @@ func (s *Simulator) cutPower(node protocols.NodeID) {
 	s.cuttingPower = false
 }
 
-// detectHalfOpen checks whether the last step sent a message on a connection that a power loss has
-// left half open. If so, it schedules the moment at which the surviving node learns that the
-// connection is broken.
+// detectHalfOpen checks whether a node has just sent a message on a connection that is half open,
+// because one end lost power. If so, it schedules the moment at which the surviving node learns
+// that the connection is broken.
 func (s *Simulator) detectHalfOpen() {
 	for _, effect := range s.step.Effects {
 		if send, is := effect.(protocols.Send); is {
@@ -80,8 +80,9 @@ func (s *Simulator) revealPowerLoss(from, to protocols.NodeID) {
 }
 
 // delayCrashNotice keeps the notification of a node's crash from reaching a peer across a
-// partition. It reports whether next is such a notification and has been delayed. The peer then
-// learns of the crash when the link heals or its own timeout expires.
+// partition. It reports whether the given event, which has become due, is such a notification and
+// has been delayed. The peer then learns of the crash when the link heals or its own timeout
+// expires.
 func (s *Simulator) delayCrashNotice(next *scheduledChoice) bool {
 	c := next.choice
 	l := s.link(c.Node, c.Peer)

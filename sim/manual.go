@@ -25,7 +25,8 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 }
 
 // Submit makes an idle client start an extra operation now, besides those planned for it. The
-// client tries the nodes in contacts in order. Submit panics if the client is busy.
+// argument contacts lists the nodes that the client tries, in order, and number identifies the
+// operation among those of all clients. Submit panics if the client is busy.
 func (s *Simulator) Submit(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	client := s.World.client(id)
 	if client.Open || client.Next < len(client.Script) {
@@ -37,8 +38,9 @@ func (s *Simulator) Submit(id protocols.ClientID, contacts []protocols.NodeID, n
 	s.scheduleInvoke(client)
 }
 
-// Hold delays all current and future packets on the given links until Release. Unlike a partition,
-// it loses nothing and breaks no stream. Choose can still deliver the packets.
+// Hold delays all current and future packets on the given links until Release is called. Unlike a
+// partition, it loses nothing and breaks no connection. A caller can still deliver individual
+// packets by hand, with Choose.
 func (s *Simulator) Hold(pairs []network.Pair) {
 	for _, pair := range pairs {
 		s.link(pair.From, pair.To).held = true
@@ -62,8 +64,8 @@ func (s *Simulator) Release(pairs []network.Pair) {
 // was called and Release was not.
 func (s *Simulator) Held(from, to protocols.NodeID) bool { return s.link(from, to).held }
 
-// withhold sets aside the delivery of a packet that has become due, if the packets of its link are
-// being held back. It reports whether it did.
+// withhold sets aside a packet's delivery that has become due, if a caller of Hold has suspended
+// all deliveries on the packet's link. It reports whether it did.
 func (s *Simulator) withhold(next *scheduledChoice) bool {
 	if next.choice.Kind != Deliver {
 		return false

@@ -16,9 +16,9 @@ func (s *Simulator) oversized(from, to protocols.NodeID, packet *network.Packet)
 	return mtu > 0 && !packet.Break && s.size(PacketRef{From: from, To: to, ID: packet.ID}) > mtu
 }
 
-// applyMTU reports whether the delivery c must not happen because a message exceeds the link's MTU.
-// It drops such a datagram. On a TCP-like link the message blocks the connection, which is
-// scheduled to break after a timeout.
+// applyMTU reports whether the delivery c must not happen because the message exceeds the link's
+// MTU. On a UDP-like link, it drops the message. On a TCP-like link the message blocks the
+// connection, which is scheduled to break after a timeout.
 func (s *Simulator) applyMTU(c Choice) bool {
 	l := s.link(c.Node, c.Peer)
 	if l.conditions.MTU == 0 {
@@ -53,8 +53,8 @@ func (s *Simulator) applyMTU(c Choice) bool {
 	return at == 0
 }
 
-// blockedTooLong reports whether next, the scheduled breaking of a connection, is the timeout for a
-// message that exceeds the MTU and still blocks that connection.
+// blockedTooLong reports whether a connection is still blocked by a message that exceeds the MTU,
+// and the given event is the timeout that was scheduled to break the connection for that reason.
 func (s *Simulator) blockedTooLong(next *scheduledChoice) bool {
 	c := next.choice
 	l, inFlight := s.link(c.Node, c.Peer), s.World.Network.Link(c.Node, c.Peer)

@@ -6,8 +6,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// ExternalChange is a change to the simulated system that is made between two steps and is not a
-// step itself, such as giving a client an extra operation. A replay of the steps must repeat it.
+// ExternalChange is a change to the simulated system that is not the result of a simulated event,
+// such as giving a client an extra operation. It is recorded separately, because a replay of the
+// events must repeat it.
 type ExternalChange struct {
 	// After is the number of steps that precede the change.
 	After uint64
@@ -28,14 +29,15 @@ type Submission struct {
 	Operation Operation
 }
 
-// ExternalChanges returns, in order, the changes made to the simulated system between steps so far,
-// such as extra operations given to clients. A replay of the steps must repeat them.
+// ExternalChanges returns, in order, the changes to the simulated system so far that did not result
+// from simulated events, such as extra operations given to clients. A replay of the events must
+// repeat them.
 func (s *Simulator) ExternalChanges() []ExternalChange { return s.externalChanges }
 
-// Redo replays one recorded step on a copy of the state in which it first happened. At the given
-// simulated time it injects the fault if that is not nil, and otherwise makes the event c happen.
-// It records the result in step. An observer can thus store only events and faults, and reconstruct
-// the run from them.
+// Redo replays one recorded step of a simulation. The receiver must be a copy of the state in which
+// the step first happened. At the given simulated time, Redo injects the fault if that is not nil,
+// and otherwise makes the event c happen. It writes what happened to its last argument. A whole
+// simulation can thus be reconstructed from its events and faults alone.
 func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 	w.Now = at
 	step.Time = at

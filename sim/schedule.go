@@ -14,9 +14,9 @@ func (s *Simulator) schedule(at time.Duration, c Choice) {
 	s.queue.push(scheduledChoice{at: at, number: s.scheduled, choice: c})
 }
 
-// scheduleConsequences schedules, at random times, the events that follow from the last step: the
-// arrival of its packets and of client requests and replies, the firing of its timers, and the end
-// of its fsync.
+// scheduleConsequences schedules, at random times, the events that follow from the event just
+// simulated. These are the arrival of the packets, client requests and replies that were sent, the
+// firing of the timers that were set, and the end of an fsync that was begun.
 func (s *Simulator) scheduleConsequences() {
 	step := &s.step
 	if s.halfOpen > 0 {
@@ -148,8 +148,8 @@ func (s *Simulator) scheduleSync(node protocols.NodeID) {
 	s.schedule(at, Choice{Kind: Sync, Node: node, ID: host.fsyncs})
 }
 
-// scheduleClient schedules the timeout of a client's call or, if its operation has ended, the start
-// of the next.
+// scheduleClient schedules what happens next to a client that has just acted: the timeout of its
+// request or, if its operation has ended, the start of its next operation.
 func (s *Simulator) scheduleClient(c ClientStep) {
 	client := s.World.client(c.Client)
 	if client.Open {
@@ -194,7 +194,8 @@ func (s *Simulator) advanceStream(c Choice) {
 	}
 }
 
-// resumeStreams reschedules the packets that were held on streams whose links have healed.
+// resumeStreams reschedules the packets that a partition had held up on TCP-like links, for those
+// links that have healed.
 func (s *Simulator) resumeStreams() {
 	n := &s.World.Network
 	for i, l := range s.links {

@@ -17,7 +17,8 @@ type Observer interface {
 	Observe(w *World, step *Step)
 }
 
-// Config holds the seed and the distributions from which a Simulator draws.
+// Config holds a Simulator's random seed and its model of the environment: network conditions, disk
+// latency and connection timeouts.
 type Config struct {
 	// Seed determines all random choices.
 	Seed uint64
@@ -63,11 +64,13 @@ type Simulator struct {
 	stepsAtInstant  int // stepsAtInstant counts the steps since time last advanced.
 }
 
-// maxStepsAtInstant limits the steps at one instant, so that a node which keeps setting a timer of
-// length zero fails instead of running for ever. No scenario has had more than a few thousand.
+// maxStepsAtInstant limits how many events may happen without simulated time advancing. A node that
+// keeps setting a timer of length zero thus fails instead of running for ever. The highest number
+// seen in practice is a few thousand.
 const maxStepsAtInstant = 1_000_000
 
-// link is the scheduler's state for the link from one node to another.
+// link is what the simulator keeps about the network link from one node to another in order to time
+// its packets: its delay and loss, its random numbers, and what is holding packets up.
 type link struct {
 	random     Random
 	conditions network.Conditions
@@ -98,13 +101,15 @@ type link struct {
 	delayed     bool
 }
 
-// duplicate is the delay that was drawn for the copy of a packet.
+// duplicate holds the ID of a packet that the simulated network will duplicate, and the random
+// delay chosen for the copy.
 type duplicate struct {
 	of    uint64
 	delay time.Duration
 }
 
-// host is the scheduler's state for one node.
+// host is what the simulator keeps about one node in order to time its events: its random numbers,
+// the speed of its CPU and disk, and the events deferred while it is paused.
 type host struct {
 	timers, disk   Random
 	latency        network.Distribution
@@ -116,14 +121,15 @@ type host struct {
 	pendingCrashes []pendingCrash
 }
 
-// pendingCrash is a CrashAtSync fault that is waiting for its fsync.
+// pendingCrash is an injected crash that has not happened yet, because it is set to strike at one
+// of the node's future fsyncs.
 type pendingCrash struct {
 	fault Fault
 	left  uint64 // left counts the fsyncs until the crash.
 }
 
-// NewSimulator returns a simulator at time 0. All nodes of the world are down, and the caller
-// starts them with InjectFault.
+// NewSimulator returns a simulator for the given system of nodes and clients, at time 0. All nodes
+// are down, and the caller starts them by injecting restarts with InjectFault.
 func NewSimulator(world *World, config Config) *Simulator {
 	n := len(world.Nodes)
 	s := &Simulator{
@@ -142,15 +148,16 @@ func NewSimulator(world *World, config Config) *Simulator {
 	return s
 }
 
-// Watch adds an observer. Observers are called in the order in which they were added.
+// Watch adds an observer, which is called after every simulated event. Observers are called in the
+// order in which they were added.
 func (s *Simulator) Watch(o Observer) { s.observers = append(s.observers, o) }
 
 // Forever is a time that is later than any other.
 const Forever = time.Duration(math.MaxInt64)
 
-// RunUntil makes all steps that are due up to and including the given time. If stop is not nil, it
-// is called after each step, and RunUntil returns true as soon as stop does. If a node panics or is
-// not deterministic, the error is a *Failure.
+// RunUntil simulates all events that are due up to and including the given time. The function stop,
+// if not nil, is called after each event. If it returns true, RunUntil ends early and returns true.
+// If a node panics or is not deterministic, the error is a *Failure.
 func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	defer s.recoverPanic(&err)
 	for len(s.queue) > 0 && s.queue[0].at <= until {
@@ -178,8 +185,9 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 	return false, nil
 }
 
-// callStop calls the function that says whether the run should stop, and returns its result. A
-// panic during the call is not blamed on a node.
+// callStop calls the given function, which says whether the simulation should stop, and returns its
+// result. It marks the call as being outside any node, so that a panic in it is not reported as a
+// protocol bug.
 func (s *Simulator) callStop(stop func() bool) bool {
 	s.inCallback = true
 	stopped := stop()
@@ -211,7 +219,8 @@ func (f *Failure) Error() string {
 	return fmt.Sprintf("step %d at %v: node %s %s: %s", f.Step, f.Time, f.Node, kind, f.WithLocation())
 }
 
-// recoverPanic turns the panic of a node into a Failure that names the step.
+// recoverPanic, when deferred, recovers from a node's panic. It stores in *err a Failure that says
+// at which point of the simulation the node panicked.
 func (s *Simulator) recoverPanic(err *error) {
 	r := recover()
 	if r == nil {
@@ -232,8 +241,8 @@ func (s *Simulator) recoverPanic(err *error) {
 
 // deferOrDiscard reports whether an event that has become due must not happen now. It defers the
 // events of a paused or slow node. It discards events that have become obsolete: the breaking of a
-// connection whose partition has healed, the timeout of a finished request, and the start of an
-// operation that was already begun by hand.
+// connection whose partition has healed, the timeout of a finished request, and the start of a
+// client operation that a user or test has already started.
 func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
@@ -295,7 +304,8 @@ func (s *Simulator) choose(c Choice) {
 	}
 }
 
-// finish shows the completed step to the observers and schedules its consequences.
+// finish completes the simulation of one event: it tells the observers what happened, and schedules
+// the events that follow, such as the arrival of messages that were sent.
 func (s *Simulator) finish() {
 	if !s.step.Done {
 		return

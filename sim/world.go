@@ -41,8 +41,9 @@ type Setup struct {
 	Codec *codec.Codec
 }
 
-// Servers returns the number of nodes that run the protocol itself. They come first; the remaining
-// nodes are applications, which cannot be members.
+// Servers returns the number of nodes that run the protocol itself. They have the lowest IDs. Any
+// remaining nodes run applications that use the cluster as a service, and cannot become its
+// members.
 func (s *Setup) Servers() int { return len(s.Names) - s.Protocol.Lab.Applications }
 
 // State is the state of the whole simulated system, as plain data.
@@ -193,8 +194,9 @@ func (w *World) Valid(c Choice) bool {
 	return false
 }
 
-// Apply makes the event c happen, such as a packet's delivery or a crash, and records the result in
-// step. If the event is impossible in the current state, nothing changes and step.Done is false.
+// Apply makes the event c happen, such as a packet's delivery or a crash, and writes what happened
+// to the given Step record. If the event is impossible in the current state, nothing changes and
+// the record's Done field is false.
 func (w *World) Apply(c Choice, step *Step) {
 	step.reset()
 	step.Choice = c

@@ -54,8 +54,8 @@ func All() Catalog {
 // beginning with a hyphen.
 var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
 
-// Validate returns an error for the first protocol that lacks a required field, and for a name of a
-// protocol, mutant or type that is used twice.
+// Validate returns an error for the first protocol that lacks a required field. It also returns one
+// if two protocols, two deliberate bugs (mutants) or two registered Go types have the same name.
 func (c Catalog) Validate() error {
 	for i, p := range c {
 		switch {
@@ -115,7 +115,7 @@ func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 }
 
 // Mutants returns all deliberate bugs for mutation testing: those of each protocol, then those of
-// the applications, and then those that apply to any protocol.
+// the applications that run on top of ZooKeeper, and then those that apply to any protocol.
 func (c Catalog) Mutants() []protocols.Mutant {
 	var all []protocols.Mutant
 	for i := range c {
@@ -140,9 +140,10 @@ func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 	return protocols.Mutant{}, fmt.Errorf("no mutant %q; %s", name, hint.For(name, names))
 }
 
-// Types returns all types that a codec must know in order to run the catalog's protocols: those of
-// their nodes, messages, records, planted bugs and invariant checkers, and those of the
-// applications and the key-value store. It is the argument for codec.NewCodec.
+// Types returns all Go types that a codec must know in order to run the catalog's protocols. These
+// are the types of their nodes, messages, disk records, planted bugs and invariant checkers, and
+// those of the ZooKeeper applications and the key-value store. It is the argument for
+// codec.NewCodec.
 func (c Catalog) Types() protocols.Types {
 	types := kv.Types().With(recipes.Types(), bootstrap.Types())
 	var inMemory []any

@@ -13,8 +13,8 @@ func (c *Codec) Clone(v any) any {
 	return v
 }
 
-// immutable reports whether the value at p refers to no mutable memory, so that a shallow copy of
-// it is enough.
+// immutable reports whether the value at p, whose type s describes, refers to no mutable memory. A
+// shallow copy of such a value is as good as a deep one.
 func (s *shape) immutable(p unsafe.Pointer) bool {
 	if s.flat {
 		return true

@@ -31,10 +31,12 @@ type Codec struct {
 	anonymous bool
 }
 
-// NewCodec returns a codec for the given types, which must be plain data or pointers to structs
-// of plain data. Booleans, integers, strings, []byte and the types of package protocols are always
-// known. A type may be listed more than once under the same name. The error gives the path to a
-// field that is not plain data, or says which names conflict.
+// NewCodec returns a codec for the given types. They must be plain data, without functions,
+// channels or unexported fields, or pointers to structs of such data. Booleans, integers, strings,
+// []byte and the types of package protocols are always known. A type may be listed more than once
+// under the same name.
+//
+// The error gives the path to a field that is not plain data, or says which names conflict.
 func NewCodec(types ...protocols.Types) (_ *Codec, err error) {
 	defer recoverFailure(&err)
 	c := newCodec()
@@ -114,9 +116,9 @@ func (c *Codec) cacheSlot(t reflect.Type) **shape {
 	return &c.cache[uintptr(typeAddress(t))/32%uintptr(len(c.cache))]
 }
 
-// lookup returns the codec's description of a type that occurs at the top level or in an interface.
-// It panics with a protocols.ContractError if the type is not registered, which is a bug in the
-// protocol.
+// lookup returns the codec's description of a type that must have been registered: that of a whole
+// value being processed, or of a value inside an interface. It panics with a
+// protocols.ContractError if the type is not registered, which is a bug in the protocol.
 func (c *Codec) lookup(t reflect.Type) *shape {
 	if s := *c.cacheSlot(t); s != nil && typeAddress(s.typ) == typeAddress(t) {
 		return s
@@ -183,9 +185,9 @@ func (e *Encoder) Append(dst []byte, v any) []byte {
 	return e.open().appendCBOR(dst, v, nil)
 }
 
-// Pieces passes the deterministic binary encoding of v to the function take, in pieces of size
-// bytes, so that a large encoding is never in memory at once. The types in v need not be
-// registered.
+// Pieces passes the deterministic binary encoding of v to the given callback in pieces of the given
+// size in bytes, so that a large encoding is never in memory at once. The types in v need not be
+// registered with a codec.
 func (e *Encoder) Pieces(v any, size int, take func(piece []byte) error) error {
 	return e.open().AppendPieces(v, size, take)
 }

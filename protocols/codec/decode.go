@@ -11,12 +11,13 @@ import (
 )
 
 // maxGrowth is the factor by which the encoding of a struct in a list or map may grow between two
-// versions of the program that must read each other's data.
+// versions of the program that must read each other's data. The decoder needs this bound to reject
+// a forged number of elements.
 const maxGrowth = 4
 
-// Decode returns the value whose canonical bytes are b. An empty slice is decoded as nil, and an
-// empty map as a non-nil map, so that both can be added to. If b is not a canonical encoding, the
-// error gives the offset of the first wrong byte.
+// Decode returns the value that b encodes in the codec's canonical (deterministic) form of CBOR. An
+// empty slice is decoded as nil, and an empty map as a non-nil map, so that both can be added to.
+// If b is not a canonical encoding, the error gives the offset of the first wrong byte.
 func (c *Codec) Decode(b []byte) (any, error) { return (&decoder{codec: c, bytes: b}).decodeAll() }
 
 // DecodeCompatible is like Decode, but accepts bytes from an older or newer version of the program,
@@ -27,8 +28,8 @@ func (c *Codec) DecodeCompatible(b []byte) (any, error) {
 }
 
 // DecodePieces decodes a value whose encoding, of the given total length, is supplied piece by
-// piece by the function next. It accepts encodings from older and newer versions of the program.
-// The function may reuse the memory of the previous piece, and its error is returned unchanged.
+// piece by a callback. It accepts encodings from older and newer versions of the program. The
+// callback may reuse the memory of the previous piece, and its error is returned unchanged.
 func (c *Codec) DecodePieces(length uint64, next func() ([]byte, error)) (any, error) {
 	d := &decoder{codec: c, compatible: true, source: next, left: length}
 	v, err := d.decodeAll()
@@ -67,8 +68,8 @@ func (e *UnknownTypeError) Error() string {
 	return fmt.Sprintf("tag %d belongs to no registered type", e.Tag)
 }
 
-// decoder reads canonical bytes. On bad input its methods panic with a *failure, which decodeAll
-// turns into an error with the offset.
+// decoder reads values in the codec's canonical (deterministic) form of CBOR. On bad input its
+// methods panic with a *failure, which decodeAll turns into an error with the offset.
 type decoder struct {
 	codec *Codec
 	// bytes is the buffered input, and at is the offset of the next byte in it.
@@ -193,8 +194,9 @@ func (d *decoder) headOf(major byte) uint64 {
 	return n
 }
 
-// countOf returns n after checking that the remaining input can hold n elements of at least size
-// bytes each.
+// countOf validates n, a number of elements that was read from the input, and returns it as an int.
+// It aborts decoding unless the remaining input can hold n elements of the given minimum size in
+// bytes.
 func (d *decoder) countOf(n uint64, size int) int {
 	if d.compatible {
 		// An older version may have written fewer fields. There is a limit because hostile

@@ -36,11 +36,13 @@ type Change struct {
 	After string
 }
 
-// Diff returns what differs between two values of plain data, in the order of
-// fields, indices and keys. It descends as far as both values have the same
-// type, and names changed leaves only; an element that only one of them has is
-// one change. Nil and empty slices and maps are the same. No type needs to be
-// registered. It panics on what is not plain data.
+// Diff returns the differences between two values, in the order of their fields, indices and keys.
+// It descends as far as both values have the same type, and reports only the innermost parts that
+// differ. An element that only one value has is one change. Nil and empty slices and maps count as
+// equal.
+//
+// The types need not be registered with a codec. Diff panics on a value that is not plain data,
+// such as a function.
 func Diff(before, after any) []Change {
 	var d differ
 	d.walk(reflect.ValueOf(&before).Elem(), reflect.ValueOf(&after).Elem(), 0)
@@ -93,8 +95,8 @@ func (d *differ) walk(before, after reflect.Value, depth int) {
 }
 
 // within compares one field or element of two values. If they differ, it prefixes the paths of the
-// differences with the result of place, such as ".Log" or "[3]". That text is computed lazily,
-// because most parts are equal.
+// differences with that part's name, such as ".Log" or "[3]". The callback computes the name only
+// when it is needed, because most parts are equal.
 func (d *differ) within(before, after reflect.Value, depth int, place func() string) {
 	known := len(d.changes)
 	if d.walk(before, after, depth); len(d.changes) > known {

@@ -65,8 +65,9 @@ func headSize(n uint64) int {
 	}
 }
 
-// scratchBuffers lets Canonical encode into a reused buffer and return a copy of exactly the right
-// size, since callers may keep the result for a long time.
+// scratchBuffers is a pool of buffers for encoding. A value is encoded into a reused buffer and
+// then copied to a slice of exactly the right size, since callers may keep the result for a long
+// time.
 var scratchBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Canonical returns the deterministic CBOR encoding of v, which may be nil; equal values have equal
@@ -90,10 +91,10 @@ func (c *Codec) AppendCanonical(dst []byte, v any) (out []byte, err error) {
 	return c.appendCBOR(dst, v, nil), nil
 }
 
-// AppendPieces passes the deterministic CBOR encoding of v to the function take, in pieces of size
-// bytes of which the last may be shorter. The encoding of a large value, such as a snapshot with
+// AppendPieces passes the deterministic CBOR encoding of v to a callback, in pieces of the given
+// size in bytes; the last may be shorter. The encoding of a large value, such as a snapshot with
 // millions of keys, is thus never in memory at once, although that of a single string or map is.
-// The function must not keep a piece. AppendPieces returns the function's first error, or an error
+// The callback must not keep a piece. AppendPieces returns the callback's first error, or an error
 // if v cannot be encoded.
 func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (err error) {
 	defer recoverFailure(&err)
@@ -215,7 +216,7 @@ func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieceWr
 	return append(dst, cborNull)
 }
 
-// bits returns the integer at p, without extending its sign.
+// bits returns the integer at p, whose type s describes, as a uint64 without extending its sign.
 func (s *shape) bits(p unsafe.Pointer) uint64 {
 	switch s.size {
 	case 8:

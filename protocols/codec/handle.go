@@ -2,12 +2,14 @@ package codec
 
 import "reflect"
 
-// Handle lets plain data refer to an outside object, such as a running program. The object is not
-// part of the state: clones share it, and it is not encoded, compared or shown. The other fields of
-// the struct must therefore determine everything that is read through the handle.
+// Handle lets a node's state, which the codec copies and encodes, refer to an outside object such
+// as a running program. The object is not part of the state: clones share it, and it is not
+// encoded, compared or shown. The other fields of the enclosing struct must therefore determine
+// everything that is read through the handle.
 type Handle struct{ to any }
 
-// HandleOf returns a Handle that refers to a value.
+// HandleOf returns a reference to the given object that can be stored in a node's state. The codec
+// does not copy, encode or compare the object.
 func HandleOf(to any) Handle { return Handle{to} }
 
 // Value returns the object that the handle refers to, or nil if the handle was decoded from bytes.

@@ -28,8 +28,8 @@ func (c *Codec) AppendJSON(dst []byte, v any) []byte {
 	return c.appendLabelled(dst, reflect.ValueOf(v), 1)
 }
 
-// appendLabelled appends the JSON view of a value of a registered type, with the name of the type.
-// It appends null if v is the zero Value.
+// appendLabelled appends v as JSON for display and traces, together with the name under which its
+// type is registered with the codec. It appends null if v is the zero reflect.Value.
 func (c *Codec) appendLabelled(dst []byte, v reflect.Value, depth int) []byte {
 	if !v.IsValid() {
 		return append(dst, "null"...)
@@ -98,7 +98,8 @@ func comma(dst []byte, item int) []byte {
 	return append(dst, ',')
 }
 
-// appendScalar appends the JSON view of an integer or a string.
+// appendScalar appends v, an integer or a string whose type s describes, as JSON for display and
+// traces.
 func (s *shape) appendScalar(dst []byte, v reflect.Value) []byte {
 	switch {
 	case s.stringer:
@@ -114,8 +115,9 @@ func (s *shape) appendScalar(dst []byte, v reflect.Value) []byte {
 	return appendQuoted(dst, v.String())
 }
 
-// appendFields appends the non-empty fields of a struct and the closing brace. If first is true,
-// the JSON object has no member yet, so the first field needs no comma.
+// appendFields appends the non-empty fields of a struct as JSON members, followed by the closing
+// brace. The last argument is true if the JSON object has no member yet, so that no leading comma
+// is needed.
 func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, first bool) []byte {
 	for i := range s.fields {
 		if f, part := &s.fields[i], v.Field(i); !f.empty(part) {

@@ -68,7 +68,8 @@ func (m *memory) at(p unsafe.Pointer) reflect.Value {
 	return reflect.ValueOf(pointer).Elem()
 }
 
-// in returns the address of the value that the interface b holds, which must be of this type.
+// in returns the address of the value that the interface b holds. The value must be of the type
+// that m describes.
 func (m *memory) in(b *ifaceHeader) unsafe.Pointer {
 	if m.isWord {
 		return unsafe.Pointer(&b.data)

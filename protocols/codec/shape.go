@@ -175,8 +175,9 @@ func checkKey(t reflect.Type, path string) {
 	}
 }
 
-// register makes t known under a name, as a type that may appear at the top level or in an
-// interface. Only in those places may it be a pointer to a struct.
+// register makes the type t known to the codec under a name. Values of that type can then be
+// encoded on their own or inside an interface. Only in those two positions is a pointer to a struct
+// allowed.
 func (c *Codec) register(name string, t reflect.Type) *shape {
 	if s := c.registered[t]; s != nil {
 		if s.name != name {
@@ -274,8 +275,8 @@ func (s *shape) putScratch(used *scratch) {
 	s.pool.Put(used)
 }
 
-// next copies the next entry of the map being iterated into key and elem. It reports false at the
-// end of the map.
+// next advances the iteration over a Go map, and copies the entry into the reusable values m.key
+// and m.elem. It reports false at the end of the map.
 func (m *scratch) next() bool {
 	if !m.walk.Next() {
 		return false

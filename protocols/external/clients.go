@@ -11,11 +11,12 @@ import (
 	"quorumlab/protocols/external/maelstrom"
 )
 
-// Request is the protocols.Command that a client sends to an external program. It is the body of
-// a Maelstrom message: a JSON object without msg_id.
+// Request is a client's request to an external program that speaks Jepsen's Maelstrom protocol. It
+// is the body of a Maelstrom message: a JSON object without msg_id.
 //
-// A poll or commit_offsets may have "keys" in place of "offsets". The node then fills in the
-// offsets at which the client's earlier polls of these keys ended, as a Kafka consumer does.
+// In Maelstrom's Kafka workload, a "poll" or "commit_offsets" request may have "keys" in place of
+// "offsets". The node then fills in the offsets at which the client's earlier polls of these keys
+// ended, as a Kafka consumer does.
 type Request string
 
 // Describe returns the JSON text of the request.
@@ -33,21 +34,22 @@ type Answer struct {
 // Describe returns the JSON text of the reply.
 func (a Answer) Describe() string { return a.Body }
 
-// pendingRequest is a client request that the program has not answered yet.
+// pendingRequest is a client request that the external program has not answered yet.
 type pendingRequest struct {
 	// Number is the request's number, which is also its msg_id.
 	Number uint64
 	Body   string
 }
 
-// offsetKey identifies one client's consumer offset in the log of one key.
+// offsetKey identifies one client's consumer offset in Maelstrom's Kafka workload, where each key
+// has its own log.
 type offsetKey struct {
 	Client protocols.ClientID
 	Key    string
 }
 
-// onRequest passes a client's request to the program as a message, or queues it until the program
-// is ready.
+// onRequest passes a client's request to the node's external program as a Maelstrom message, or
+// queues it until the program has finished starting.
 func (n *programNode) onRequest(e protocols.Requested, out *protocols.Effects) {
 	request, ok := e.Command.(Request)
 	if !ok {

@@ -37,8 +37,9 @@ type treePosition struct {
 	at      *recordedStep
 }
 
-// step returns the result of giving input to the program in the state after the recorded step named
-// by the first argument. It runs the program only if that result is not recorded yet.
+// step returns the record of what the external program does with an input. The first argument is
+// the record of the preceding input, which identifies the program's state. The program is run only
+// if this result has not been recorded before.
 func (h *inputTree) step(from *recordedStep, input Input) *recordedStep {
 	for _, known := range from.children {
 		if known.input == input {
@@ -57,9 +58,10 @@ func (h *inputTree) step(from *recordedStep, input Input) *recordedStep {
 	return next
 }
 
-// replay starts a new process, and brings it into the state after the given recorded step by
-// repeating all inputs that led there. nextInput is the input that will follow; its clock seeds the
-// process if there are no earlier inputs.
+// replay starts a new process of the external program, and restores an earlier state by repeating
+// the recorded inputs up to and including the first argument. The second argument is the input that
+// will follow. If there are no earlier inputs, its clock reading seeds the process's random
+// numbers.
 func (h *inputTree) replay(to *recordedStep, nextInput Input) {
 	h.stop()
 	first := nextInput
@@ -86,7 +88,8 @@ func (h *inputTree) stop() {
 	h.process = nil
 }
 
-// failedProcess is a Process whose every step returns this string as its Failure.
+// failedProcess stands in for an external program's process that failed while its earlier inputs
+// were being replayed. It answers every input with this string as the reason for the failure.
 type failedProcess string
 
 // Step returns the stored failure, whatever the input.
@@ -95,14 +98,15 @@ func (f failedProcess) Step(Input) Output { return Output{Failure: string(f)} }
 // Stop does nothing, because no process is running.
 func (failedProcess) Stop() {}
 
-// These constants limit the log that is kept for one step, in lines and in bytes per line.
+// These constants limit how much is kept of what an external program writes to standard error in
+// response to one input: the number of lines, and the bytes per line.
 const (
 	maxLogLines     = 40
 	maxLogLineBytes = 240
 )
 
-// excerpt splits a log into non-empty lines, and drops the middle if there are more than
-// maxLogLines.
+// excerpt splits an external program's standard error output into non-empty lines, and drops the
+// middle if there are more than maxLogLines.
 func excerpt(log string) []string {
 	var lines []string
 	for line := range strings.Lines(log) {
@@ -119,8 +123,9 @@ func excerpt(log string) []string {
 	return lines
 }
 
-// crashMessage returns the part of a non-empty log that best explains why the program ended: the
-// message of a Go or Rust panic, or else the last line.
+// crashMessage returns the line of an external program's standard error output that best explains
+// why it ended: the message of a Go or Rust panic, or else the last line. There must be at least
+// one line.
 func crashMessage(log []string) string {
 	for i, line := range log {
 		switch {

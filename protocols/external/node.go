@@ -117,14 +117,15 @@ func (n *programNode) Step(now time.Duration, event protocols.Event, out *protoc
 	}
 }
 
-// cluster returns the configuration and processes that all nodes running this program share.
+// cluster returns the configuration and the processes that are shared by all nodes that run this
+// external program.
 func (n *programNode) cluster() *Cluster { return n.Position.Value().(treePosition).cluster }
 
 // name returns the name by which Maelstrom messages address this node, such as "n1".
 func (n *programNode) name() string { return n.cluster().Names[n.Self-1] }
 
-// onMessage handles a message from another node, which is either a reply for one of this node's
-// clients or input for the program.
+// onMessage handles a message from another node. It is either a reply for one of this node's
+// clients, or input for the external program that this node runs.
 func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
 	switch client := maelstrom.ClientNumber(m.Dest); {
 	case client >= 0:
@@ -136,8 +137,9 @@ func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
 	}
 }
 
-// onTimer starts the program, wakes it, delivers its messages to itself, or halts it if the
-// handshake has timed out.
+// onTimer handles a timer of a node that runs an external program. It starts the program, wakes it
+// from a sleep, delivers the messages that it sent to itself, or halts it if its startup handshake
+// has timed out.
 func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	switch timer {
 	case startTimer:
@@ -169,8 +171,8 @@ func (n *programNode) deliver(m maelstrom.Message, out *protocols.Effects) {
 	n.run(m.Line(n.Inputs), out)
 }
 
-// run executes one step of the process with the given input line, which may be empty, and turns the
-// output into effects.
+// run gives the external program a line of input, which may be empty, and lets it run until it
+// waits again. It turns the program's output into the node's effects, such as messages and timers.
 func (n *programNode) run(line string, out *protocols.Effects) {
 	if n.Phase == halted {
 		return
@@ -200,7 +202,8 @@ func (n *programNode) run(line string, out *protocols.Effects) {
 	}
 }
 
-// sleep sets the timer for the time at which the process wants to wake.
+// sleep sets the timer that wakes the external program. The first argument is the wake-up time,
+// measured from the program's start; 0 cancels the timer.
 func (n *programNode) sleep(wake time.Duration, out *protocols.Effects) {
 	switch wait := max(wake-n.Uptime, minSleep); {
 	case wake == n.Wake:
@@ -229,9 +232,9 @@ func (n *programNode) continueStartup(out *protocols.Effects) {
 	}
 }
 
-// enforceLimits adds the output and the computation of the program's last step to its totals, and
-// halts the program if it exceeds a limit. Computation takes no simulated time, so nothing else
-// would stop a message storm.
+// enforceLimits adds the external program's latest output and computation to its totals, and halts
+// the program if it exceeds a limit. Computation takes no simulated time, so nothing else would
+// stop a message storm.
 func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
 	s := &n.Usage
 	if n.Uptime-s.From >= time.Second {
@@ -270,7 +273,8 @@ func (n *programNode) processStdout(written string, out *protocols.Effects) {
 	}
 }
 
-// send routes a message that the program wrote.
+// send passes a message that the external program wrote on to its receiver: another node, a client,
+// one of Maelstrom's built-in services, or the program itself.
 func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 	n.Sent++
 	switch to := n.route(m.Dest); {
@@ -288,8 +292,9 @@ func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 	}
 }
 
-// route returns the node that handles messages for a node, client or service name, or 0 if the name
-// is unknown.
+// route returns the ID of the simulated node that handles Maelstrom messages addressed to the given
+// name, or 0 if the name is unknown. The name may be that of a node, a client or a built-in
+// service.
 func (n *programNode) route(name string) protocols.NodeID {
 	c := n.cluster()
 	switch client := maelstrom.ClientNumber(name); {

@@ -16,7 +16,7 @@ type Program interface {
 	Start(seed uint64) Process
 }
 
-// Process is a running Program.
+// Process is one running instance of an external program that acts as a simulated node.
 type Process interface {
 	// Step advances the clocks, appends to standard input, and runs the process until it waits.
 	// Step is not called again after it has returned an Output with a Failure.
@@ -25,7 +25,8 @@ type Process interface {
 	Stop()
 }
 
-// Input is the time and the data that a process receives in one step.
+// Input is what an external program's process receives each time the simulator lets it run: the
+// current time, and at most one line of standard input.
 type Input struct {
 	// Clock is the node's wall clock, which may jump.
 	Clock time.Duration
@@ -35,7 +36,8 @@ type Input struct {
 	Stdin string
 }
 
-// Output is the result of one step of a process.
+// Output is what an external program's process has produced in response to one input, up to the
+// moment when it waits again.
 type Output struct {
 	// Stdout is the text written to standard output, at most MaxOutput bytes.
 	Stdout string
@@ -51,7 +53,7 @@ type Output struct {
 	Failure string
 }
 
-// These are the resource limits of a process.
+// These are the resource limits of an external program's process.
 const (
 	// MaxOutput is the number of bytes that a process may write to standard output in one step.
 	MaxOutput = 16 << 20
@@ -66,7 +68,8 @@ const (
 // standard error. The event's Text field holds the line.
 const logNote protocols.NoteKind = "log"
 
-// Cluster configures the nodes that run an external program in one run, and owns their processes.
+// Cluster configures the nodes that run an external program in one simulation, and owns their
+// processes.
 type Cluster struct {
 	// Program is the program that every node runs.
 	Program Program
@@ -119,8 +122,8 @@ func Description() protocols.Protocol {
 	}
 }
 
-// Protocol returns a protocol whose nodes run the cluster's program. Call it once per Cluster, and
-// call Stop when the run is over.
+// Protocol returns a protocol whose nodes run the cluster's external program. Call it once per
+// Cluster, and call Stop when the simulation is over.
 func (c *Cluster) Protocol() protocols.Protocol {
 	c.trees = make([]inputTree, len(c.Names))
 	p := Description()

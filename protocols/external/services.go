@@ -10,9 +10,10 @@ import (
 	"quorumlab/protocols/external/maelstrom"
 )
 
-// servicesNode is the node that hosts Maelstrom's services (doc/services.md). The weakly consistent
-// stores show the same anomalies as Maelstrom's (src/maelstrom/service.clj). Keys and values are
-// canonical JSON, and "" is the value of an absent key.
+// servicesNode is the node that hosts the built-in services of Jepsen's Maelstrom: three key-value
+// stores and a timestamp oracle (doc/services.md in Maelstrom). The weakly consistent stores show
+// the same anomalies as Maelstrom's (src/maelstrom/service.clj). Keys and values are canonical
+// JSON, and "" is the value of an absent key.
 type servicesNode struct {
 	// Random is the state of the random number generator.
 	Random protocols.Nonce
@@ -101,8 +102,8 @@ func errorBody(code int, text string) string {
 	return fmt.Sprintf(`{"type":"error","code":%d,"text":%s}`, code, maelstrom.MustMarshal(text))
 }
 
-// apply executes a read, write or cas on a key's value, and returns the new value and the body of
-// the reply.
+// apply executes the request, a read, write or compare-and-swap, on the given value of its key. It
+// returns the key's new value and the body of the reply.
 func (a *serviceRequest) apply(value string) (after, reply string) {
 	switch {
 	case a.Type == "write":

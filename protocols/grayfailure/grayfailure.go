@@ -39,9 +39,10 @@ const minStallTimeout = 2 * time.Second
 // is the timeout after which nodes suspect a silent peer.
 func StallTimeout(failure time.Duration) time.Duration { return max(failure, minStallTimeout) }
 
-// Watchdog measures how long a node has waited for progress. It reads the clock that each step
-// receives, and so needs no timer. In the model checker, where time usually stands still, it stays
-// zero and adds no states. To record progress, assign the zero value.
+// Watchdog measures how long a node has waited for progress, such as the end of an fsync. It uses
+// the clock reading that the node gets with each event, and so needs no timer. In the model
+// checker, where time usually stands still, it stays zero and adds no states. To record progress,
+// assign the zero value.
 type Watchdog struct {
 	// Waited is the time since the wait began or last made progress.
 	Waited time.Duration
@@ -73,8 +74,8 @@ type DiskHealth struct {
 }
 
 // Check reports whether the disk has just stalled, because writes have been outstanding for longer
-// than timeout, and if so reports that event through out. It must be called at the end of every
-// step, with writing true if the node is waiting for an fsync.
+// than the timeout. If so, it also appends a report of the stall to out. A node must call it after
+// every event that it handles. The argument writing says whether the node is waiting for an fsync.
 func (d *DiskHealth) Check(now time.Duration, writing bool, timeout time.Duration, out *protocols.Effects) bool {
 	if d.Stalled || !d.Fsync.Check(now, writing, timeout) {
 		return false
@@ -111,18 +112,16 @@ const (
 )
 
 // Candidacy keeps a node that fails as a leader from winning every election with its longer log.
-// Such a node waits for Backoff before it becomes a candidate. It never abstains, so a leader is
-// eventually elected even if every node has failed before.
-//
-// The methods take the base back-off, which must be long enough for the other nodes to elect a
-// leader.
+// Such a node waits before it becomes a candidate. It never abstains, so a leader is eventually
+// elected even if every node has failed before. The methods take the initial length of that wait,
+// which must be long enough for the other nodes to elect a leader.
 type Candidacy struct {
 	// Failures counts the node's recent failures as a leader.
 	Failures uint8
 }
 
 // Fail records that the node has failed as a leader. From the second consecutive failure on, the
-// node delays its candidacy in elections, starting with the delay base.
+// node delays its candidacy in elections. The argument base is the initial length of that delay.
 func (c *Candidacy) Fail(base time.Duration, out *protocols.Effects) {
 	if c.Failures < failuresTolerated {
 		c.Failures++
@@ -151,8 +150,9 @@ func (c *Candidacy) OnLeaderWorks() {
 	}
 }
 
-// Backoff returns how long the node waits before it becomes a candidate. The wait is normally 0,
-// and doubles with each consecutive failure.
+// Backoff returns how long the node waits before it becomes a candidate in an election. The wait is
+// normally 0. After repeated failures as a leader it starts at the given duration, and doubles with
+// further failures up to a limit.
 func (c *Candidacy) Backoff(base time.Duration) time.Duration {
 	if c.Failures <= failuresTolerated {
 		return 0
@@ -218,9 +218,10 @@ func (s *Starvation) OnHeartbeat(padding Padding) {
 	}
 }
 
-// StarvationReporter is a consensus node that tells its leader when the large writes that it
-// forwards seem to get lost. A node that wraps it, and forwards writes in messages of its own, must
-// report those writes to the tracker that ForwardedWrites returns.
+// StarvationReporter is a consensus node that tells its leader when large writes seem to get lost
+// while being forwarded to the leader. ForwardedWrites returns the tracker that detects this. A
+// node that wraps the consensus node, and forwards writes in messages of its own, must report those
+// writes to the tracker.
 type StarvationReporter interface {
 	protocols.Replicator
 	ForwardedWrites() *Starvation

@@ -30,7 +30,7 @@ type ChunkCarrier interface {
 	SnapshotChunk() Chunk
 }
 
-// EncodedSize returns the length in bytes of the encoded Part.
+// EncodedSize returns the length in bytes of the encoded snapshot data that the chunk carries.
 func (c Chunk) EncodedSize() int {
 	encoder := codec.Encoder{Anonymous: true}
 	return len(encoder.Append(nil, c.Part))
@@ -59,8 +59,9 @@ type SnapshotSplitter interface {
 	JoinSnapshot(parts []protocols.Record) (protocols.Record, error)
 }
 
-// Split cuts a snapshot of s into chunks. Each Part is at most size bytes when encoded, unless an
-// indivisible item such as one session's result is larger. Equal snapshots give equal chunks.
+// Split cuts a snapshot of the state machine and its client sessions into chunks for transfer. The
+// data of each chunk fits into the given size in bytes when encoded, unless an indivisible item,
+// such as one client's cached result, is larger. Equal snapshots give equal chunks.
 func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	whole := snapshot.(sessionsSnapshot)
 	encoder := codec.Encoder{Anonymous: true}
@@ -98,8 +99,8 @@ const maxDigestedBytes = 1 << 20
 // its entries.
 const partOverhead = 32
 
-// splitSessions divides the client sessions of a snapshot into one or more parts of at most size
-// bytes each. A single session that is larger gets a part of its own.
+// splitSessions divides the client sessions of a snapshot into one or more parts, each within the
+// given size in bytes. A single session that is larger gets a part of its own.
 func splitSessions(whole sessionsSnapshot, size int, encoder *codec.Encoder) []protocols.Record {
 	var parts []protocols.Record
 	part := sessionsPart{Forgotten: whole.Forgotten}
@@ -176,9 +177,10 @@ func (a *Assembly) Add(chunk Chunk) (complete bool, err error) {
 	return a.Next() > a.Total, nil
 }
 
-// Join rebuilds a snapshot from the received chunks in a. It returns an error if chunks are
-// missing, or if they are not a snapshot of this kind of state machine. Join does not verify the
-// snapshot's hash, because a peer with another version of the program may have hashed other fields.
+// Join rebuilds a snapshot from the chunks that have been received. It returns an error if chunks
+// are missing, or if they are not a snapshot of this kind of state machine. Join does not verify
+// the snapshot's hash, because a peer with another version of the program may have hashed other
+// fields.
 func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 	if a.Total == 0 || a.Next() <= a.Total {
 		return nil, fmt.Errorf("kv: %d of %d chunks of a snapshot", len(a.Parts), a.Total)

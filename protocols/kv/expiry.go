@@ -19,7 +19,8 @@ type Expire struct {
 // maxExpired is the maximum number of idle sessions that one replicated command ends.
 const maxExpired = 256
 
-// expire ends those sessions in e whose clients have been idle since e was proposed.
+// expire ends the client sessions that the given replicated command lists, except those whose
+// clients have had a request executed since the command was proposed.
 func (s *Sessions) expire(e Expire) {
 	for _, idle := range e.Clients {
 		if at := s.find(idle.Client); at >= 0 && s.Open[at].Request == idle.Request {
@@ -54,9 +55,10 @@ func (a *IdleTracker) markActive(client protocols.ClientID) {
 	a.LastActive[client] = a.Now
 }
 
-// Tick advances time by one tick. It returns an Expire for the clients that have been idle for more
-// than limit ticks, least recently used first, and reports whether there are any. Those clients
-// then count as active, so that they are not named again while the Expire is in flight.
+// Tick advances time by one tick, and looks for clients that have been idle for more than the given
+// number of ticks. It returns the command that ends their sessions, least recently used first, and
+// reports whether there are any. Those clients then count as active, so that they are not listed
+// again while the command is being replicated.
 func (a *IdleTracker) Tick(sessions *Sessions, limit uint64) (Expire, bool) {
 	a.Now++
 	var expire Expire

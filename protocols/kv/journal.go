@@ -125,8 +125,8 @@ func (j *Journal) Restore(snapshot protocols.Record) {
 	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision}
 }
 
-// SplitSnapshot cuts a snapshot of the store into chunks of at most size encoded bytes, so that it
-// can be sent in several messages.
+// SplitSnapshot cuts a snapshot of the store into chunks, so that it can be sent in several
+// messages. No encoded chunk exceeds the given size in bytes.
 func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	whole := snapshot.(journalSnapshot)
 	var parts []protocols.Record

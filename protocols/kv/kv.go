@@ -9,10 +9,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// Op is the operation of a Command.
+// Op is the kind of a key-value command, such as a read, a write or a compare-and-swap.
 type Op string
 
-// The operations of a KV.
+// These are the operations of the key-value store.
 const (
 	// Get reads Key. Result.Found says whether the key exists, and Result.Value holds its value.
 	Get Op = "get"
@@ -43,7 +43,7 @@ const (
 // element contains it.
 const Separator = " "
 
-// Command is one operation on a KV.
+// Command is one operation on the key-value store, such as a read or a write of one key.
 type Command struct {
 	// Op is the operation.
 	Op Op
@@ -107,7 +107,8 @@ func Factory(protocol protocols.Protocol, initial map[string]string) func() prot
 // its TransactionResult.
 func (m *KV) Apply(command protocols.Command) protocols.Result { return apply(m, command) }
 
-// store is the storage on which commands operate. KV and Journal implement it.
+// store is the storage on which key-value commands operate. The simulator's simple map (KV) and the
+// real server's compact store (Journal) implement it.
 type store interface {
 	get(key string) Result
 	set(key, value string)
@@ -118,7 +119,7 @@ type store interface {
 // emptyResult is the zero Result as an interface value, so that a Put does not allocate one.
 var emptyResult protocols.Result = Result{}
 
-// apply executes a Command or a Transaction.
+// apply executes a key-value Command or Transaction on the given store, and returns its result.
 func apply(m store, command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Command:
@@ -231,8 +232,9 @@ type kvEntry struct {
 // value.
 const entryOverhead = 20
 
-// SplitSnapshot cuts a snapshot of the store into chunks of about size encoded bytes, with the keys
-// in ascending order. A value that is too long is spread over several chunks, but a key never is.
+// SplitSnapshot cuts a snapshot of the store into chunks of about the given encoded size in bytes,
+// with the keys in ascending order. A value that is too long is spread over several chunks, but a
+// key never is.
 func (m *KV) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	values := snapshot.(kvSnapshot).Values
 	var parts []protocols.Record

@@ -121,17 +121,19 @@ const maxCachedResult = 64 << 10
 // too large to store.
 const ResultTooLarge = "the request was executed, and its result was too large to be kept"
 
-// Remember stores the result of a request that the protocol executed without the state machine. The
-// result may be nil.
+// Remember stores the result of a client's request for later retries. It is for a request that the
+// consensus protocol executed itself, without passing it to the state machine. The result may be
+// nil.
 func (s *Sessions) Remember(client protocols.ClientID, request uint64, result protocols.Result) {
 	if _, found, expired := s.CachedResult(client, request); client != 0 && !found && !expired {
 		s.storeResult(client, request, result)
 	}
 }
 
-// CachedResult returns the stored result, and found, if the request is the client's last executed
-// one. It reports expired if the client has had a later request executed, or if its session has
-// ended. Such a request will never be executed from now on, and any result that it had is lost.
+// CachedResult looks up the stored result of a client's request. The request is found if it is the
+// client's last executed one. It is expired if the client has had a later request executed, or if
+// the client's session has ended. An expired request will never be executed from now on, and any
+// result that it had is lost.
 func (s *Sessions) CachedResult(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, found, expired bool) {

@@ -2,8 +2,9 @@ package kv
 
 import "quorumlab/protocols"
 
-// Types returns the types that this package uses as state machines, commands, results, records and
-// parts of messages. A protocol that uses Sessions adds them to its own.
+// Types returns, for registration with a codec, the Go types that this package uses as state
+// machines, commands, results, disk records and parts of messages. A protocol that uses this
+// package's client sessions adds them to its own types.
 func Types() protocols.Types {
 	return protocols.Types{
 		"kv.KV":                (*KV)(nil),

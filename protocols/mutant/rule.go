@@ -7,8 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Step holds the arguments of one step of a node with a planted bug. The code that plants the bug
-// may alter them before it runs the correct node.
+// Step holds the arguments of one call to the Step method of a node in which a bug is planted for
+// mutation testing. The code that plants the bug may alter them before it passes them to the
+// wrapped, correct node.
 type Step struct {
 	*protocols.MutantNode
 	// Now is the reading of the node's clock.
@@ -19,17 +20,18 @@ type Step struct {
 	Out *protocols.Effects
 }
 
-// Run lets the correct node handle the event. It returns the effects that the node produced, which
-// the caller may change in place to plant a bug.
+// Run passes the event in s to the correct node, around which a bug is planted for mutation
+// testing. It returns the node's outputs (effects), which the caller may change in place to produce
+// the bug.
 func (s Step) Run() protocols.Effects {
 	first := len(*s.Out)
 	s.Inner.Step(s.Now, s.Event, s.Out)
 	return (*s.Out)[first:]
 }
 
-// Around plants a bug by calling the given function in place of each step of a node of type N. The
-// function usually calls Step.Run to execute the correct step. Nodes of other types, such as a
-// scenario's applications, run unchanged.
+// Around plants a bug for mutation testing: whenever a node of type N is to handle an event, the
+// given function is called instead. The function usually calls Step.Run to let the node handle the
+// event correctly. Nodes of other types run unchanged.
 func Around[N protocols.Node](rule func(n N, s Step)) protocols.MutantRule {
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		if n, ok := m.Inner.(N); ok {
@@ -40,8 +42,9 @@ func Around[N protocols.Node](rule func(n N, s Step)) protocols.MutantRule {
 	}
 }
 
-// Before plants a bug by calling the function change before each step of a node of type N. The node
-// receives the event that the function returns; if that is nil, the event is dropped.
+// Before plants a bug for mutation testing: every event for a node of type N first goes through the
+// given function. The node receives the event that the function returns; if that is nil, the event
+// is dropped.
 func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.MutantRule {
 	return Around(func(n N, s Step) {
 		if s.Event = change(n, s.Event); s.Event != nil {
@@ -50,8 +53,8 @@ func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.
 	})
 }
 
-// AlterState plants a bug by modifying a node of type N before each of its steps, for example to
-// override a setting.
+// AlterState plants a bug for mutation testing: the given function modifies a node of type N before
+// each event that the node handles, for example to override a setting.
 func AlterState[N protocols.Node](change func(n N)) protocols.MutantRule {
 	return Before(func(n N, event protocols.Event) protocols.Event {
 		change(n)
@@ -59,8 +62,8 @@ func AlterState[N protocols.Node](change func(n N)) protocols.MutantRule {
 	})
 }
 
-// After plants a bug by calling the function change after each step of a node of type N. The
-// function may modify the node and the effects of the step.
+// After plants a bug for mutation testing: the given function is called each time a node of type N
+// has handled an event. The function may modify the node and its outputs.
 func After[N protocols.Node](change func(n N, event protocols.Event, effects *protocols.Effects)) protocols.MutantRule {
 	return Around(func(n N, s Step) {
 		first := len(*s.Out)
@@ -85,7 +88,7 @@ func AlterReceived[M any](change func(message *M)) protocols.MutantRule {
 	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event { return ForgeReceived(event, change) })
 }
 
-// ForgeReceived applies the function change to the message that an event delivers, if that message
+// ForgeReceived applies the given function to the message that an event delivers, if that message
 // has type M, and returns the modified event. It returns any other event unchanged.
 func ForgeReceived[M any](event protocols.Event, change func(*M)) protocols.Event {
 	if message, ok := ReceivedMessage[M](event); ok {
@@ -107,8 +110,8 @@ func AlterSent[M any](change func(message *M)) protocols.MutantRule {
 	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, change) })
 }
 
-// ForgeSent applies the function change, in place, to every message of type M that a node's effects
-// send.
+// ForgeSent applies the given function, in place, to every outgoing message of type M among a
+// node's outputs (effects).
 func ForgeSent[M any](effects protocols.Effects, change func(*M)) {
 	for i := range effects {
 		send, _ := effects[i].(protocols.Send)
@@ -119,8 +122,9 @@ func ForgeSent[M any](effects protocols.Effects, change func(*M)) {
 	}
 }
 
-// RewriteWrites alters what a node's step writes to disk. It passes a copy of each batch of disk
-// writes among the effects to the function change, and uses the result instead.
+// RewriteWrites alters what a node writes to disk, to plant a bug. It passes a copy of each batch
+// of disk writes among the node's outputs (effects) to the given function, and uses the result
+// instead.
 func RewriteWrites(effects protocols.Effects, change func([]protocols.Write) []protocols.Write) {
 	for i := range effects {
 		if persist, ok := effects[i].(protocols.Persist); ok {
@@ -130,8 +134,8 @@ func RewriteWrites(effects protocols.Effects, change func([]protocols.Write) []p
 	}
 }
 
-// RewriteMeta applies the function change to every metadata record that the effects write to disk.
-// It panics if such a record is not of type M.
+// RewriteMeta applies the given function to every metadata record, such as a term and vote, that a
+// node's outputs (effects) write to disk. It panics if such a record is not of type M.
 func RewriteMeta[M any](effects protocols.Effects, change func(*M)) {
 	RewriteWrites(effects, func(writes []protocols.Write) []protocols.Write {
 		for i := range writes {
@@ -162,8 +166,8 @@ func OmitWrites[W protocols.Write](writes []protocols.Write) []protocols.Write {
 
 // IgnoreFsyncErrors plants the bug that a node of type N continues after a failed fsync, as
 // PostgreSQL did before 2019. In every seventh batch of disk writes, each appended log record is
-// replaced by the first argument, which stands for lost data. If the second argument is not nil,
-// only batches with a write that it accepts are counted.
+// replaced by the first argument, which stands for lost data. The second argument is an optional
+// filter: a batch is counted only if the filter returns true for one of its writes.
 func IgnoreFsyncErrors[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.MutantRule {
 	const every = 7
 	return Around(func(_ N, s Step) {

@@ -2,8 +2,9 @@ package notes
 
 import "quorumlab/protocols"
 
-// These kinds of note belong to atomic commit. In each, Slot is the number of the transaction,
-// which is also the Key of the transaction's timers.
+// These are the kinds of note, a milestone that a node reports to the checkers, for atomic commit.
+// In each, the note's Slot is the number of the transaction, which is also the Key of the
+// transaction's timers.
 const (
 	// TxnStarted reports that a coordinator asks for votes for the first time. Value is a TxnInfo.
 	TxnStarted protocols.NoteKind = "begun"
@@ -23,7 +24,8 @@ const (
 	HeuristicDamage protocols.NoteKind = "heuristic-damage"
 )
 
-// TxnInfo is the Value of a TxnStarted note.
+// TxnInfo describes a distributed transaction. A coordinator attaches it when it reports to the
+// checkers that it has started the transaction.
 type TxnInfo struct {
 	// Client is the client that submitted the transaction.
 	Client protocols.ClientID
@@ -33,10 +35,11 @@ type TxnInfo struct {
 	Participants []protocols.NodeID
 }
 
-// Origin implements protocols.ClientRequest.
+// Origin returns the client that submitted the transaction, and the number of the client's request.
 func (t TxnInfo) Origin() (protocols.ClientID, uint64) { return t.Client, t.Request }
 
-// BlockedRequest is the Value of a Blocked note.
+// BlockedRequest identifies a client's request that needs a lock held by an in-doubt transaction. A
+// node attaches it when it reports that situation to the checkers.
 type BlockedRequest struct {
 	// Client is the client whose request is blocked.
 	Client protocols.ClientID
@@ -44,10 +47,11 @@ type BlockedRequest struct {
 	Request uint64
 }
 
-// Origin implements protocols.ClientRequest.
+// Origin returns the client whose request is blocked by a lock, and the number of that request.
 func (b BlockedRequest) Origin() (protocols.ClientID, uint64) { return b.Client, b.Request }
 
-// These are the values of Text in Voted and Decided notes.
+// These are the votes and the outcomes of atomic commit, as nodes name them in their reports to the
+// checkers.
 const (
 	VoteYes      = "yes"
 	VoteNo       = "no"

@@ -2,7 +2,8 @@ package notes
 
 import "quorumlab/protocols"
 
-// These kinds of note belong to leader leases. Term is the ballot or epoch of the leader.
+// These are the kinds of note, a milestone that a node reports to the checkers, for leader leases.
+// The note's Term is the ballot or epoch of the leader.
 const (
 	// LeaseAcquired reports that the node holds the lease until its own clock reads Value, an int64
 	// in nanoseconds.
@@ -11,8 +12,8 @@ const (
 	LeaseExpired protocols.NoteKind = "lapsed"
 )
 
-// These kinds of note belong to locks and scheduled jobs. Text names the lock, the resource or the
-// job.
+// These are the kinds of note, a milestone that a node reports to the checkers, for locks and
+// scheduled jobs. The note's Text names the lock, the protected resource or the job.
 const (
 	// LockAcquired reports that the session whose ID is in Slot now holds the lock. Slot is 0 if
 	// the node itself holds it. Term is the fencing token, or 0 if there is none.
@@ -28,8 +29,8 @@ const (
 	JobDone protocols.NoteKind = "performed"
 )
 
-// These kinds of note belong to a published configuration that subscribers follow. Slot is the
-// version of the configuration.
+// These are the kinds of note, a milestone that a node reports to the checkers, for a published
+// configuration that subscribers follow. The note's Slot is the version of the configuration.
 const (
 	// ConfigPublished reports that the version is now the current one.
 	ConfigPublished protocols.NoteKind = "published"

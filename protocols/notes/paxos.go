@@ -2,8 +2,9 @@ package notes
 
 import "quorumlab/protocols"
 
-// These kinds of note belong to Paxos. Term is the ballot, Slot is the log slot or instance,
-// counted from 1, and Value is the proposed value.
+// These are the kinds of note, a milestone that a node reports to the checkers, for Paxos. The
+// note's Term is the ballot, its Slot is the log slot or instance, counted from 1, and its Value is
+// the proposed value.
 const (
 	// Proposed reports that the leader of the ballot asks the acceptors to accept Value (phase 2a).
 	Proposed protocols.NoteKind = "proposed"

@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Auditor is a node that periodically compares the banks' ledgers, and books the missing debit or
-// credit of any half-finished transfer. An entry that is missing once may be in flight, so the
-// auditor acts only if it is missing in two consecutive rounds.
+// Auditor is a node that periodically compares the ledgers of simulated banks. If a money transfer
+// has only its debit or only its credit, the auditor has the missing half applied. That half may
+// just be in flight, so the auditor acts only if it is missing in two consecutive comparisons.
 type Auditor struct {
 	// Banks are the banks to reconcile.
 	Banks []protocols.NodeID
@@ -32,8 +32,9 @@ type Statement struct {
 	Postings []Posting
 }
 
-// MissingPostingFound is the kind of event by which an Auditor reports that the debit or credit of
-// a transfer is missing. The event's Value holds the missing Posting.
+// MissingPostingFound is the kind of event that an auditor of bank ledgers reports when it finds
+// that the debit or the credit of a money transfer is missing. The event's Value holds the missing
+// debit or credit.
 const MissingPostingFound protocols.NoteKind = "found-missing"
 
 // timerAudit fires when an Auditor must start its next comparison of the banks' ledgers.

@@ -16,7 +16,8 @@ import (
 )
 
 // Bank is a node that stores some accounts on its own disk, and takes part in no distributed
-// transaction. A transfer's effect on one account is a Posting, which is a local transaction.
+// transaction. It executes each debit or credit of a money transfer as a separate local
+// transaction.
 type Bank struct {
 	// Self is the bank's node ID.
 	Self protocols.NodeID
@@ -39,7 +40,8 @@ type Bank struct {
 	Broker protocols.NodeID
 }
 
-// TransferID identifies a transfer by its client and request number, so a retry has the same ID.
+// TransferID identifies a money transfer by its client and request number, so a retry has the same
+// ID.
 type TransferID uint64
 
 // String formats the ID as client.request, such as "1.2" for the first client's second request.
@@ -153,8 +155,9 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 	b.processQueue(out)
 }
 
-// boot replays the journal on the bank's disk, or halts the bank if the journal is lost. The last
-// record may have been synced just before a crash, so it is reported to the checkers again.
+// boot rebuilds the bank's accounts from the log on its disk, or halts the bank if that log is
+// lost. The last record may have been synced just before a crash and never reported to the
+// invariant checkers, so it is reported again.
 func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	if disk.Serial != 0 || disk.DescribeDamage() != "" {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the bank has lost its journal"})
@@ -181,8 +184,8 @@ func (b *Bank) apply(p Posting) {
 }
 
 // find returns the index in b.Postings of the debit or credit that a transfer makes to the given
-// account, or -1 if there is none. If other is true, the given account is instead the transfer's
-// opposite account.
+// account, or -1 if there is none. If the last argument is true, it looks instead for the debit or
+// credit whose counterparty is the given account.
 func (b *Bank) find(transfer TransferID, account string, other bool) int {
 	return slices.IndexFunc(b.Postings, func(p Posting) bool {
 		return p.Transfer == transfer && (p.Account == account && !other || p.OtherAccount == account && other)
@@ -235,7 +238,8 @@ func (b *Bank) evaluate(o *PostingRequest) (posting Posting, refused bool) {
 // isBooked reports whether a debit or credit in this state has changed the account's balance.
 func (s PostingState) isBooked() bool { return s == Booked || s == Delivered }
 
-// withState returns a copy of the posting with the given state.
+// withState returns a copy of the debit or credit with the given state, such as reserved or
+// cancelled.
 func (p Posting) withState(state PostingState) Posting {
 	p.State = state
 	return p
@@ -287,7 +291,8 @@ func notePosting(p Posting, out *protocols.Effects) {
 	out.Note(n)
 }
 
-// respond removes the first request from the queue and sends its response.
+// respond removes the oldest request for a debit or credit from the bank's queue, and tells its
+// sender whether it was refused.
 func (b *Bank) respond(refused bool, out *protocols.Effects) {
 	o := b.Queue[0]
 	b.Queue = slices.Clone(b.Queue[1:])
@@ -347,7 +352,8 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 }
 
 // accounts returns the bank and the initial balance of each account. The accounts are the keys of
-// the scenario's initial data, and are assigned to the banks round-robin, in name order.
+// the simulation's initial key-value data. They are assigned to the banks round-robin, in the order
+// of their names.
 func (p *Environment) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
 	banks, balances = map[string]protocols.NodeID{}, map[string]int64{}
 	store, ok := p.Machine.(*kv.KV)

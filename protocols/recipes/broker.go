@@ -18,7 +18,8 @@ type Broker struct {
 	Mark uint64
 }
 
-// Backlog is the record that a Broker keeps on its disk: the unacknowledged messages.
+// Backlog is the record that a message broker keeps on its disk: the messages that their consumers
+// have not acknowledged.
 type Backlog []Publish
 
 // Publish is the message that asks a Broker to deliver a request for a debit or credit to a bank.
@@ -78,8 +79,8 @@ func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// sendPosting sends a request for a debit or credit to a bank through a message broker, or directly
-// if broker is 0.
+// sendPosting sends a request for a debit or credit to a bank through the given message broker. If
+// the broker's ID is 0, it sends the request directly.
 func sendPosting(broker, bank protocols.NodeID, o PostingRequest, out *protocols.Effects) {
 	if broker == 0 {
 		out.Send(bank, o)

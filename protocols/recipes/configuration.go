@@ -46,7 +46,8 @@ type KeySource struct {
 	Version uint64
 }
 
-// configKey is the key in which a KeySource stores the configuration's version.
+// configKey is the key under which the version of the applications' shared configuration is kept in
+// a key-value store.
 const configKey = "setting"
 
 // Step handles an event of the application's node. If the event is the response to a read or a
@@ -80,8 +81,8 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 	return version, hasVersion
 }
 
-// Request sends the command that reads the configuration or, if publishes is true, creates its next
-// version. It does nothing while an earlier command is in flight.
+// Request sends the key-value command that reads the shared configuration or, if the first argument
+// is true, creates its next version. It does nothing while an earlier command is in flight.
 func (k *KeySource) Request(publishes bool, _ time.Duration, out *protocols.Effects) {
 	next := fmt.Sprint(configKey, " ", k.Version+1)
 	switch {
@@ -110,7 +111,8 @@ type ZnodeSource struct {
 	HasWatch bool
 }
 
-// configPath is the znode in which a ZnodeSource stores the configuration.
+// configPath is the znode that holds the applications' shared configuration, if the servers run
+// ZooKeeper.
 const configPath = "/setting"
 
 // Step handles an event of the application's node. If the event is the response to a read or a
@@ -149,8 +151,8 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 	return version, hasVersion
 }
 
-// Request reads the configuration's znode and sets a watch on it or, if publishes is true, writes
-// its next version. It does nothing while a request is in flight or a watch is set.
+// Request reads the shared configuration's znode and sets a watch on it or, if the first argument
+// is true, writes its next version. It does nothing while a request is in flight or a watch is set.
 func (z *ZnodeSource) Request(publishes bool, now time.Duration, out *protocols.Effects) {
 	switch {
 	case z.Xid != 0 || z.HasWatch:
@@ -161,7 +163,8 @@ func (z *ZnodeSource) Request(publishes bool, now time.Duration, out *protocols.
 	}
 }
 
-// ConfigClient is a node that publishes versions of the configuration or subscribes to them.
+// ConfigClient is a node that publishes new versions of a configuration that applications share, or
+// that subscribes to those versions.
 type ConfigClient struct {
 	// Source gives access to the configuration.
 	Source ConfigSource

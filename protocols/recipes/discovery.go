@@ -12,12 +12,12 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ServiceDiscovery adds ZooKeeper-based service discovery to a node. It registers a wrapped web
-// server under an ephemeral znode, so that the server is listed as long as its session lasts. For a
-// wrapped load balancer, it watches that list and updates the backends. Dubbo and Curator's service
-// discovery work like this.
+// ServiceDiscovery wraps a web server or a load balancer to add ZooKeeper-based service discovery,
+// as in Dubbo and Curator. A web server is registered under an ephemeral znode, so that it is
+// listed as long as its session lasts. A load balancer watches the list of registered servers and
+// uses them as its backends.
 //
-// The checkers treat the list as a shared configuration whose version is a zxid.
+// The invariant checkers treat that list as a shared configuration whose version is a zxid.
 type ServiceDiscovery struct {
 	// Node is the wrapped node.
 	Node protocols.Node
@@ -34,7 +34,8 @@ type ServiceDiscovery struct {
 	Xid int32
 }
 
-// registryPath is the parent of the ephemeral znodes of the registered instances.
+// registryPath is the znode below which web servers register for service discovery, each with an
+// ephemeral znode.
 const registryPath = "/services"
 
 // Discovered is the kind of event by which a load balancer reports how many web servers it found in
@@ -90,7 +91,8 @@ func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 	}
 }
 
-// parseInstances returns the sorted, distinct node IDs in the names of the registry's znodes.
+// parseInstances returns the sorted, distinct node IDs of the web servers that are registered for
+// service discovery, given the names of their znodes.
 func parseInstances(names []string) (instances []protocols.NodeID) {
 	for _, name := range names {
 		var id protocols.NodeID

@@ -11,7 +11,8 @@ import (
 // node can be a client of another node.
 type ServiceRequest protocols.Requested
 
-// ServiceResponse is the message that carries the reply to a ServiceRequest.
+// ServiceResponse is the reply to a client request, sent as a message between nodes. It is used
+// when the client is itself a node, such as an application.
 type ServiceResponse protocols.Reply
 
 // Gateway wraps a node, such as a replica of a key-value store, so that application nodes can be
@@ -93,8 +94,9 @@ type IncarnationRecord struct {
 // timerRetry fires when a ServiceClient must send its command again.
 var timerRetry = protocols.Timer{Name: "retry"}
 
-// Step handles an event, and reports whether the client has just become ready for a command. It
-// then also returns the result of the previous command, which is nil after a boot.
+// Step handles an event of the application's node. It reports whether this client of the replicated
+// store has just become ready to send a command. It then also returns the result of the previous
+// command, which is nil if the node has just started.
 func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	if fired, ok := event.(protocols.TimerFired); ok && fired.Timer == timerRetry && c.InFlight {
 		c.send(out)
@@ -148,8 +150,8 @@ func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, 
 }
 
 // boot increments the count of the application's starts, which is part of its client ID, and writes
-// it to disk. A replaced disk has lost the count, so it starts far above the numbers that earlier
-// disks can have used.
+// it to disk. If the disk has been replaced, the count is lost. Counting then resumes far above any
+// value that the earlier disks can have held.
 func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	lives, known := disk.Meta.(IncarnationRecord)
 	if !known {
@@ -160,8 +162,9 @@ func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	out.Persist(1, protocols.SetMeta{Meta: lives})
 }
 
-// clientID returns the ID under which the application sends its commands. It is higher than the IDs
-// of the scenario's own clients, and than the application's IDs before earlier restarts.
+// clientID returns the client ID under which the application sends its commands to the replicated
+// store. It is higher than the IDs of all ordinary simulated clients, and rises with each restart
+// of the application.
 func (c *ServiceClient) clientID() protocols.ClientID {
 	return protocols.ClientID(c.Incarnation)*(protocols.MaxClientID+1) + protocols.ClientID(c.Self)
 }
@@ -174,7 +177,8 @@ func (c *ServiceClient) Submit(command protocols.Command, out *protocols.Effects
 	c.send(out)
 }
 
-// send sends the current command to the next server, and sets the timer for a retry.
+// send sends the pending command to the next server of the replicated store, and sets the timer for
+// a retry.
 func (c *ServiceClient) send(out *protocols.Effects) {
 	out.SetTimer(timerRetry, c.Timeout, c.Timeout)
 	if c.ZooKeeper != nil {

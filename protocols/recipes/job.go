@@ -121,7 +121,7 @@ type Row struct {
 	Runs []Run `json:"runs,omitempty"`
 }
 
-// Run records one finished attempt to run a shard of a scheduled job.
+// Run records one finished attempt to execute one shard (an independent part) of a scheduled job.
 type Run struct {
 	// Instant is when the run was due.
 	Instant time.Duration `json:"instant"`
@@ -133,7 +133,8 @@ type Run struct {
 	Failure string `json:"failure,omitempty"`
 }
 
-// maxRuns is the number of recent runs that are kept in the history of each shard of a job.
+// maxRuns is the number of recent executions that are kept in the history of each shard of a
+// scheduled job.
 const maxRuns = 20
 
 // ParseRow decodes the stored state of a job's shard from JSON. The empty string gives the zero
@@ -149,9 +150,10 @@ func (r *Row) Text() string {
 	return string(text)
 }
 
-// ApplyCommand applies an operator's command "pause", "resume" or "trigger" to the state of a job's
-// shard, and returns false for any other command. "trigger" requests a rerun for the latest due
-// time that failed and has not succeeded since, or else for the latest due time.
+// ApplyCommand applies an operator's command "pause", "resume" or "trigger" to the state of one
+// shard of a scheduled job. It returns false for any other command. "trigger" requests a repeat of
+// the latest scheduled execution that failed and has not succeeded since, or else of the latest
+// scheduled execution.
 func (r *Row) ApplyCommand(order string) (known bool) {
 	switch order {
 	case "pause", "resume":
@@ -170,8 +172,8 @@ func (r *Row) ApplyCommand(order string) (known bool) {
 	return true
 }
 
-// endRun appends the current run to the history of the job's shard, and frees the shard for any
-// worker.
+// endRun records that the current execution of a scheduled job's shard has ended, and frees the
+// shard for any worker. The last argument says why the execution failed, and is "" if it succeeded.
 func (r *Row) endRun(now time.Duration, failure string) {
 	r.Runs = append(r.Runs, Run{r.Running, now, r.Worker, failure})
 	r.Runs, r.Worker = r.Runs[max(len(r.Runs)-maxRuns, 0):], ""
@@ -210,12 +212,14 @@ const (
 // shard's state is stored.
 func shardName(shard int) string { return fmt.Sprint("job ", shard+1) }
 
-// timerRun fires when a Worker must send, or resend, the RunRequest for its current run.
+// timerRun fires when a worker must send, or resend, its request to execute one shard of a
+// scheduled job. The request goes to the node on which the job takes effect.
 var timerRun = protocols.Timer{Name: "run"}
 
-// Step handles one event. At every tick the worker reads the stored state of a shard of the job,
-// and claims the shard if it is due or abandoned. It then has the external system execute the
-// shard, writes heartbeats meanwhile, and records the outcome.
+// Step handles one event. At every tick the worker reads the stored state of one shard of its
+// scheduled job. It claims the shard if it is due, or if another worker has abandoned it. It then
+// asks the node on which the job takes effect to execute the shard, writes heartbeats meanwhile,
+// and records the outcome.
 func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if result, ready := w.Client.Step(now, event, out); ready {
 		if result != nil {
@@ -252,9 +256,10 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// advance takes the worker's next action, unless a request to the store is in flight. It records
-// the end of a run, writes a heartbeat, applies an operator's command, claims a shard of the job
-// that is due or abandoned, or reads a shard's state.
+// advance takes the worker's next action, unless a request to the replicated store is in flight.
+// The action is one of these: record that an execution of the job has ended, write a heartbeat,
+// apply an operator's command, claim a shard of the job that is due or abandoned, or read a shard's
+// state.
 func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	if w.Running != 0 && w.AlertAfter != 0 && now-w.Running > w.AlertAfter && !w.Alerted {
 		w.Alerted = true
@@ -303,7 +308,7 @@ func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 }
 
 // dueInstant returns the scheduled time for which the job must be run now, or 0 if none is due. The
-// argument last is the latest scheduled time that a worker has already claimed.
+// first argument is the latest scheduled time for which some worker has already taken on the job.
 func (w *Worker) dueInstant(last, now time.Duration) (due time.Duration) {
 	for next := w.Schedule.Next(cmp.Or(last, w.BootedAt)); next <= now && (due == 0 || w.SkipMissed); next = w.Schedule.Next(next) {
 		due = next
@@ -311,9 +316,9 @@ func (w *Worker) dueInstant(last, now time.Duration) (due time.Duration) {
 	return due
 }
 
-// startCommand writes the oldest queued operator's command into the stored state of the job's
-// shard. A command is a Put of "pause", "resume" or "trigger" to the shard's key; anything else is
-// refused.
+// startCommand takes the oldest queued command from an operator, and writes its effect to the
+// stored state of one shard of the job. A valid command is a key-value Put of "pause", "resume" or
+// "trigger" to the shard's key; anything else is refused.
 func (w *Worker) startCommand(out *protocols.Effects) {
 	o := w.Commands[0]
 	command, _ := o.Command.(kv.Command)
@@ -329,9 +334,9 @@ func (w *Worker) startCommand(out *protocols.Effects) {
 	out.Refuse(o.Client, o.Request, protocols.Unsupported)
 }
 
-// replaceRow replaces the stored state of the current shard by compare-and-swap, and restarts the
-// worker's lease timer. Other workers start their timeout only when they see the change, so this
-// worker stops before they take over.
+// replaceRow replaces the stored state of the job's current shard by compare-and-swap, and restarts
+// the timer for the worker's lease on that shard. Other workers start their timeout only when they
+// see the change, so this worker stops before they take over.
 func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.LeaseExpired = false
 	out.SetTimer(timerLeaseExpiry, w.TTL/2, w.TTL/2)
@@ -339,9 +344,9 @@ func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.Client.Submit(kv.Command{Op: kv.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
 }
 
-// onResult handles the store's response to a read or a compare-and-swap of a shard's state. The
-// worker starts a run if it has just claimed the shard, and stops its run if the stored state no
-// longer names it as the owner.
+// onResult handles the replicated store's response to a read or a compare-and-swap of the state of
+// a job's shard. The worker starts executing the shard if it has just claimed it. It stops if the
+// stored state no longer names it as the owner.
 func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
 	s, asked, text := &w.Shards[w.Shard], w.Client.Command.(kv.Command), r.Value
 	if r.Swapped {
@@ -371,7 +376,8 @@ func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
 	}
 }
 
-// describeRuns returns the due times and outcomes of the last five runs as one line.
+// describeRuns returns, as one line, the due times and outcomes of the last five executions of a
+// scheduled job's shard.
 func (r *Row) describeRuns() string {
 	var runs []string
 	for _, run := range r.Runs[max(len(r.Runs)-5, 0):] {
@@ -380,30 +386,32 @@ func (r *Row) describeRuns() string {
 	return strings.Join(runs, ", ")
 }
 
-// start begins a run of the current shard of the job. The argument instant is the time at which the
-// run was due.
+// start begins to execute the current shard of the scheduled job. The first argument is the time at
+// which this execution was due.
 func (w *Worker) start(instant time.Duration, out *protocols.Effects) {
 	w.Running, w.Alerted = instant, false
 	out.SetTimer(timerRun, w.RunTime, w.RunTime)
 }
 
-// stop ends the current run and makes the worker idle. If the shard's stored state does not record
-// the end, another worker will run the shard again.
+// stop ends the worker's current execution of a shard of the job, and makes the worker idle. Unless
+// the replicated store records that execution as finished, another worker will execute the shard
+// again.
 func (w *Worker) stop(out *protocols.Effects) {
 	w.Running, w.Finished, w.Failure = 0, false, ""
 	out.CancelTimer(timerRun)
 	out.CancelTimer(timerLeaseExpiry)
 }
 
-// alert reports that the current run of the job is late or has failed. The first argument says what
-// is wrong.
+// alert reports that the current execution of the scheduled job is late or has failed. The first
+// argument says what is wrong.
 func (w *Worker) alert(wrong string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Alerted, Term: uint64(w.Shard) + 1, Slot: uint64(w.Running.Milliseconds()), Text: wrong})
 }
 
 // JobTarget is a node that models the external system on which scheduled jobs take effect. It
-// reports to the checkers when a job is due and when it takes effect, so that they can detect
-// missed and repeated runs. A target that must remember earlier attempts halts after a crash.
+// reports to the invariant checkers when a job is due and when it takes effect, so that they can
+// detect missed and repeated executions. Its record of earlier executions is lost in a crash, so it
+// then halts if its configuration needs that record.
 type JobTarget struct {
 	// Interval is the job's schedule.
 	Interval FixedInterval
@@ -421,7 +429,8 @@ type JobTarget struct {
 	Halted bool
 }
 
-// timerDue fires at a JobTarget when the job is due.
+// timerDue fires whenever a scheduled job is due, at the node that models the external system on
+// which the job takes effect.
 var timerDue = protocols.Timer{Name: "due"}
 
 // Step handles one event. The simulated external system reports each time at which the job becomes

@@ -66,8 +66,9 @@ var (
 // lock.
 const lockName = "lock"
 
-// Step handles one event. The client acquires the lock, writes to the resources at every tick while
-// it holds the lock, releases it after a while, and waits before it acquires it again.
+// Step handles one event. The client acquires a distributed lock and, while it holds the lock,
+// periodically writes to the nodes that the lock protects. It releases the lock after a while, and
+// waits before it acquires it again.
 func (h *LockClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	h.Lock.Step(now, event, out)
 	switch e := event.(type) {
@@ -101,8 +102,9 @@ func (h *LockClient) Step(now time.Duration, event protocols.Event, out *protoco
 	}
 }
 
-// writeResources sends a write with the fencing token to every resource. Checking the lock first
-// would not help, because the client may pause right after the check.
+// writeResources sends a write with the client's fencing token to every node that the lock
+// protects. Checking the lock first would not help, because the client may pause right after the
+// check.
 func (h *LockClient) writeResources(out *protocols.Effects) {
 	for _, id := range h.Resources {
 		out.Send(id, Write{Token: h.Token})
@@ -242,14 +244,14 @@ func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 	}
 }
 
-// leaseValue returns the value of the lease's key for an owner, its token and its heartbeat
-// counter.
+// leaseValue returns the text that is stored under a lease's key. It consists of the owner's ID,
+// its fencing token and its count of heartbeats.
 func leaseValue(owner protocols.NodeID, token, beat uint64) string {
 	return fmt.Sprint(uint64(owner), " ", token, " ", beat)
 }
 
-// parseLease returns the owner and the last token in the value of the lease's key. The owner is 0
-// if the lease is free.
+// parseLease returns the owner and the latest fencing token from the text that is stored under a
+// lease's key. The owner is 0 if the lease is free.
 func parseLease(value string) (owner protocols.NodeID, token uint64) {
 	_, _ = fmt.Sscan(value, &owner, &token)
 	return owner, token
@@ -340,8 +342,9 @@ func (l *ZnodeLock) SetWanted(wanted bool, now time.Duration, out *protocols.Eff
 // whether the client believes that it holds the lock.
 func (l *ZnodeLock) Status() (token uint64, held bool) { return l.Token, l.HasLock }
 
-// advance sends the next request, unless the client is waiting: it lists the lock znodes if the lock
-// is wanted, and otherwise deletes the client's znode.
+// advance sends the next ZooKeeper request, unless the client is waiting for a response or a watch.
+// If the application wants the lock, the request lists the contenders' znodes. Otherwise it deletes
+// this client's znode.
 func (l *ZnodeLock) advance(now time.Duration, out *protocols.Effects) {
 	switch {
 	case l.Xid != 0 || l.WatchedPath != "" && l.Wanted:
@@ -353,7 +356,8 @@ func (l *ZnodeLock) advance(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// submit sends a request and records its Xid as the one to wait for.
+// submit sends a request to ZooKeeper, optionally setting a watch, and remembers its xid in order
+// to recognize the response.
 func (l *ZnodeLock) submit(now time.Duration, operation tree.Operation, watch bool, out *protocols.Effects) {
 	l.Xid, _ = l.Session.Submit(now, operation, watch, out)
 }
@@ -378,8 +382,9 @@ func (l *ZnodeLock) onResponse(now time.Duration, r *tree.Result, out *protocols
 	}
 }
 
-// onChildren handles the list of lock znodes. It creates the client's znode if that is missing, and
-// otherwise watches the predecessor, or the client's own znode if it is first.
+// onChildren handles the list of the znodes with which clients queue for the lock. It creates this
+// client's znode if that is missing. Otherwise it watches the preceding znode, or the client's own
+// if it is first in the queue.
 func (l *ZnodeLock) onChildren(now time.Duration, names []string, out *protocols.Effects) {
 	names = slices.DeleteFunc(names, func(name string) bool { return queuePosition(name) == 0 })
 	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(queuePosition(a), queuePosition(b)) })
@@ -402,8 +407,9 @@ func (l *ZnodeLock) onChildren(now time.Duration, names []string, out *protocols
 	l.submit(now, tree.Operation{Op: tree.Exists, Path: l.WatchedPath}, true, out)
 }
 
-// queuePosition returns the sequence number in a znode's name plus one, or 0 if the name has none
-// and so is not a lock znode.
+// queuePosition returns a number that orders a znode among the contenders for a ZooKeeper lock: the
+// sequence number in its name, plus one. It returns 0 if the name has no sequence number, and so is
+// not a contender's.
 func queuePosition(name string) uint64 {
 	number, err := strconv.ParseUint(name[max(0, len(name)-10):], 10, 64)
 	if err != nil || len(name) <= 10 {

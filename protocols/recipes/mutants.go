@@ -17,11 +17,13 @@ type mutantSet struct{}
 // Mutants returns the deliberate bugs that mutation testing plants in this package's applications.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
-// Mutants returns the known bugs that mutation testing plants in applications.
+// Mutants returns the deliberate bugs that mutation testing plants in this package's simulated
+// applications, such as lock clients and banks.
 func Mutants() []protocols.Mutant { return mutant.Of[mutantSet]() }
 
-// mutants lists the deliberate bugs that mutation testing plants in the applications, whichever
-// protocol the servers run. Some scenarios enable the same bugs through parameters.
+// mutants lists the deliberate bugs that mutation testing plants in this package's simulated
+// applications, whichever protocol the servers run. Some simulation scenarios enable the same bugs
+// through parameters.
 var mutants = []protocols.Mutant{
 	{
 		Name: "resource-without-fence", Property: "fencing",

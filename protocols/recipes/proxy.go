@@ -137,7 +137,7 @@ var timerServed = protocols.Timer{Name: "served"}
 func (g *Throttle) Unwrap() protocols.Node { return g.Service }
 
 // Step queues a client's request, or answers a read with an empty result if the queue is full. It
-// passes one queued request to the wrapped node per ServiceTime, and all other events at once.
+// passes queued requests to the wrapped node at a fixed rate, and all other events at once.
 func (g *Throttle) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:

@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// Recipe defines one kind of application that a scenario can run next to the servers, such as a
-// lock client or a bank, and creates its nodes.
+// Recipe defines one kind of application, such as a lock client or a bank, that a simulation can
+// run next to the replicated servers. It also creates the application's nodes.
 type Recipe struct {
 	// Name is the recipe's key under "applications" in a scenario.
 	Name string
@@ -47,14 +47,15 @@ type Environment struct {
 	IsZooKeeper bool
 }
 
-// All returns the definitions of all kinds of application, in the order of their names.
+// All returns the definitions of all kinds of simulated application, such as lock clients and
+// banks, in the order of their names.
 func All() []Recipe {
 	dump, publisher, subscriber := configRecipes()
 	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, jobRecipe(), lockRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
 }
 
-// Names returns the names of all kinds of application that a scenario can use, in alphabetical
-// order.
+// Names returns the names of all kinds of simulated application, such as "bank" and "lock", in
+// alphabetical order.
 func Names() (names []string) {
 	for _, r := range All() {
 		names = append(names, r.Name)
@@ -62,9 +63,10 @@ func Names() (names []string) {
 	return names
 }
 
-// WithApplications returns a protocol whose first nodes run the given service protocol and whose
-// other nodes are applications that use it. The map counts gives the number of nodes for each kind
-// of application; their IDs are assigned in alphabetical order of the kinds.
+// WithApplications extends a protocol with application nodes, such as lock clients, that use it as
+// a service. The map gives the number of nodes for each kind of application. The servers of the
+// original protocol have the lowest node IDs, and the applications follow in alphabetical order of
+// their kinds.
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
@@ -99,9 +101,9 @@ func isZooKeeper(service protocols.Protocol) bool {
 	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
-// newNode creates the node with the ID config.Self. The last count nodes of the cluster are
-// applications, with counts giving the number of each kind. All other nodes are servers that run
-// the service protocol.
+// newNode creates the node with the ID config.Self, which is a server of the given protocol or an
+// application that uses those servers. Applications have the highest IDs. The map gives their
+// number for each kind of application, and the third argument their total.
 func newNode(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
 	place := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
@@ -131,9 +133,9 @@ func newNode(service protocols.Protocol, counts map[string]int, count int, confi
 	return node, place.Err
 }
 
-// newServiceNode creates a server of the service protocol, which sees only the given servers as its
-// cluster. The server is wrapped so that application nodes can be its clients, unless znodes is
-// true: a ZooKeeper server accepts them itself.
+// newServiceNode creates a server of the given protocol, which sees only the listed servers as its
+// cluster. It wraps the server so that application nodes can be its clients. The last argument is
+// true for a ZooKeeper server, which accepts such clients itself and is not wrapped.
 func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, znodes bool) (protocols.Node, error) {
 	config.Nodes = servers
 	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })

@@ -11,9 +11,9 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// transferInvariants returns the weaker form of atomicity that bank transfers have without a
-// distributed transaction: a transfer changes each account at most once ("booked-once"), and
-// eventually changes both accounts or neither ("settled").
+// transferInvariants returns the two invariants that money transfers between banks must satisfy
+// without a distributed transaction. "booked-once" says that a transfer changes each account at
+// most once. "settled" says that it eventually changes both accounts or neither.
 func transferInvariants() []protocols.Invariant {
 	const source = "Helland: Life beyond Distributed Transactions, CIDR 2007; Garcia-Molina, Salem: Sagas, SIGMOD 1987"
 	return []protocols.Invariant{{
@@ -91,8 +91,9 @@ func (s *SettlementWatcher) Observe(note protocols.NoteEvent) (exercised bool, v
 	return ok, i18n.Message{}
 }
 
-// Pending describes a transfer that still has an amount reserved, or whose debit and credit do not
-// sum to zero, and returns since when. The description is empty if there is none.
+// Pending describes a money transfer that is unfinished: it still has an amount reserved, or its
+// debit and credit do not sum to zero. It also returns the time since which that has been so. The
+// description is empty if there is no such transfer.
 func (s *SettlementWatcher) Pending() (missing i18n.Message, since time.Duration) {
 	for _, key := range slices.Sorted(maps.Keys(s.Postings)) {
 		h := s.Postings[key]

@@ -29,8 +29,8 @@ type Teller struct {
 	Mark uint64
 }
 
-// Strategy describes how a Teller coordinates a transfer. The zero value debits and then credits,
-// without recording either step.
+// Strategy describes how a Teller coordinates a money transfer between two banks. With the zero
+// value, it requests the debit and then the credit, and records neither on disk.
 type Strategy struct {
 	// Reserves is true if both amounts are reserved before either is booked (TCC).
 	Reserves bool
@@ -60,7 +60,7 @@ type Transfer struct {
 	Mark uint64
 }
 
-// Leg is the debit or the credit of a Transfer.
+// Leg is one half of a money transfer: the debit or the credit, with the bank that must apply it.
 type Leg struct {
 	// Bank is the bank that stores the account.
 	Bank protocols.NodeID
@@ -77,8 +77,8 @@ type TellerRecord struct {
 	Transfers []Transfer
 }
 
-// timerTransfer names the timers that fire when the banks have not responded in time. The timer's
-// key is the TransferID.
+// timerTransfer names the timers that fire when the banks have not responded in time to the
+// requests of a money transfer. Each timer's key is the ID of its transfer.
 const timerTransfer = "transfer"
 
 // Step handles one event. The teller starts the transfers that clients request, and advances each
@@ -110,8 +110,9 @@ func (t *Teller) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// begin starts the transfer that a client requests. It refuses anything but two additions that sum
-// to zero, and ignores a retry of a transfer in progress.
+// begin starts the money transfer that a client requests. The request must be a transaction that
+// adds opposite amounts to two known accounts; anything else is refused. A retry of a transfer in
+// progress is ignored.
 func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
 	ask, ok := e.Command.(kv.Transaction)
 	unknown := func(c kv.Command) bool { return c.Op != kv.Add || t.Banks[c.Key] == 0 }
@@ -185,8 +186,9 @@ func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
 	t.sendRequests(x, out)
 }
 
-// targetState returns the state (reserved, booked or cancelled) into which the banks must next move
-// a transfer's debit and credit, and the state that the teller assumes them to have now.
+// targetState returns the state (reserved, applied or cancelled) into which the banks must next
+// move a transfer's debit and credit. The second result is the state that the teller assumes them
+// to have now.
 func (t *Teller) targetState(x *Transfer) (state, presumed PostingState) {
 	switch {
 	case x.Outcome != Unknown && t.Strategy.Reserves:
@@ -263,8 +265,8 @@ func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 	}
 }
 
-// forget removes a finished transfer. If a crash loses this write, the teller merely repeats its
-// last requests to the banks.
+// forget removes a finished transfer from the teller's memory and disk. If a crash loses the disk
+// write, the teller merely repeats its last requests to the banks.
 func (t *Teller) forget(number TransferID, out *protocols.Effects) {
 	at := t.find(number)
 	t.Transfers = slices.Delete(slices.Clone(t.Transfers), at, at+1)

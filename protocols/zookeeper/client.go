@@ -8,9 +8,10 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Client is a node that acts as an application of ZooKeeper: it executes its users' key-value
-// commands on znodes, one per key. For each command it reads the keys, and then writes any changes
-// in one multi that fails if the versions it read are out of date.
+// Client is a node that acts as an application of ZooKeeper. It executes its users' key-value
+// commands on znodes, with one znode per key. For each command it first reads the znodes. It then
+// writes any changes in one multi, ZooKeeper's atomic transaction, which fails if the znodes have
+// changed since the read.
 type Client struct {
 	// Session is the client's session with the service.
 	Session Session
@@ -62,8 +63,9 @@ func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// onResponse continues the command that waits for the response. After the read it sends the write,
-// after a conflict it starts over, and otherwise it replies to the user.
+// onResponse continues the key-value command to which a ZooKeeper server's response belongs. A
+// command first reads its znodes, and then writes any changes. It starts over if another client has
+// changed the znodes in between. When it is complete, the user gets the reply.
 func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effects) {
 	at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == a.Xid })
 	if at < 0 {
@@ -92,8 +94,9 @@ func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effec
 	c.Pending = slices.Delete(c.Pending, at, at+1)
 }
 
-// onConnectionLoss restarts the commands whose read was in flight. It drops those whose write was
-// in flight without a reply, because their outcome is unknown.
+// onConnectionLoss handles the key-value commands that were in progress when the connection to
+// ZooKeeper broke. A command that was reading znodes starts over. One that was writing is dropped,
+// and its user gets no reply, because its outcome is unknown.
 func (c *Client) onConnectionLoss(l *ConnectionLoss) {
 	for _, request := range l.Requests {
 		at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == request.Xid })

@@ -20,9 +20,10 @@ type ClientObserver struct {
 // client. A server reuses that ID for later connections.
 type connectionKey struct{ server, client protocols.NodeID }
 
-// Notes returns the notes (events for the invariants to check) that a simulated client would emit
-// when it exchanges this message with a server, in either direction. Each note's Term field, which
-// normally holds the session ID, holds the connection's number.
+// Notes takes a message between a ZooKeeper server and a real client, in either direction. It
+// returns the notes (events for the invariants to check) that a simulated client would report for
+// that message. Each note's Term field, which normally holds the session ID, holds a number that
+// identifies the connection.
 func (a *ClientObserver) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
 	at := connectionKey{server, client}
 	switch m := message.(type) {

@@ -134,8 +134,9 @@ func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 	return voters
 }
 
-// apply returns the server specs that result from applying the request to all. It returns
-// BadArguments if the request is malformed, reuses a port, or leaves fewer than two voters.
+// apply returns the list of servers that results from applying this membership change to the given
+// list. It returns BadArguments if the request is malformed, reuses a port, or leaves fewer than
+// two voters.
 func (m *ReconfigRequest) apply(all []ServerSpec) ([]ServerSpec, tree.Code) {
 	if m.Members != "" {
 		all, ok := parseSpecs(m.Members)

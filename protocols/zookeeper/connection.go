@@ -59,9 +59,10 @@ func (s *Server) onConnectRequest(now time.Duration, id protocols.NodeID, connec
 	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
 }
 
-// enqueueConnect queues for replication the operation that creates or reopens a client's session.
-// The argument attachment is the number of the session's latest connection; reopening fails if
-// another connection has taken over the session in the meantime.
+// enqueueConnect queues for replication the operation that creates or reopens a client's session. A
+// session's successive connections are numbered, and the second argument is the latest number that
+// this server knows. Reopening fails if a newer connection has taken over the session in the
+// meantime.
 func (s *Server) enqueueConnect(connect ConnectRequest, attachment uint64) {
 	operation := tree.Operation{
 		Op: tree.CreateSession, Secret: connect.Secret, Timeout: connect.Timeout, Identities: connect.Identities,
@@ -146,7 +147,7 @@ func (s *Server) IsExpensive(op tree.Op, path string) bool {
 }
 
 // enqueue queues a client's request for replication. It gives the request the connection's next
-// sequence number, by which the tree detects duplicates and gaps.
+// sequence number, by which the replicated state machine detects duplicates and gaps.
 func (s *Server) enqueue(c *Connection, w *PendingRequest) {
 	c.Number++
 	w.Number = c.Number
@@ -168,9 +169,9 @@ func (s *Server) respondToCommitted(id protocols.NodeID, o *tree.Outcome, out *p
 	s.respond(id, &c, &request, o.Zxid, o.Result, out)
 }
 
-// processPending processes the requests that a connection has waiting, once none of its earlier
-// requests is in flight. It must be called after all watches have been triggered, so that a client
-// receives a watch event before it reads the change.
+// processPending processes the requests that a client's connection has waiting, once none of its
+// earlier requests is being replicated. It must be called after the watch events for newly applied
+// changes have been sent, so that a client is notified of a change before it can read it.
 func (s *Server) processPending(now time.Duration, id protocols.NodeID, out *protocols.Effects) {
 	c, connected := s.Connections[id]
 	if !connected || len(c.Pending) == 0 || c.Pending[0].Number != 0 {
@@ -186,9 +187,10 @@ func (s *Server) processPending(now time.Duration, id protocols.NodeID, out *pro
 	}
 }
 
-// respondToHeartbeats responds to the pings that wait behind other requests. Even in a healthy
-// cluster a commit may take longer than a client waits to hear from its server. The server calls
-// this once per tick, so pings keep their place in the order if commits are fast.
+// respondToHeartbeats responds, out of order, to a client's pings that are queued behind its other
+// requests. Even in a healthy cluster, a commit may take longer than a client waits to hear from
+// its server. The server calls this only once per tick, so pings are still answered in order if
+// commits are fast.
 func (s *Server) respondToHeartbeats(id protocols.NodeID, c *Connection, out *protocols.Effects) {
 	isHeartbeat := func(w PendingRequest) bool {
 		return w.Op == Ping && w.Number == 0 && w.Request.(Request).Xid == HeartbeatXid

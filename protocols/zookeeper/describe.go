@@ -33,10 +33,12 @@ func formatMillis(milliseconds int32) string {
 	return (time.Duration(milliseconds) * time.Millisecond).String()
 }
 
-// Describe returns the text that stands for a CloseConnection message in the narration of a run.
+// Describe returns the text that is shown to the user for a message that closes a client's
+// connection.
 func (CloseConnection) Describe() string { return "close the connection" }
 
-// Describe returns the text that stands for a Backlogged message in the narration of a run.
+// Describe returns the text that is shown to the user for this message, which says that a client is
+// alive although its requests are being throttled.
 func (Backlogged) Describe() string { return "the client's requests are being throttled" }
 
 // Describe returns a short description of the requested operation.
@@ -60,7 +62,8 @@ func (c Request) Describe() string {
 	return text
 }
 
-// Describe returns a short description of the forwarded operations.
+// Describe returns a short description of the client operations that a follower forwards to the
+// leader in this message.
 func (s ForwardEntries) Describe() string {
 	parts := make([]string, len(s.Entries))
 	for i := range s.Entries {

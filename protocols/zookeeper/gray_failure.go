@@ -26,5 +26,6 @@ func (s *Server) recordApplied(entries []tree.Entry) {
 	}
 }
 
-// sizeOfEntries returns the approximate size of the entries in bytes.
+// sizeOfEntries returns the approximate size in bytes of a list of operations that are to be
+// replicated.
 func sizeOfEntries(entries []tree.Entry) int { return tree.Batch{Entries: entries}.Size() }

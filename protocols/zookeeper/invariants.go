@@ -155,9 +155,9 @@ func (w *OneTimeWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	return false, i18n.Message{}
 }
 
-// VersionWatcher checks that a client with a recursive watch misses no change. The version of a
-// znode that the client reads must equal the version that it read before plus the number of watch
-// events for that znode since then.
+// VersionWatcher checks that a client with a recursive watch misses no change. Between two reads of
+// a znode by that client, the znode's version must rise by exactly the number of watch events that
+// the client received for it.
 type VersionWatcher struct {
 	// Versions holds the expected version of each path by session. A version is stored plus one,
 	// and 0 means that the znode does not exist.

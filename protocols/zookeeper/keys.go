@@ -13,10 +13,10 @@ import (
 // znode has changed since the read; otherwise it fails with a conflict (see IsConflict) and the
 // client starts over. Simulated and real clients both work this way.
 
-// guardPath is a znode that every ensemble has, and whose version is incremented whenever a key is
-// deleted. A znode that is deleted and created again can have the version that was read, which
-// ZooKeeper's version checks cannot detect, so every write also checks the version of guardPath.
-// Deletions by other programs are not detected.
+// guardPath is a znode that every ensemble has, and whose version serves key-value clients as a
+// counter of deletions. A znode that is deleted and created again can have the same version as
+// before, which ZooKeeper's version checks cannot detect. Every conditional write therefore also
+// checks the version of guardPath. Deletions by other programs are not counted.
 const guardPath = "/zookeeper"
 
 // keyPath returns the path of the znode that stores a key.
@@ -37,9 +37,10 @@ func commandKeys(command protocols.Command) (list []string) {
 }
 
 // ReadOperation returns the first of the two requests that execute a key-value command on znodes: a
-// MultiRead of the command's keys. Unless the command is a Get, it also reads what the following
-// write needs: which ancestors of the znodes exist, and the version of the znode that counts
-// deletions.
+// MultiRead of the znodes that store the command's keys. Unless the command is a Get, it also reads
+// two things that the following write needs. One is which ancestors of those znodes exist. The
+// other is a counter of deletions, which reveals a key that is deleted and created again before the
+// write.
 func ReadOperation(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
 	if one, single := command.(kv.Command); single && one.Op == kv.Get {
@@ -61,9 +62,10 @@ func ReadOperation(command protocols.Command) tree.Operation {
 }
 
 // WriteOperation returns the second of the two requests that execute a key-value command on znodes.
-// Given the znodes as first read, it computes the command's result and a Multi that stores the
-// changes if the versions are still the same. If changes is false, the Multi only verifies
-// versions, and a client that read all znodes atomically can skip it.
+// From the znodes that the first request read, it computes the command's result and a Multi that
+// stores the changes if those znodes are still unchanged. The last result is false if the Multi
+// writes nothing and only verifies versions. A client that read all znodes atomically can then skip
+// it.
 func WriteOperation(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
 	w := multiBuilder{exists: map[string]bool{"/": true}}
 	before, after := kv.NewKV(), kv.NewKV()
@@ -125,8 +127,9 @@ func (w *multiBuilder) create(path, value string) {
 	w.parts = append(w.parts, tree.Operation{Op: tree.Create, Path: path, Data: value, ACL: tree.OpenACL()})
 }
 
-// checkAbsent adds parts that make the Multi fail if the znode at path exists. ZooKeeper has no
-// such check, so the parts create and delete the znode, or its highest missing ancestor.
+// checkAbsent adds operations that make the Multi, ZooKeeper's atomic transaction, fail if a znode
+// exists at the given path. ZooKeeper has no such check, so they create and then delete that znode,
+// or its highest missing ancestor.
 func (w *multiBuilder) checkAbsent(path string) {
 	if w.exists[path] {
 		return // An earlier part creates the znode, which is the same check.

@@ -56,7 +56,8 @@ type Request struct {
 	Reconfig ReconfigRequest
 }
 
-// These are ZooKeeper's opcodes for the operations that a server handles without the tree.
+// These are ZooKeeper's opcodes for pings and for managing watches. A server handles them itself,
+// without passing them to the replicated tree of znodes.
 const (
 	Ping          tree.Op = 11
 	CheckWatches  tree.Op = 17
@@ -111,7 +112,8 @@ type WatchEvent struct {
 	Change tree.Change
 }
 
-// CloseConnection is the last message on a connection, from either side.
+// CloseConnection is the last message on a connection between a client and a server. Either of them
+// may send it.
 type CloseConnection struct {
 	// Secret identifies a connection that has no session yet, because several connections may
 	// follow each other on one stream.

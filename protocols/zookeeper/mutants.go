@@ -235,8 +235,9 @@ func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Even
 	*out = (*out)[:first+len(rest)]
 }
 
-// stampByOwnClock plants a bug for mutation testing: before each step the server advances the
-// tree's time to its own clock, so replicas give znodes different timestamps.
+// stampByOwnClock plants a bug for mutation testing: the server advances the time for znode
+// timestamps to its own clock, instead of following only the leader's. Replicas then give znodes
+// different timestamps.
 func stampByOwnClock(s *Server, step mutant.Step) {
 	own := s.Replicator.StateMachine().(*Replica)
 	own.Time = max(own.Time, step.Now.Milliseconds())
@@ -301,8 +302,8 @@ func isEvent(effect protocols.Effect, kind tree.ChangeKind) bool {
 	return ok && (kind == 0 || event.Change.Kind == kind)
 }
 
-// delayEvents plants a bug for mutation testing: the server sends the watch events of a step last,
-// after responses that already show the change.
+// delayEvents plants a bug for mutation testing: the server sends watch events after the responses
+// that already show the change, instead of before them.
 func delayEvents(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	rank := func(effect protocols.Effect) int {
 		if isEvent(effect, 0) {
@@ -325,11 +326,12 @@ func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effe
 	*effects = result
 }
 
-// needsRealTime explains why the model checker skips the mutants that depend on session timeouts.
+// needsRealTime is the reason that is shown when the model checker skips a deliberately planted bug
+// because it depends on session timeouts.
 const needsRealTime = "session expiry depends on real time, which the model checker does not model"
 
-// oneServer is a YAML fragment that sets up one server and two clients. The scenarios in which the
-// model checker looks for planted bugs begin with it.
+// oneServer is a YAML fragment that describes a simulated cluster with one server and two clients.
+// The scenarios in which the model checker looks for deliberately planted bugs begin with it.
 const oneServer = `
 applications: {web: [u1, u2]}
 cluster: {nodes: [s1]}

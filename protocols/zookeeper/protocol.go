@@ -97,11 +97,13 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 	return all
 }
 
-// latencies returns a function that says how many commit latencies (a round trip plus two fsyncs)
-// each timeout must cover: the consensus protocol's own timeouts, plus the session timeouts. A
-// client that sends a write just before its next ping is due waits only a third of its session
-// timeout for the response. That write may have to wait for the previous batch, and a follower's
-// batch takes two round trips.
+// latencies returns a function that says how long each timeout must be for a healthy cluster to
+// stay stable. The unit is the commit latency, a round trip plus two fsyncs. The result covers the
+// consensus protocol's own timeouts and the session timeouts.
+//
+// A client that sends a write just before its next ping is due waits only a third of its session
+// timeout for the response. That write may have to wait for the previous batch of writes, and a
+// batch from a follower takes two round trips.
 func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
 	if replicator.Timeouts.Latencies == nil {
 		return nil

@@ -26,7 +26,8 @@ func (s *Server) isReadOnly(now time.Duration) bool {
 	return s.Options.ReadOnly && s.Leader == 0 && now-s.LeaderLostAt >= max(readOnlyAfter, s.Options.Tick)
 }
 
-// connectReadOnly handles a ConnectRequest in read-only mode, without the log.
+// connectReadOnly handles a client's request for a session while the server has no leader and
+// serves only reads. Nothing is replicated.
 func (s *Server) connectReadOnly(now time.Duration, id protocols.NodeID, connect *ConnectRequest, out *protocols.Effects) {
 	session, password := connect.Session, connect.Password
 	if known, open := s.tree().Sessions[session]; session <= 0 {

@@ -40,7 +40,8 @@ const (
 	ReasonReadOnlyTimeout Reason = "read_only_timeout"
 )
 
-// Reasons returns all reasons for which a Server drops a client that did not ask for it.
+// Reasons returns all reasons for which a server may close a client's connection without the client
+// having asked it to.
 func Reasons() []Reason {
 	return []Reason{
 		ReasonSessionExpired, ReasonSessionMoved, ReasonSessionRefused, ReasonAuthFailed, ReasonUnimplemented, ReasonNoLeader,

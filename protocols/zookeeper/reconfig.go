@@ -142,8 +142,9 @@ func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 	s.proposeBatch(now, []tree.Entry{c.Entry}, out)
 }
 
-// rejectReconfig tells the server that forwarded a reconfig request that the request failed with
-// the given code.
+// rejectReconfig tells the server that forwarded a client's membership change that the change
+// failed with the given code. The second argument is that server, and the third identifies the
+// client's request.
 func (s *Server) rejectReconfig(now time.Duration, from protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
 	if rejection := (ReconfigRejected{Entry: entry, Code: code}); from == s.Self {
 		s.onReconfigRejected(now, &rejection, out)
@@ -204,7 +205,8 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// Voters returns the current voters plus those that a valid change would add, in increasing order.
+// Voters returns the IDs of the current voters, in increasing order. If the given membership change
+// is valid, the voters that it would add are included.
 func (s *Server) Voters(change ReconfigRequest) []protocols.NodeID {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)

@@ -40,8 +40,9 @@ func (r *Replica) Restore(snapshot protocols.Record) {
 	r.onStateReplaced()
 }
 
-// onStateReplaced records that a snapshot or a backup has replaced the tree, and discards the
-// unprocessed outcomes.
+// onStateReplaced records that a snapshot or a backup has replaced the tree of znodes. It discards
+// the results of earlier operations that the server has not yet turned into responses and watch
+// events.
 func (r *Replica) onStateReplaced() {
 	r.Restores++
 	r.Outcomes = nil
@@ -51,8 +52,8 @@ func (r *Replica) onStateReplaced() {
 // next batch instead of being left to the garbage collector.
 const minReusedOutcomes = 16
 
-// recycle keeps done, a slice of operation outcomes that have been delivered, as the buffer for the
-// next ones. The caller must not use the slice afterwards.
+// recycle keeps the given slice, whose operation results have been delivered to clients, as the
+// buffer for the next results. The caller must not use the slice afterwards.
 func (r *Replica) recycle(done tree.Outcomes) {
 	if clear(done); r.Outcomes == nil && cap(done) >= minReusedOutcomes {
 		r.Outcomes = done[:0]

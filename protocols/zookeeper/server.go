@@ -70,10 +70,10 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 }
 
 // onDriverRequest handles a request from the program that hosts the server, not from a ZooKeeper
-// client. That is the wall clock's offset, or an operator's command to change the voters or the
-// leader, to restore a backup, or to take snapshots for comparing replicas. Any other request with
-// client ID 0 is a health check, which asks whether the leader has a quorum. Requests of other
-// clients are refused, because clients must open a session.
+// client. The request may give the offset of the wall clock. It may be an operator's command to
+// change the voters or the leader, to restore a backup, or to take snapshots for comparing
+// replicas. Any other request with client ID 0 is a health check, which asks whether the leader has
+// a quorum. Requests with other client IDs are refused, because clients must open a session.
 func (s *Server) onDriverRequest(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch c := e.Command.(type) {
 	case WallClock:
@@ -96,9 +96,10 @@ func (s *Server) isServer(id protocols.NodeID) bool {
 	return found
 }
 
-// stepReplicator passes an event to the wrapped consensus node. Replies to requests that this
-// server made for itself are removed from out and handled here. The results of clients' operations
-// do not come as replies: the state machine collects them, in log order.
+// stepReplicator passes an event to the consensus node, such as Zab's, that the server wraps. That
+// node's replies to requests which the server made for itself are handled here, and are not left
+// among the outputs. The results of clients' operations do not come as replies: the state machine
+// collects them, in log order.
 func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
 	s.Replicator.Step(now, event, out)
@@ -116,8 +117,9 @@ func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *p
 	*out = (*out)[:first+len(kept)]
 }
 
-// onOwnReply handles the consensus node's reply to a request that the server made for itself: a
-// membership change, a batch of deletions, or a check that the leader has a quorum.
+// onOwnReply handles the wrapped consensus node's reply to a request that the server made for
+// itself. Such a request changes the membership, deletes empty containers and expired znodes, or
+// checks that the leader has a quorum.
 func (s *Server) onOwnReply(reply protocols.Reply) {
 	switch reply.Request {
 	case s.Reconfig.Request:
@@ -129,8 +131,9 @@ func (s *Server) onOwnReply(reply protocols.Reply) {
 	}
 }
 
-// finishStep runs at the end of every step. It delivers the outcomes of newly applied operations,
-// reacts to a change of leader, and submits queued entries.
+// finishStep runs after every event that the server handles. It sends the responses and watch
+// events for newly applied operations, reacts to a change of leader, and submits queued operations
+// for replication.
 func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 	if restored := s.replica().Restores; restored != s.Restores {
 		// A snapshot skipped some operations, so the server knows neither which watches to trigger
@@ -185,12 +188,13 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	s.replica().recycle(outcomes)
 }
 
-// maxBatchBytes is the size at which no more entries are added to a batch.
+// maxBatchBytes is the size at which no more client operations are added to a batch, which is
+// replicated as one log entry.
 const maxBatchBytes = 1 << 20
 
-// batchLength returns how many leading entries fit into the next batch: at least one, unless
-// entries is empty. The caller must submit the remaining entries, at the latest when that batch is
-// committed.
+// batchLength returns how many of the given operations, counted from the first, fit into the next
+// batch that is replicated as one log entry. That is at least one, if there are any. The caller
+// must submit the remaining operations, at the latest when that batch is committed.
 func (s *Server) batchLength(entries []tree.Entry) int {
 	length := 0
 	for bytes := 0; length < min(len(entries), s.Options.MaxBatchLength) && bytes < maxBatchBytes; length++ {
@@ -199,15 +203,16 @@ func (s *Server) batchLength(entries []tree.Entry) int {
 	return length
 }
 
-// resubmitTimeout returns how long a batch may be in flight before it is submitted again.
-// Resubmitting a batch that is merely slow would add to the load of a slow disk, so the timeout is
-// half of the shortest session timeout, about the longest that clients wait for a commit.
+// resubmitTimeout returns how long the server waits for a batch of its clients' operations to
+// commit before it submits the batch again. Resubmitting a batch that is merely slow would add to
+// the load of a slow disk. The timeout is therefore half of the shortest session timeout, about the
+// longest that clients wait for a commit.
 func (s *Server) resubmitTimeout() time.Duration {
 	return max(retryTicks*s.Options.Tick, time.Duration(s.Options.MinSessionTimeout)*time.Millisecond/2)
 }
 
-// submitQueue submits the next batch of queued entries to the leader, unless a batch is in flight
-// or there is no leader.
+// submitQueue sends the next batch of queued client operations to the leader for replication. It
+// does nothing while the previous batch is in flight or there is no leader.
 func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
 	if s.InFlight > 0 || len(s.Queue) == 0 || s.Leader == 0 {
 		return
@@ -220,20 +225,22 @@ func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// ForwardEntries is a follower's request that the leader stamp entries with the time and replicate
-// them. Only the leader's clock is used, so a follower's wrong clock cannot expire znodes early.
+// ForwardEntries is the message in which a follower passes its clients' operations to the leader,
+// which stamps them with the time and replicates them. Only the leader's clock is used, so a
+// follower's wrong clock cannot expire znodes early.
 type ForwardEntries struct {
 	// Entries are the operations of the follower's clients, in order.
 	Entries []tree.Entry
 }
 
-// proposeBatch asks the consensus protocol to replicate the operations in entries as one log entry,
+// proposeBatch asks the consensus protocol to replicate the given operations as one log entry,
 // stamped with the current time.
 func (s *Server) proposeBatch(now time.Duration, entries []tree.Entry, out *protocols.Effects) {
 	s.stepReplicator(now, s.batchRequest(now, entries), out)
 }
 
-// batchRequest returns the request that replicates entries as one batch with the current time.
+// batchRequest returns the request that asks the consensus protocol to replicate the given
+// operations as one log entry, stamped with the current time.
 func (s *Server) batchRequest(now time.Duration, entries []tree.Entry) protocols.Requested {
 	return protocols.Requested{Request: s.nextRequestID(), Command: tree.Batch{
 		Time: s.wallMillis(now), Entries: entries, EnforceQuotas: s.Options.EnforceQuota,
@@ -256,8 +263,9 @@ func (s *Server) wallMillis(now time.Duration) int64 {
 	return (now + time.Duration(s.WallClockOffset)).Milliseconds()
 }
 
-// processOutcome delivers the outcome of one operation: it triggers watches, then responds to the
-// client if it is connected here, and closes the connections of sessions that moved or ended.
+// processOutcome tells clients about one operation that has been applied to the tree of znodes. It
+// triggers watches, and then responds to the requesting client if that is connected to this server.
+// It also closes the connections of sessions that have ended or moved to another connection.
 func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protocols.Effects) {
 	s.triggerWatches(o, out)
 	if id, here := s.ConnectionBySecret[o.Secret]; here && o.Secret != "" {

@@ -11,9 +11,10 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Session is the client library of the service. It keeps a session open at one of the servers,
-// restores its watches on each new connection, and numbers requests. A node that uses the service
-// passes all its events to Session.Step. The timing is the same as in ZooKeeper's clients.
+// Session is the ZooKeeper client library for simulated nodes. It keeps a session open at one of
+// the servers, restores its watches on each new connection, and numbers requests. A node that uses
+// it must pass all its events to Session.Step. The timing is the same as in ZooKeeper's own
+// clients.
 type Session struct {
 	// Self is the client's node ID.
 	Self protocols.NodeID
@@ -70,8 +71,9 @@ type SessionExpiry struct{}
 // timerSession fires when a Session must ping its server, give up on it, or reconnect.
 var timerSession = protocols.Timer{Name: "session"}
 
-// Step handles an event and returns the resulting session events, in order. The result consumed is
-// false if the application must handle the event itself.
+// Step handles an event of the node that owns this ZooKeeper session. It returns, in order, what
+// the application must learn: responses, watch events, and the loss of the connection or the
+// session. The second result is false if the application must handle the event itself.
 func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (events []SessionEvent, consumed bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -131,7 +133,8 @@ func (s *Session) reconnectDelay() time.Duration {
 	return time.Duration(s.Timeout) * time.Millisecond / 20
 }
 
-// scheduleTimer sets timerSession for the next ping, read timeout or connection attempt.
+// scheduleTimer sets the session's timer for whatever is due next: a ping, giving up on a silent
+// server, or a connection attempt.
 func (s *Session) scheduleTimer(now time.Duration, out *protocols.Effects) {
 	if s.Server == 0 {
 		out.SetTimer(timerSession, s.reconnectDelay(), s.reconnectDelay())
@@ -170,8 +173,9 @@ func (s *Session) connect(now time.Duration, out *protocols.Effects) {
 	})
 }
 
-// secret returns the string that identifies the current connection. Unlike the secret of a real
-// connection, it is predictable.
+// secret returns the string that identifies the client's current connection, so that the server's
+// response can be matched to it. For real connections that string is random; in a simulation it is
+// predictable.
 func (s *Session) secret() string { return fmt.Sprint(s.Self, " ", s.ConnectCount) }
 
 // reconnect closes the current connection and tries the next server, after a delay if all servers

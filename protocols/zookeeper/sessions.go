@@ -33,13 +33,14 @@ type TouchSessions struct {
 	Sessions []int64
 }
 
-// retryTicks is the minimum number of ticks after which a server repeats a proposal that has not
-// been applied.
+// retryTicks is the minimum number of ticks of its periodic timer that a server waits before it
+// repeats a proposed operation that has not been applied.
 const retryTicks = 10
 
-// tick does a server's periodic work. It disconnects clients if the leader is unreachable, reports
-// active sessions, and probes the leader. On the leader it also expires sessions, looks for znodes
-// to delete and updates /zookeeper/config.
+// tick does a server's periodic work. It disconnects clients if the leader is unreachable, tells
+// the leader which sessions are active, and checks that the leader still has a quorum. On the
+// leader it also expires sessions, looks for empty containers and expired TTL znodes, and updates
+// /zookeeper/config.
 func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 	s.limitWatches(out)
@@ -86,8 +87,9 @@ type SentProbe struct {
 	SentAt time.Duration
 }
 
-// probeLeader asks whether the leader still has a quorum. A reply takes two round trips, which may
-// be many ticks, so several probes can be in flight and a reply to any of them counts.
+// probeLeader sends a query that checks whether the leader still has a quorum. A reply takes two
+// round trips, which may be longer than the interval between queries. Several queries can therefore
+// be in flight, and a reply to any of them counts.
 func (s *Server) probeLeader(now time.Duration, out *protocols.Effects) {
 	// An answer to an older probe than this would be too late for every session.
 	oldest := now - time.Duration(s.Options.MaxSessionTimeout)*time.Millisecond/3
@@ -125,10 +127,10 @@ func (s *Server) touchSessions(now time.Duration, sessions []int64) {
 	}
 }
 
-// expireSessions proposes the expiry of all sessions whose deadline has passed, in as many batches
-// as needed. The tree limits the number of sessions, so the batches total a few megabytes at worst.
-// A session without a deadline is new to this leader and gets its full timeout. An expiring session
-// also gets a new deadline, so that a lost proposal is repeated.
+// expireSessions proposes the expiry of all sessions whose deadline has passed, in as many log
+// entries as needed. The number of sessions is limited, so the entries total a few megabytes at
+// worst. A session without a deadline is new to this leader and gets its full timeout. An expiring
+// session also gets a new deadline, so that a lost proposal is repeated.
 func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	var entries []tree.Entry
 	for _, session := range sortedKeys(s.tree().Sessions) {
@@ -151,10 +153,10 @@ func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// findDeletions queues the deletion of the empty containers and expired TTL znodes that the
-// previous check also found. A container in use thus survives being empty for a moment. The check
-// runs twice per ContainerInterval, so that a znode is deleted within one interval, as in
-// ZooKeeper.
+// findDeletions looks for empty container znodes and expired TTL znodes, and queues the deletion of
+// those that its previous call also found. A container in use thus survives being empty for a
+// moment. It runs twice per configured cleanup interval (ContainerInterval), so that a znode is
+// deleted within one interval, as in ZooKeeper.
 func (s *Server) findDeletions(now time.Duration) {
 	if now < s.NextContainerCheck {
 		return

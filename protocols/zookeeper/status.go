@@ -34,8 +34,8 @@ type Status struct {
 	DataBytes int64
 }
 
-// syncReporter is a consensus node that can count the followers and observers that are synchronized
-// with it while it leads.
+// syncReporter is a consensus node that, while it is the leader, can count the followers and
+// observers that have caught up with it.
 type syncReporter interface {
 	CountSyncedLearners() (followers, observers int)
 }

@@ -60,8 +60,9 @@ var (
 	kindsByMode = []WatchKinds{PersistentWatch, RecursiveWatch}
 )
 
-// isServerOp reports whether an operation concerns watches, the connection or the members. The
-// server handles such an operation itself instead of passing it to the tree.
+// isServerOp reports whether an operation concerns watches, the connection or the cluster's
+// membership. The server handles such an operation itself, instead of passing it to the replicated
+// tree of znodes.
 func isServerOp(op tree.Op) bool {
 	switch op {
 	case Ping, tree.Reconfigure, CheckWatches, RemoveWatches, SetWatches, SetWatches2, AddWatch:
@@ -177,10 +178,10 @@ func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 	}
 }
 
-// notifyWatchers sends an event for o.Changes[change] to the clients that watch path, and removes
-// the one-time watches that fired. The argument exact is true if path is the changed znode, and
-// false if it is an ancestor. Clients in notified are skipped; the function returns that list with
-// the newly notified clients appended.
+// notifyWatchers sends a watch event for the change o.Changes[change] to the clients that watch the
+// given path, and removes the one-time watches that fired. The argument exact is true if that path
+// is the changed znode, and false if it is an ancestor. The first argument lists clients that
+// already have the event and are skipped. It is returned with the newly notified clients appended.
 func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, exact bool, o *tree.Outcome, change int, out *protocols.Effects) []protocols.NodeID {
 	list := s.Watches.ByPath[path]
 	if len(list) == 0 {

@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Disruption describes a step in which no node handled an event: a fault or its repair, a crash or
-// restart, or the loss, duplication or corruption of a message.
+// Disruption describes to the user a simulation step that is not an ordinary event at a node: a
+// fault or its repair, a crash or restart, or the loss, duplication or corruption of a message.
 func (n *Narrator) Disruption(s *sim.Step) i18n.Message {
 	c := &s.Choice
 	switch {
@@ -151,7 +151,8 @@ func (n *Narrator) formatEdit(edit sim.Edit) string {
 // one of 40 nodes cuts 39 links, which would fill several lines.
 const maxListedLinks = 16
 
-// describeLinks lists directed links as "n1→n2", or as "n1↔n2" if both directions are in pairs.
+// describeLinks lists directed network links for the user as "n1→n2", or as "n1↔n2" if both
+// directions are given.
 func (n *Narrator) describeLinks(pairs []network.Pair) i18n.Message {
 	var links []string
 	for _, p := range pairs {

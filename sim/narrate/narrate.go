@@ -27,8 +27,9 @@ type Narrator struct {
 // line with other text.
 const defaultMaxValueLength = 160
 
-// Of returns a Narrator that takes the names of nodes and clients from setup. A node or client
-// that has no name there, as in a real cluster, is referred to by its number.
+// Of returns a Narrator, which describes a simulation to the user, with the names of nodes and
+// clients taken from the given setup. A node or client that has no name there, as in a real
+// cluster, is referred to by its number.
 func Of(setup *sim.Setup) *Narrator {
 	return &Narrator{
 		MaxValueLength: defaultMaxValueLength,
@@ -47,7 +48,8 @@ func Of(setup *sim.Setup) *Narrator {
 	}
 }
 
-// Step describes a step in one line: its event, followed by the effects that the node produced.
+// Step describes one step of a simulation in one line: the event that happened, followed by what
+// the node did in response.
 func (n *Narrator) Step(s *sim.Step) i18n.Message {
 	clauses := append([]i18n.Message{n.Event(s)}, n.Effects(s.Effects)...)
 	if s.Lost > 0 && s.Event != nil {
@@ -56,8 +58,8 @@ func (n *Narrator) Step(s *sim.Step) i18n.Message {
 	return i18n.Clauses(clauses...)
 }
 
-// Label returns a short caption for a step in a space-time diagram. It mostly leaves out the nodes'
-// names, because the diagram has one line per node.
+// Label returns a short caption for one step of a simulation in a space-time diagram. It mostly
+// leaves out the nodes' names, because the diagram has one line per node.
 func (n *Narrator) Label(s *sim.Step) i18n.Message {
 	switch e := s.Event.(type) {
 	case protocols.Received:
@@ -76,7 +78,8 @@ func (n *Narrator) Label(s *sim.Step) i18n.Message {
 	return n.Event(s)
 }
 
-// Event describes what happened in a step in one sentence, without the node's effects.
+// Event describes in one sentence the event of a simulation step, such as a message's arrival,
+// without what the node did in response.
 func (n *Narrator) Event(s *sim.Step) i18n.Message {
 	node := n.NodeName(s.Node)
 	switch e := s.Event.(type) {
@@ -137,8 +140,8 @@ var timeoutMessageIDs = map[string]string{
 	"heuristic": "narrate.timeout.heuristic",
 }
 
-// Timeout explains what it means that a node's timer fires, for the summary of a counterexample.
-// It returns the zero Message for a timer that only drives routine work.
+// Timeout explains to the user why a node's timer has fired, for the summary of a model checker's
+// counterexample. It returns the zero Message for a timer that only drives routine work.
 func (n *Narrator) Timeout(node protocols.NodeID, timer protocols.Timer) i18n.Message {
 	switch id, known := timeoutMessageIDs[timer.Name]; {
 	case !known:
@@ -149,8 +152,8 @@ func (n *Narrator) Timeout(node protocols.NodeID, timer protocols.Timer) i18n.Me
 	return i18n.Message{}
 }
 
-// Client describes a client's part in a step: it sends a request, gets the outcome, or retries
-// at another node.
+// Client describes what a client did in a simulation step: it sends a request, gets the outcome, or
+// retries at another node.
 func (n *Narrator) Client(c *sim.ClientStep) i18n.Message {
 	client, node := n.ClientName(c.Client), n.NodeName(c.Node)
 	switch {
@@ -184,9 +187,9 @@ func Reason(reason string) i18n.Message {
 	return i18n.Lookup("narrate.reason."+reason, reason)
 }
 
-// Effects describes what a node did in a step, such as sending messages or writing to disk. It
-// returns one clause per effect, leaving out the node's name and any timers. Consecutive sends of
-// the same message to several nodes share a clause.
+// Effects describes what a node did in response to an event, such as sending messages or writing to
+// disk. It returns one clause per action, leaving out the node's name and any timers. Consecutive
+// sends of the same message to several nodes share a clause.
 func (n *Narrator) Effects(effects protocols.Effects) []i18n.Message {
 	var clauses []i18n.Message
 	for i := 0; i < len(effects); i++ {
@@ -220,7 +223,7 @@ func (n *Narrator) Effects(effects protocols.Effects) []i18n.Message {
 	return clauses
 }
 
-// describeWrite describes one of the disk writes in a Persist effect.
+// describeWrite describes to the user one write that a node makes to its disk.
 func (n *Narrator) describeWrite(w protocols.Write) i18n.Message {
 	switch w := w.(type) {
 	case protocols.Append:

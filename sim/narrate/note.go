@@ -12,9 +12,9 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// noteMessageIDs maps each kind of protocol event that several protocols report, such as becoming
-// leader, to the ID of the translatable text that describes it. Each text takes the event's Text
-// field as its argument "Text".
+// noteMessageIDs maps each kind of note that several protocols share to the ID of the translatable
+// text that describes it. A note is a milestone that a node reports, such as becoming leader. Each
+// text takes the note's Text field as its argument "Text".
 var noteMessageIDs = map[protocols.NoteKind]string{
 	protocols.Role:              "narrate.note.role",
 	protocols.Leading:           "narrate.note.leading",
@@ -50,19 +50,20 @@ var noteMessageIDs = map[protocols.NoteKind]string{
 	grayfailure.GivingWay:       "narrate.note.giving-way",
 }
 
-// actionDescriber is implemented by a value, attached to a reported protocol event, that can say
-// what the node did better than the event's kind can. An example is a bank's debit or credit.
+// actionDescriber is implemented by a value that can describe a node's action itself, such as a
+// bank's debit or credit. When a node reports a milestone (a note) with such a value attached, that
+// description is shown in place of the generic one.
 type actionDescriber interface{ DescribeAction() i18n.Message }
 
-// NodeNote describes a protocol event that a node has reported, as a sentence whose subject is the
-// node: "n1 leads, term 3".
+// NodeNote describes a note, a milestone that a node has reported, as a sentence whose subject is
+// the node: "n1 leads, term 3".
 func (n *Narrator) NodeNote(node protocols.NodeID, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-subject", "Node", n.NodeName(node), "Action", n.Note(note))
 }
 
-// Note describes a protocol event without naming the node that reported it: "leads, term 3". A kind
-// of event that belongs to a single protocol reads "notes KIND", where KIND is translated under the
-// ID "note.kind.KIND".
+// Note describes a note, a milestone that a node has reported, without naming the node: "leads,
+// term 3". A kind of note that has no text of its own reads "notes KIND", where KIND is translated
+// under the ID "note.kind.KIND".
 func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	var action i18n.Message
 	if id, shared := noteMessageIDs[note.Kind]; !shared {
@@ -89,8 +90,9 @@ func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-value", "Action", action, "Value", n.Value(note.Value))
 }
 
-// withTerm adds the term, epoch or ballot of a protocol event, if it has one, to the event's
-// description. For the events of locks, that field holds the fencing token.
+// withTerm extends action, the description of a milestone that a node has reported (a note), with
+// the note's term, epoch or ballot, if it has one. For notes about locks, the number is the fencing
+// token.
 func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch {
 	case note.Term == 0:
@@ -101,8 +103,9 @@ func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-term", "Action", action, "Term", display.Term(note.Term))
 }
 
-// withSlot adds the log position of a protocol event, if it has one, to the event's description. In
-// the commit protocols, that field holds the transaction's number.
+// withSlot extends action, the description of a milestone that a node has reported (a note), with
+// the note's log position, if it has one. In the atomic commit protocols, the number is that of the
+// transaction.
 func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch note.Kind {
 	case notes.TxnStarted, notes.Voted, notes.Decided, notes.Heuristic, notes.HeuristicDamage:

@@ -132,10 +132,11 @@ func (n *Narrator) State(node protocols.Node) (lines []string) {
 }
 
 // keyFieldNames lists the names of the message fields that usually determine how the receiver
-// reacts. MessageLabel prefers these fields.
+// reacts. The label of a message's arrow in a diagram shows these fields in preference to others.
 var keyFieldNames = strings.Fields("Ballot Epoch Term Zxid LastZxid Slot Transaction Vote Decision Leader Promised Commit Committed Chosen Granted Key Value")
 
-// maxLabelFields is the largest number of fields for which MessageLabel shows all of them.
+// maxLabelFields is the largest number of fields that a message may have and still be shown in full
+// on its arrow in a diagram.
 const maxLabelFields = 3
 
 // MessageLabel returns the label of a message's arrow in a diagram: its type, its ballot, epoch or
@@ -164,8 +165,9 @@ func (n *Narrator) MessageLabel(message protocols.Message) string {
 	return TypeName(message) + " " + strings.Join(chosen, ", ")
 }
 
-// visitLeaves calls visit for every non-zero field of v and of the structs nested in it. If
-// enterSlices is true, it also descends into the last element of each slice.
+// visitLeaves calls visit for every non-zero field of v and of the structs nested in it, with the
+// field's path of names. The argument path is that of v itself. If enterSlices is true, it also
+// descends into the last element of each slice.
 func (n *Narrator) visitLeaves(v reflect.Value, path string, enterSlices bool, visit func(path string, v reflect.Value)) {
 	if !v.IsValid() || v.IsZero() || !v.CanInterface() {
 		return

@@ -8,9 +8,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// WriteJSON writes a result as indented JSON. Every translatable i18n.Message in the result is
-// written with its English text beside its ID and arguments, so that readers need no translation
-// files. The result itself is not changed.
+// WriteJSON writes a value, such as a command's output, as indented JSON. Every translatable
+// i18n.Message in it is written with its English text beside its ID and arguments, so that readers
+// need no translation files. The value itself is not changed.
 func WriteJSON(w io.Writer, result any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)

@@ -16,8 +16,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// expect executes a script line that begins with "expect", an assertion about the run. It passes
-// the line on according to what is asserted: reported events, timers, messages, a client's reply or
+// expect executes a test script's line that begins with "expect", an assertion. It dispatches on
+// what is asserted: the milestones that nodes have reported, timers, messages, a client's reply or
 // the nodes' state.
 func (p *player) expect(words []string) {
 	no := len(words) > 0 && words[0] == "no"
@@ -47,8 +47,9 @@ func (p *player) expect(words []string) {
 	}
 }
 
-// expectNote executes the script assertion "expect [no] note PHRASE [at NODE] [once | N times]",
-// which checks how often nodes have reported a protocol event, such as becoming leader.
+// expectNote executes the script assertion "expect [no] note PHRASE [at NODE] [once | N times]". It
+// checks how often nodes have reported a note, a milestone such as becoming leader. The first
+// argument is true if the line says "no".
 func (p *player) expectNote(no bool, words []string) {
 	want := -1
 	if last := len(words) - 1; words[last] == "once" {
@@ -182,8 +183,8 @@ func (p *player) stateMachine(id protocols.NodeID) protocols.StateMachine {
 	return replica.StateMachine()
 }
 
-// expectValue checks the value of a key in a node's state machine. want is "nothing" for an absent
-// key.
+// expectValue checks, for a test script, the value of a key in a node's state machine. The expected
+// value "nothing" means that the key must be absent.
 func (p *player) expectValue(id protocols.NodeID, key, want string) {
 	get := kv.Command{Op: kv.Get, Key: key}
 	result, is := p.stateMachine(id).Query(get)

@@ -64,8 +64,8 @@ func (p *player) requireState(id protocols.NodeID, want string) {
 	}
 }
 
-// sync executes "sync NODES", which completes their pending fsyncs. "sync all" skips nodes that
-// have none.
+// sync executes the test script command "sync NODES", which completes the pending fsyncs of those
+// nodes. "sync all" skips nodes that have none.
 func (p *player) sync(words []string) {
 	done := 0
 	for _, id := range p.nodes(words) {
@@ -150,14 +150,15 @@ func (p *player) rot(words []string) {
 	p.injectFault(f)
 }
 
-// copyDisk executes "copy disk NODE", which saves the disk for a later "restore disk NODE".
+// copyDisk executes the test script command "copy disk NODE", which saves the content of a node's
+// disk for a later "restore disk NODE".
 func (p *player) copyDisk(words []string) {
 	id := p.parseDiskNode(words)
 	p.copies[id] = p.machine(id).Disk.Copy()
 }
 
-// replaceDisk returns a script command that replaces the disk of a stopped node by the node's entry
-// in copies, or by an empty disk if there is no entry.
+// replaceDisk returns a test script command that replaces the disk of a stopped node. The new disk
+// is the node's saved copy in the given map, or an empty disk if the map has none.
 func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]string) {
 	return func(words []string) {
 		id := p.parseDiskNode(words)

@@ -9,8 +9,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Observe is called by the simulator after each step. It describes the step in the script's output,
-// and records it for later "expect" lines.
+// Observe is called by the simulator after each event. It describes what happened in the test
+// script's output, and records it for the script's later assertions.
 func (p *player) Observe(_ *sim.World, step *sim.Step) {
 	p.recordStep(step)
 	if step.Node != 0 {
@@ -33,8 +33,9 @@ func (p *player) Observe(_ *sim.World, step *sim.Step) {
 	}
 }
 
-// recordStep counts a step's deliveries, losses and fsyncs, and remembers the events that it
-// reported and the messages that it sent. The script's "expect" lines and summaries use them.
+// recordStep counts the deliveries, losses and fsyncs of one simulation step. It also remembers the
+// messages sent and the milestones that the node reported. The test script's assertions and
+// summaries use them.
 func (p *player) recordStep(step *sim.Step) {
 	switch step.Event.(type) {
 	case protocols.Received:
@@ -53,8 +54,9 @@ func (p *player) recordStep(step *sim.Step) {
 	}
 }
 
-// printEffects writes a step's effects to the output. Replies are left out, because they are shown
-// when the client receives them.
+// printEffects adds to the test script's output what a node did in one simulation step, such as
+// sending messages. Replies to clients are left out, because they are shown when the client
+// receives them.
 func (p *player) printEffects(step *sim.Step) {
 	shown := slices.DeleteFunc(slices.Clone(step.Effects), func(effect protocols.Effect) bool {
 		_, answers := effect.(protocols.Reply)

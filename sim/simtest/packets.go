@@ -12,15 +12,16 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// packet identifies a message in flight, or the notification of a broken stream. kind is the name
-// of the message's type, or breakKind.
+// packet identifies a message in flight, or the notification that a connection has broken. The
+// field kind is the name of the message's type, or "break" for such a notification.
 type packet struct {
 	from, to protocols.NodeID
 	id       uint64
 	kind     string
 }
 
-// breakKind is the name by which scripts refer to the notification of a broken stream.
+// breakKind is the name that test scripts use, in place of a message type, for the notification
+// that a TCP-like connection has broken.
 const breakKind = "break"
 
 // packetsInFlight returns the packets on the given links, in the order in which they were sent.
@@ -192,7 +193,8 @@ func (p *player) split(words []string) {
 	p.cutLinks(network.Split(groups...))
 }
 
-// heal executes "heal [LINKS]". Without links it heals all partitions.
+// heal executes the test script command "heal [LINKS]", which restores network links that a
+// partition has cut. Without links it heals all partitions.
 func (p *player) heal(words []string) {
 	f := sim.Fault{Kind: sim.HealLinks}
 	if len(words) > 0 {

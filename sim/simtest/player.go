@@ -12,7 +12,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// player executes one script on a simulator and collects the output.
+// player executes one test script, a text that drives a simulated cluster line by line, and
+// collects the output.
 type player struct {
 	setup    sim.Setup
 	seed     uint64
@@ -47,8 +48,8 @@ type nodeNote struct {
 	note protocols.Note
 }
 
-// scriptError is an error in one line of a script. Commands panic with it and executeScript
-// recovers, so that commands need not return errors.
+// scriptError is an error in one line of a test script. The functions that implement the script's
+// commands panic with it, and the interpreter recovers, so that they need not return errors.
 type scriptError struct {
 	error
 	canContinue bool // An expectation failed, and the script can continue.
@@ -69,8 +70,8 @@ func must(err error) {
 	}
 }
 
-// commands returns the script's commands by their first word. Lines that begin with a client's name
-// are handled separately.
+// commands maps the first word of a test script's line, such as "crash" or "expect", to the
+// function that executes the line. Lines that begin with a client's name are handled separately.
 func (p *player) commands() map[string]func(words []string) {
 	return map[string]func([]string){
 		"boot": p.faultCommand(sim.RestartNode, "down"), "restart": p.faultCommand(sim.RestartNode, "down"), "crash": p.crash,
@@ -84,7 +85,8 @@ func (p *player) commands() map[string]func(words []string) {
 	}
 }
 
-// catch calls do and returns the scriptError with which it panics, or nil. Other panics propagate.
+// catch calls the given function and returns the test script error with which it panics, or nil.
+// Other panics propagate.
 func catch(do func()) (failure *scriptError) {
 	defer func() {
 		switch thrown := recover().(type) {

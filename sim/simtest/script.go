@@ -15,11 +15,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// update is the flag that makes Run rewrite the expected output in place of comparing it.
+// update is the command-line flag that makes script tests rewrite the expected output in their
+// files, instead of comparing with it.
 var update = flag.Bool("update", false, "rewrite the expected output of script tests")
 
-// Run executes every *.txtar file in folder as a subtest of t, with nodes of the given protocol. It
-// fails the test if the folder has no such file.
+// Run executes every test script (*.txtar file) in the given folder as a subtest of t. Each script
+// drives a simulated cluster of the given protocol. Run fails the test if the folder has no script.
 func Run(t *testing.T, protocol protocols.Protocol, folder string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
@@ -52,9 +53,10 @@ func Output(protocol protocols.Protocol, content string) (string, error) {
 	return text, errors.Join(problems...)
 }
 
-// checkScript executes a script file twice and returns the file's content with the actual output in
-// it. It returns problems if a command fails, if the two runs differ or, unless renew is true, if
-// the output differs from the file's.
+// checkScript executes a test script twice, and returns the content of its file with the actual
+// output in place of the expected one. It reports problems if a line of the script fails or the two
+// executions differ. Unless renew is true, it also reports output that differs from the expected
+// one.
 func checkScript(protocol protocols.Protocol, file string, content []byte, renew bool) (updated []byte, problems []error) {
 	text, end, problems := executeScript(protocol, file, content)
 	if problems != nil {

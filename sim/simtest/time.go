@@ -10,12 +10,12 @@ import (
 	"quorumlab/sim"
 )
 
-// maxSettleSteps is the number of steps after which the script command "settle" gives up, because
-// messages keep causing more messages.
+// maxSettleSteps limits the deliveries and fsyncs of the test script command "settle", which runs
+// until none is pending. Without a limit it would never end if messages kept causing more messages.
 const maxSettleSteps = 10_000
 
-// settle executes "settle". It delivers packets and completes fsyncs until none is pending, without
-// firing timers.
+// settle executes the test script command "settle". It delivers packets and completes fsyncs until
+// none is pending, without firing timers.
 func (p *player) settle(words []string) {
 	if len(words) > 0 {
 		fail("settle stands alone")
@@ -133,9 +133,9 @@ func (p *player) isQuiet() bool {
 		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
-// countNotes counts the reported protocol events that match phrase, starting at the given index in
-// p.notes. The phrase is an event's kind, its quoted text, or its kind and unquoted text. If the
-// last argument is not 0, only that node's events count.
+// countNotes counts the notes (milestones that nodes have reported) that match a phrase from a test
+// script, starting at the given index in p.notes. The phrase is a note's kind, its quoted text, or
+// its kind and unquoted text. If the last argument is not 0, only that node's notes count.
 func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int) {
 	for _, noted := range p.notes[from:] {
 		kind, text := string(noted.note.Kind), noted.note.Text
@@ -146,8 +146,8 @@ func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int
 	return n
 }
 
-// fromHere executes the script command "from here on", which makes later "expect" lines ignore the
-// events reported and the messages sent so far.
+// fromHere executes the test script command "from here on". Later assertions then ignore the
+// milestones that nodes have reported and the messages that they have sent so far.
 func (p *player) fromHere(words []string) {
 	if strings.Join(words, " ") != "here on" {
 		fail(`write "from here on"`)

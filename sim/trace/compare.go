@@ -161,7 +161,8 @@ func (r *Reader) line() ([]byte, error) {
 	}
 }
 
-// problem returns an error located at the given column of the line that was read last.
+// problem returns an error located at the given column of the trace line that was read last. The
+// other arguments describe the error and suggest a cause or remedy.
 func (r *Reader) problem(column int, what, hint string) *Problem {
 	return &Problem{Line: r.number, Column: column, What: what, Hint: hint}
 }
@@ -198,8 +199,8 @@ func (c *comparer) Write(line []byte) (int, error) {
 	return len(line), c.reader.compare(found, want)
 }
 
-// compare returns a *Problem if the line found in the file differs from the one that the replay
-// wrote.
+// compare returns a *Problem if a line of the recorded trace (the first argument) differs from the
+// line that the replay wrote (the second).
 func (r *Reader) compare(found, want []byte) error {
 	if !bytes.Equal(found, want) {
 		return r.difference(found, want)
@@ -222,8 +223,8 @@ var (
 // hintAltered is the explanation that the user gets for a trace line that does not match its hash.
 const hintAltered = "the file was changed after it was written"
 
-// sum returns the next value of the trace's rolling hash, given its previous value and a step's
-// record.
+// sum returns the next value of the trace's rolling hash, given its previous value and the JSON
+// record of the next simulation step.
 func sum(before uint64, record []byte) uint64 {
 	return xxhash.Sum64(append(binary.LittleEndian.AppendUint64(nil, before), record...))
 }
@@ -249,8 +250,9 @@ func (r *Reader) difference(found, want []byte) error {
 	return p
 }
 
-// matchesHash reports whether the hash at the given offset in a line is the correct continuation of
-// the rolling hash. The end line repeats the hash of the last step.
+// matchesHash reports whether the hash at the given offset in a trace line correctly continues the
+// rolling hash of the earlier lines. The argument end is true for the last line of a recorded run,
+// which must repeat the previous hash.
 func (r *Reader) matchesHash(line []byte, at int, end bool) bool {
 	stored := line[at+len(hashKey):]
 	if end {
@@ -268,7 +270,8 @@ func excerpt(line []byte) string {
 	return fmt.Sprintf("%q", line)
 }
 
-// BadHeader returns a *Problem which says that the last header read cannot be used because of err.
+// BadHeader returns a *Problem which says that the trace header that was read last cannot be used,
+// with the given error as the reason.
 func (r *Reader) BadHeader(err error) *Problem {
 	return r.problem(0, "the header cannot be used: "+err.Error(), "")
 }

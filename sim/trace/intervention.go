@@ -8,9 +8,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Intervention is an action that a user took while stepping through a run in the interactive
-// debugger. After it, the run continues with the same seed and the scenario's remaining scheduled
-// faults. Exactly one of Choose, InjectFault, Delay and Cancel is set.
+// Intervention is an action that a user took while stepping through a simulation in the interactive
+// debugger, such as injecting a fault. Afterwards the simulation continues with the same seed and
+// its remaining scheduled faults. Exactly one of Choose, InjectFault, Delay and Cancel is set.
 type Intervention struct {
 	// After is the number of steps that precede the intervention. If the timeline is in the middle
 	// of an action at that step, the action completes first.
@@ -34,9 +34,9 @@ type Delay struct {
 	By time.Duration `json:"by"`
 }
 
-// Check returns an error if a user's action in the debugger is malformed, or refers to something
-// that the run lacks. The arguments are the run's numbers of nodes, clients, and scheduled actions
-// in the scenario's timeline.
+// Check returns an error if this action of a user in the debugger is malformed, or refers to
+// something that the simulation lacks. The arguments are the simulation's numbers of nodes, of
+// clients, and of scheduled actions such as faults.
 func (d *Intervention) Check(nodes, clients, entries int) error {
 	set := 0
 	for _, is := range []bool{d.Choose != nil, d.InjectFault != nil, d.Delay != nil, d.Cancel != 0} {
@@ -65,8 +65,9 @@ func inRange(c sim.Choice, nodes, clients int) bool {
 	return c.Kind != 0 && int(c.Node) <= nodes && int(c.Peer) <= nodes && int(c.Client) <= clients
 }
 
-// checkFault returns an error if users cannot inject this kind of fault, or if it refers to a node
-// that does not exist.
+// checkFault returns an error if a user of the interactive debugger may not inject this kind of
+// fault, or if the fault refers to a node that does not exist. The second argument is the number of
+// nodes.
 func checkFault(f *sim.Fault, nodes int) error {
 	traits := f.Kind.Traits()
 	there := func(id protocols.NodeID) bool { return id >= 1 && int(id) <= nodes }

@@ -73,8 +73,9 @@ func (h *Header) Live() *Live {
 	return document.Live
 }
 
-// Record writes a step of a real node to the trace, together with the binary encoding of its event,
-// from which a replay can repeat the step. It sets the step's Number and Choice.
+// Record writes to the trace one step of a real server's node: an event that it handled and its
+// response. It includes the binary encoding of the event, so that a replay can repeat the step. It
+// sets the step's Number and Choice.
 func (r *Recorder) Record(step *sim.Step) error {
 	event, err := r.codec.AppendCanonical(r.raw[:0], step.Event)
 	if err != nil {
@@ -107,8 +108,9 @@ func LiveChoice(step *sim.Step) sim.Choice {
 	return sim.Choice{}
 }
 
-// Player replays the trace of a real node from one start until it stopped, step by step, and checks
-// that the node produces the recorded effects.
+// Player replays the trace that a real server's node recorded between one start and the following
+// stop. It passes each recorded event to a new node, and checks that the node produces the recorded
+// outputs.
 type Player struct {
 	// Live is the recorded configuration of the node.
 	Live *Live
@@ -130,9 +132,9 @@ type Player struct {
 	over bool // over is true after the end line has been read.
 }
 
-// NewPlayer returns a Player that replays the real node's run whose header the reader has just
-// read. The node must have been created with the configuration in that header, and must not have
-// handled any event yet.
+// NewPlayer returns a Player, which replays the recorded events of a real server's node. The reader
+// must just have read the given header of that recording. The node must have been created with the
+// configuration in the header, and must not have handled any event yet.
 func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols.Node) (*Player, error) {
 	p := &Player{Live: header.Live(), Node: node, reader: reader, codec: codec}
 	var err error
@@ -140,7 +142,8 @@ func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols
 	return p, err
 }
 
-// liveLine holds the fields of one line of a real node's trace that are needed to repeat the step.
+// liveLine holds those fields of a line in a real server's trace that are needed to pass the
+// recorded event to the node again.
 type liveLine struct {
 	Time  time.Duration    `json:"t"`
 	Node  protocols.NodeID `json:"node"`
@@ -219,7 +222,8 @@ func (p *Player) Next() error {
 	return p.compare(line)
 }
 
-// execute passes the current step's event to the node, and records the effects.
+// execute passes the recorded event that is being replayed to the node, and keeps the node's
+// outputs for comparison with the trace.
 func (p *Player) execute() (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -237,8 +241,8 @@ func (p *Player) compare(line []byte) error {
 	return p.reader.compare(line, bytes.TrimSuffix(p.want.Bytes(), []byte("\n")))
 }
 
-// Steps returns the number of steps that have been executed.
+// Steps returns the number of recorded events that have been replayed so far.
 func (p *Player) Steps() uint64 { return p.recorder.steps }
 
-// Hash returns the rolling hash of the steps that have been executed.
+// Hash returns the trace's rolling hash over the events that have been replayed so far.
 func (p *Player) Hash() string { return p.recorder.Hash() }

@@ -8,7 +8,8 @@ import (
 	"quorumlab/sim"
 )
 
-// appendStep appends the JSON record of a step, without the hash and the closing brace.
+// appendStep appends to b the trace line of one simulation step, a JSON object. It leaves out the
+// line's hash and the closing brace, which the caller adds.
 func appendStep(b []byte, codec *codec.Codec, step *sim.Step) []byte {
 	b = append(b, `{"n":`...)
 	b = strconv.AppendUint(b, step.Number, 10)
@@ -47,7 +48,8 @@ func appendStep(b []byte, codec *codec.Codec, step *sim.Step) []byte {
 	return b
 }
 
-// appendChoice appends the JSON member "do", which says which event the scheduler chose for a step.
+// appendChoice appends to a trace line the JSON member "do", which says which event the simulator
+// made happen, such as a delivery or a crash.
 func appendChoice(b []byte, c sim.Choice) []byte {
 	b = append(b, `,"do":{"`...)
 	b = append(b, c.Kind.String()...)
@@ -83,7 +85,8 @@ func appendEvent(b []byte, codec *codec.Codec, event protocols.Event) []byte {
 	return b
 }
 
-// appendEffect appends the JSON members that describe one effect of a node's step, without braces.
+// appendEffect appends to a trace line the JSON members that describe one action of a node, such as
+// sending a message, without braces.
 func appendEffect(b []byte, codec *codec.Codec, effect protocols.Effect) []byte {
 	switch e := effect.(type) {
 	case protocols.Send:
@@ -147,8 +150,8 @@ func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 	return b
 }
 
-// appendClient appends the JSON member "client", which says whether a client began, retried or
-// ended an operation in a step.
+// appendClient appends to a trace line the JSON member "client", which says whether a client began,
+// retried or ended an operation.
 func appendClient(b []byte, codec *codec.Codec, c *sim.ClientStep) []byte {
 	b = appendUint(b, `,"client":{"id":`, uint64(c.Client))
 	b = appendUint(b, `,"operation":`, uint64(c.Operation))

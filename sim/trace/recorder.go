@@ -47,7 +47,8 @@ type Header struct {
 	Code string `json:"code,omitempty"`
 }
 
-// initialHash returns the value of the rolling hash before the first step, which covers the header.
+// initialHash returns the hash of a trace's header. It is the starting value of the rolling hash,
+// which each later line of the trace extends.
 func (h Header) initialHash() (uint64, error) {
 	h.Code, h.Refine = "", false
 	line, err := json.Marshal(h)
@@ -100,8 +101,9 @@ func NewRecorder(w io.Writer, codec *codec.Codec, header Header) (*Recorder, err
 // Observe writes a step of the simulation to the trace, and updates the rolling hash.
 func (r *Recorder) Observe(_ *sim.World, step *sim.Step) { r.observe(step, nil) }
 
-// observe adds a step to the rolling hash and writes its line. For a real node, event is the binary
-// encoding of the step's event; otherwise it is nil.
+// observe writes the trace line of one step (an event and a node's response), and adds it to the
+// trace's rolling hash. The second argument is the binary encoding of the event for a real server's
+// node, and nil in a simulation.
 func (r *Recorder) observe(step *sim.Step, event []byte) {
 	r.buf = binary.LittleEndian.AppendUint64(r.buf[:0], r.hash)
 	r.buf = appendStep(r.buf, r.codec, step)
@@ -156,8 +158,8 @@ func (r *Recorder) write(line []byte) {
 	}
 }
 
-// hashBytes is the length of the previous hash, which is prepended to a record to compute the next
-// one.
+// hashBytes is the length in bytes of a trace's rolling hash. The hash of each line is computed
+// over the previous hash followed by the line's content.
 const hashBytes = 8
 
 // appendHash appends a hash as 16 hexadecimal digits.

@@ -43,8 +43,8 @@ func Check(t *testing.T, named ...protocols.Types) {
 	}
 }
 
-// suite holds the property tests of the codec, one per method, for random values of one type: the
-// one in the field root.
+// suite holds the codec's property tests, one per method. They run on random values of one type,
+// which is stored in the suite.
 type suite struct {
 	codec *codec.Codec
 	root  reflect.Type
@@ -70,7 +70,8 @@ func (s suite) clone(t *rapid.T, v any) {
 // Overwrite changes every part of a value that can be changed in place.
 func Overwrite(v *any) { walk(reflect.ValueOf(v).Elem(), overwrite) }
 
-// overwrite changes one part of a value in place.
+// overwrite changes one field or element of a test value in place, which reveals whether a copy
+// shares memory with it.
 func overwrite(p place) {
 	switch {
 	case isLeaf(p.v):
@@ -90,8 +91,9 @@ func overwrite(p place) {
 	}
 }
 
-// canonical compares a with a second, randomly chosen value. It checks that their encodings are
-// equal, and that Diff finds nothing, exactly if the values are equal.
+// canonical checks that the encoding is canonical, by comparing the given value with a second,
+// random one. Their encodings must be equal, and Diff must find nothing, if and only if the values
+// are equal.
 func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
 	switch rapid.IntRange(0, 2).Draw(t, "other") {
@@ -108,7 +110,8 @@ func (s suite) canonical(t *rapid.T, a any) {
 	}
 }
 
-// swapNil makes nil slices and maps empty, and empty ones nil.
+// swapNil changes one field or element of a test value: a nil slice or map becomes empty, and an
+// empty one becomes nil.
 func swapNil(p place) {
 	switch {
 	case p.v.Kind() != reflect.Slice && p.v.Kind() != reflect.Map:
@@ -149,7 +152,8 @@ func changeOne(t *rapid.T, v *any) (place, bool) {
 	return changed, true
 }
 
-// decode checks that decoding the canonical bytes gives an equal value with the same bytes.
+// decode checks that encoding and then decoding v gives an equal value, which encodes to the same
+// bytes.
 func (s suite) decode(t *rapid.T, v any) {
 	canonical := s.codec.Canonical(v)
 	decoded, err := s.codec.Decode(canonical)
@@ -164,7 +168,8 @@ func (s suite) decode(t *rapid.T, v any) {
 	}
 }
 
-// decodeGarbage checks that altered, truncated or extended bytes are either refused or canonical.
+// decodeGarbage alters, truncates or extends the encoding of v. It checks that the decoder either
+// refuses the bytes, or returns a value that encodes to exactly those bytes.
 func (s suite) decodeGarbage(t *rapid.T, v any) {
 	b := s.codec.Canonical(v)
 	at := rapid.IntRange(0, len(b)-1).Draw(t, "at")
@@ -210,7 +215,8 @@ func (s suite) diff(t *rapid.T, before any) {
 	}
 }
 
-// json checks that the JSON view is valid and compact, and does not depend on the order of maps.
+// json checks that the codec's JSON output for v is valid and compact, and does not depend on the
+// iteration order of maps.
 func (s suite) json(t *rapid.T, v any) {
 	view := s.codec.AppendJSON([]byte("before"), v)
 	text, ok := bytes.CutPrefix(view, []byte("before"))

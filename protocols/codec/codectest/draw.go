@@ -6,16 +6,19 @@ import (
 	"pgregory.net/rapid"
 )
 
-// maxNesting is the depth of slices, maps and interfaces at which drawn values become empty.
+// maxNesting limits the depth of randomly generated test values. Slices, maps and interfaces at
+// this depth are left empty.
 const maxNesting = 4
 
-// Draw returns a random value of one of the types. An interface inside the value holds nil, a value
-// of one of the types that implements it or, if it is empty, a value of a built-in type.
+// Draw returns a random value of one of the given types. An interface inside the value holds nil,
+// or a value of a given type that implements it. An interface without methods may also hold a value
+// of a built-in type.
 func Draw(t *rapid.T, types ...reflect.Type) any {
 	return drawOf(t, rapid.SampledFrom(types).Draw(t, "type"), types)
 }
 
-// drawOf returns a random value of the type root.
+// drawOf returns a random value of the type in the second argument. Interfaces inside the value are
+// filled with values of the listed types.
 func drawOf(t *rapid.T, root reflect.Type, types []reflect.Type) any {
 	d := drawer{t: t, types: types}
 	v := reflect.New(root).Elem()
@@ -78,7 +81,8 @@ func (d *drawer) fill(v reflect.Value, nesting int) {
 	}
 }
 
-// length draws the length of a slice or map, where -1 means nil.
+// length returns a random length for a slice or map at the given nesting depth. The result -1 means
+// that it should be nil.
 func (d *drawer) length(nesting int) int {
 	if nesting >= maxNesting {
 		return rapid.IntRange(-1, 0).Draw(d.t, "length")

@@ -111,8 +111,8 @@ func keysOf(v reflect.Value) []reflect.Value {
 	return keys
 }
 
-// keyText formats a map key as Diff does. It reports false if the key needs escapes, which this
-// oracle does not imitate.
+// keyText formats a map key as it appears in the paths that codec.Diff reports, so that tests can
+// predict those paths. It reports false if the key needs escapes, which it does not reproduce.
 func keyText(key reflect.Value) (text string, exact bool) {
 	if key.Type() == reflect.TypeFor[time.Duration]() {
 		return fmt.Sprint(key.Int()), true

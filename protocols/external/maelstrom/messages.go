@@ -24,7 +24,8 @@ type Message struct {
 	Body string
 }
 
-// Describe returns the body, preceded by the receiver or sender if that is a client or a service.
+// Describe returns the message's JSON body for display. If the receiver or the sender is a client
+// or one of Maelstrom's built-in services, its name comes first.
 func (m Message) Describe() string {
 	switch {
 	case IsService(m.Dest) || ClientNumber(m.Dest) >= 0:
@@ -43,8 +44,8 @@ func IsService(name string) bool {
 	return name == "lin-kv" || name == "seq-kv" || name == "lww-kv" || name == "lin-tso"
 }
 
-// Abridge truncates text that an external program wrote to maxBytes and an ellipsis, so that it can
-// be quoted to the user. The result is valid UTF-8 without control characters.
+// Abridge cuts text that an external program wrote to the given number of bytes plus an ellipsis,
+// so that it can be quoted to the user. The result is valid UTF-8 without control characters.
 func Abridge(text string, maxBytes int) string {
 	if len(text) > maxBytes {
 		text = text[:maxBytes] + "…"
@@ -91,8 +92,8 @@ func ClientNumber(name string) int {
 	return -1
 }
 
-// IsReservedName reports whether name belongs to a client or a service, so that a node cannot use
-// it.
+// IsReservedName reports whether Maelstrom uses the name for a client or a built-in service, so
+// that a node cannot have it.
 func IsReservedName(name string) bool {
 	return ClientNumber(name) >= 0 || IsService(name) || name == ServicesName
 }
@@ -121,7 +122,8 @@ func MustMarshal(value any) string {
 	return string(text)
 }
 
-// These are the Maelstrom error codes that the services send.
+// These are the error codes that Maelstrom's built-in services, such as the key-value store lin-kv,
+// send.
 const (
 	NotSupported       = 10
 	KeyDoesNotExist    = 20

@@ -39,15 +39,17 @@ func (t *Trigger) Full(factor uint64) bool {
 	return t.Bytes >= defaultLimit && uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit))
 }
 
-// Due reports whether the node should take a snapshot. That is so if the log has reached its limit
-// in bytes. It is also so if the caller says that the log has enough commands, unless they are
-// small compared with the last snapshot.
+// Due reports whether the node should take a snapshot. That is so if the commands applied since the
+// last snapshot have reached their limit in bytes. It is also so if they have reached the caller's
+// limit on their number, as the argument says, unless their total size is small compared with the
+// last snapshot.
 func (t *Trigger) Due(enoughCommands bool) bool {
 	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
 }
 
-// Reset starts counting again after a snapshot. A large snapshot takes long to write, so the log
-// may then grow to the snapshot's size before the next one.
+// Reset restarts the count of logged bytes after the node has taken the given snapshot. A large
+// snapshot takes long to write, so the log may then grow to the snapshot's size before the next
+// one.
 func (t *Trigger) Reset(snapshot protocols.Record) {
 	*t = Trigger{}
 	size := kv.SizeOf(snapshot)
@@ -59,9 +61,9 @@ func (t *Trigger) Reset(snapshot protocols.Record) {
 	}
 }
 
-// Stagger keeps nodes that apply the same commands from all writing their snapshots at once. It
-// starts the count of logged bytes at an offset that depends on index, the node's position among
-// the given number of nodes.
+// Stagger keeps nodes that apply the same commands from all writing their snapshots at once, by
+// starting each node's count of logged bytes at a different offset. The arguments are the node's
+// index in the list of nodes, and the length of that list.
 func (t *Trigger) Stagger(index, nodes int) {
 	t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodes * index
 }

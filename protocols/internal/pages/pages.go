@@ -64,7 +64,8 @@ func commonPrefix(a, b string) int {
 	return n
 }
 
-// numberAt decodes the varint at an offset in a page, and returns the offset after it.
+// numberAt decodes the varint at the given offset in page, a string of packed map entries. It
+// returns the number and the offset after it.
 func numberAt(page string, from int) (number, to int) {
 	shift := 0
 	for {
@@ -78,8 +79,8 @@ func numberAt(page string, from int) (number, to int) {
 	}
 }
 
-// textAt decodes the length-prefixed string at an offset in a page, and returns the offset after
-// it.
+// textAt decodes the length-prefixed string at the given offset in page, a string of packed map
+// entries. It returns the string and the offset after it.
 func textAt(page string, from int) (text string, to int) {
 	length, from := numberAt(page, from)
 	to = from + length

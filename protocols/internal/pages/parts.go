@@ -22,10 +22,10 @@ const (
 	pageOverhead = 20
 )
 
-// Split divides the map into one or more parts for transfer, which are the same for equal maps.
-// Each is at most size bytes when encoded, provided that size exceeds the encoding overhead; a long
-// entry is spread over several parts. The parts share memory with the map, which must not be
-// changed afterwards.
+// Split divides the map into one or more parts for transfer over the network. Equal maps give equal
+// parts. No encoded part exceeds the given size in bytes, provided that the size exceeds the
+// encoding overhead; a long entry is spread over several parts. The parts share memory with the
+// map, which must not be changed afterwards.
 func (p *Map) Split(size int) []Part {
 	most := max(size-partOverhead-pageOverhead, 1)
 	var parts []Part

@@ -10,7 +10,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Data is the state of a ZooKeeper server after the last transaction that was read.
+// Data is the state of an Apache ZooKeeper server, as rebuilt from the snapshot and the transaction
+// logs in its data directory.
 type Data struct {
 	// Zxid is the zxid of the last transaction.
 	Zxid int64
@@ -94,9 +95,9 @@ func (d *Data) Configuration() string {
 	return ""
 }
 
-// Load returns the command that fills an empty tree with all znodes that are not ephemeral, as if
-// every session ended after the last transaction. It also returns the number of ephemeral znodes
-// that it dropped.
+// Load returns the replicated command that imports this ZooKeeper data into an empty cluster.
+// Ephemeral znodes are left out, as if every session ended after the last transaction. Load also
+// returns their number.
 func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 	load = tree.Load{Part: 1, Last: true, Zxid: d.Zxid, Time: d.Time}
 	paths := slices.Sorted(maps.Keys(d.nodes))

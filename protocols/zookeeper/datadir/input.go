@@ -52,7 +52,7 @@ func (in *input) take(length int) (taken []byte) {
 	return taken
 }
 
-// number reads a big-endian integer of length bytes.
+// number reads a big-endian integer with the given length in bytes.
 func (in *input) number(length int) (n int64) {
 	for _, b := range in.take(length) {
 		n = n<<8 | int64(b)

@@ -30,9 +30,9 @@ func (d *Data) readLog(name string, content []byte) error {
 	return in.err
 }
 
-// checkLogEnd examines rest, the bytes at an offset where no valid transaction begins. If a valid
-// transaction follows later, it returns a CorruptionError. Otherwise the log ends here, and any
-// nonzero bytes are recorded as a torn write.
+// checkLogEnd examines the remaining bytes of a log file, from an offset at which no valid
+// transaction begins. If a valid transaction follows later, it returns a CorruptionError. Otherwise
+// the log ends here, and any nonzero bytes are recorded as a write that a crash left incomplete.
 func (d *Data) checkLogEnd(name string, at int64, rest []byte) error {
 	for i, b := range rest {
 		if b == 'B' && startsWithTransaction(rest[i+1:]) {
@@ -107,8 +107,9 @@ func (t transaction) parts() (parts []transaction) {
 	return parts
 }
 
-// apply applies a transaction other than a Multi. The znode may be missing from the fuzzy snapshot
-// because a later transaction deleted it; the change is then skipped.
+// apply applies a logged transaction other than a Multi. ZooKeeper writes snapshots while
+// transactions continue, so the snapshot may already lack a znode that a later transaction deleted.
+// A change to such a znode is skipped.
 func (d *Data) apply(t transaction) {
 	switch t.op {
 	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL:
@@ -135,8 +136,8 @@ func (d *Data) apply(t transaction) {
 	}
 }
 
-// create applies a transaction that creates a znode. If the fuzzy snapshot already has the znode,
-// only its ACL is set.
+// create applies a logged transaction that creates a znode. ZooKeeper writes snapshots while
+// transactions continue, so the snapshot may already have the znode. Only its ACL is then set.
 func (d *Data) create(t transaction) {
 	path, data, acl := t.text(), t.bytes(), t.acl()
 	z := &znode{Znode: tree.Znode{
@@ -172,7 +173,8 @@ func (d *Data) delete(path string, zxid int64) {
 	delete(d.nodes, path)
 }
 
-// digestVersion is the first field of the 12-byte tree digest that may follow a transaction.
+// digestVersion is the version number that begins the 12-byte digest of all znodes, which ZooKeeper
+// may write after a transaction in its log.
 const digestVersion = 2
 
 // closeSession applies a transaction that ends a session, and deletes the session's ephemeral

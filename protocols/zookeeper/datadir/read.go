@@ -18,9 +18,9 @@ var (
 	ErrNoLog      = errors.New("there is no log")
 )
 
-// Read returns the state of a ZooKeeper server from its version-2 directories of snapshots and
-// logs, which may be the same. It uses the newest intact snapshot, and fails unless the logs hold
-// all later transactions.
+// Read rebuilds the state of an Apache ZooKeeper server from its directories of snapshots and of
+// transaction logs. ZooKeeper names both "version-2", and they may be the same. Read uses the
+// newest intact snapshot, and fails unless the logs hold all later transactions.
 func Read(snapshots, logs fs.FS) (*Data, error) {
 	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
 	if len(names) > 0 && len(logNames) == 0 {

@@ -29,7 +29,8 @@ func newDecoder(packet []byte) coder { return coder{in: string(packet), length: 
 // the length, which finish fills in.
 func newEncoder(to []byte) coder { return coder{writing: true, out: append(to, 0, 0, 0, 0)} }
 
-// finish fills in the length of the packet that begins at the offset start, and returns the output.
+// finish completes an encoded packet by filling in its length prefix, and returns the output
+// buffer. The argument is the offset at which the packet begins in that buffer.
 func (c *coder) finish(start int) []byte {
 	binary.BigEndian.PutUint32(c.out[start:], uint32(len(c.out)-start-4))
 	return c.out
@@ -43,8 +44,8 @@ func (c *coder) fail(format string, args ...any) {
 	c.in = ""
 }
 
-// take consumes and returns the next length bytes. If fewer remain, it returns "" and records an
-// error, in which the argument what names the field being decoded.
+// take consumes and returns the given number of bytes of input. If fewer remain, it returns "" and
+// records an error. The second argument names the field being decoded, for that error.
 func (c *coder) take(length int, what string) string {
 	if length > len(c.in) {
 		c.fail("%s of %d bytes, and only %d are left", what, length, len(c.in))

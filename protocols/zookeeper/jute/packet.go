@@ -24,9 +24,9 @@ func PeekLength(from *bufio.Reader) (int32, error) {
 	return int32(binary.BigEndian.Uint32(header)), nil
 }
 
-// ReadPacket reads one packet of at most limit bytes and returns it without its length prefix. The
-// result may alias the reader's buffer, and is valid until the next read. Memory is allocated only
-// for bytes that have arrived.
+// ReadPacket reads one packet of ZooKeeper's wire protocol, which must not exceed the given limit
+// in bytes, and returns it without its length prefix. The result may alias the reader's buffer, and
+// is valid until the next read. Memory is allocated only for bytes that have arrived.
 func ReadPacket(from *bufio.Reader, limit int32) ([]byte, error) {
 	length, err := PeekLength(from)
 	if err != nil {

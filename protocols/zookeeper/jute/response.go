@@ -21,8 +21,8 @@ func AppendResponse(to []byte, a *zookeeper.Response) []byte {
 // them depend only on the result.
 const ResponseHeaderBytes = 20
 
-// SplitDataResponse returns the bytes before and after the data in a successful response to
-// GetData. A caller can thus write large data without copying it.
+// SplitDataResponse encodes a successful response to GetData, and returns the bytes that come
+// before and after the znode's data. A caller can thus write large data without copying it.
 func SplitDataResponse(a *zookeeper.Response) (head, tail []byte) {
 	empty, dataBytes := *a, len(a.Result.Data)
 	empty.Result.Data = ""

@@ -145,8 +145,8 @@ func (i Identity) User() string {
 	return i.ID
 }
 
-// MaySee reports whether a watching session may be notified of a change: it must be allowed
-// to read the node, or have been allowed before the node was deleted.
+// MaySee reports whether a session that watches a znode may be notified of a change to it. The
+// session must be allowed to read the znode, or have been allowed before the znode was deleted.
 func (t *Tree) MaySee(session int64, change Change) bool {
 	return isAllowed(change.ACL, Read, t.Sessions[session].Identities)
 }

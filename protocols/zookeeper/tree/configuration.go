@@ -12,15 +12,16 @@ const configPath = "/zookeeper/config"
 // versionLine is the prefix of the last line of /zookeeper/config.
 const versionLine = "version="
 
-// Configuration returns the text of the servers' configuration without its version, and the
-// version. They are "" and 0 until it is first written.
+// Configuration returns the list of servers that the znode /zookeeper/config holds, and the list's
+// version. They are "" and 0 until that znode is first written.
 func (t *Tree) Configuration() (text string, version int64) {
 	n, _ := t.node(configPath)
 	text, _, _ = strings.Cut(n.Data, versionLine)
 	return text, n.Mzxid
 }
 
-// MayConfigure reports whether a session may write the configuration.
+// MayConfigure reports whether a session has permission to change the cluster's membership, that
+// is, to write the znode /zookeeper/config.
 func (t *Tree) MayConfigure(session int64) bool {
 	n, _ := t.node(configPath)
 	return isAllowed(n.ACL, Write, t.Sessions[session].Identities)

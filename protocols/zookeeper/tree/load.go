@@ -63,7 +63,8 @@ type Load struct {
 	Nodes []Znode
 }
 
-// maxBackupNameBytes is the maximum length of Load.Backup.
+// maxBackupNameBytes is the maximum length of the name that identifies a backup while it is being
+// restored.
 const maxBackupNameBytes = 32
 
 // Size returns the approximate size in bytes of this part of the backup.
@@ -91,7 +92,8 @@ type LoadStatus struct {
 // all operations during that time.
 func (l *LoadStatus) InProgress() bool { return l.Parts > 0 && !l.Done }
 
-// NotEmptyError is the LoadStatus.Error of a Load into a tree that has znodes from another source.
+// NotEmptyError is the error text for an attempt to restore a backup into a cluster that already
+// has other znodes.
 const NotEmptyError = "the cluster has znodes that are not from this backup"
 
 // zxidsPerCluster is the size of a cluster's range of zxids, equal to 256 ZooKeeper epochs. A
@@ -99,7 +101,8 @@ const NotEmptyError = "the cluster has znodes that are not from this backup"
 // zxid is lower than one it has seen, and it may have seen zxids assigned after the backup.
 const zxidsPerCluster = 1 << 40
 
-// load executes a Load command and returns the new status. Repeating a part changes nothing.
+// load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
+// Repeating a part changes nothing.
 func (t *Tree) load(l Load) LoadStatus {
 	refused := func(why string) LoadStatus {
 		done := t.LoadStatus
@@ -129,8 +132,8 @@ func (t *Tree) load(l Load) LoadStatus {
 	return t.LoadStatus
 }
 
-// clear removes all znodes except the built-in ones, and all sessions. It keeps the zxid, the time,
-// and any snapshot that was taken for comparing replicas.
+// clear removes all sessions, and all znodes except the built-in ones. It keeps the latest zxid,
+// the clock used for znode timestamps, and any snapshot that was taken for comparing replicas.
 func (t *Tree) clear() {
 	empty := New()
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked

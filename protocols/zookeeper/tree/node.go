@@ -22,7 +22,8 @@ type node struct {
 	NoData bool
 }
 
-// These values encode containers and TTL znodes in node.Owner, as ZooKeeper does.
+// These values mark container znodes and TTL znodes in the field that otherwise holds an ephemeral
+// znode's session ID, as in ZooKeeper's ephemeralOwner.
 const (
 	containerOwner int64 = -1 << 63
 	ttlOwner       int64 = -1 << 56 // The bits of maxTTL hold the TTL in milliseconds.
@@ -42,8 +43,9 @@ func (n *node) stat() Stat {
 	}
 }
 
-// numbers returns the znode's numeric fields in packing order. Mzxid, Pzxid and Mtime are stored as
-// differences from Czxid and Ctime, which makes their varints short.
+// numbers returns the znode's numeric fields in the order in which they are encoded for storage.
+// Mzxid, Pzxid and Mtime are stored as differences from Czxid and Ctime, which makes their varints
+// short.
 func (n *node) numbers() [10]int64 {
 	return [...]int64{
 		n.Czxid, n.Mzxid - n.Czxid, n.Pzxid - n.Czxid, n.Ctime, n.Mtime - n.Ctime,
@@ -153,8 +155,9 @@ func (t *Tree) node(path string) (node, bool) {
 	return unpack(packed), true
 }
 
-// withPrefix returns an iterator over the entries of a sorted map whose keys begin with prefix,
-// with the prefix removed. The argument from is the map's From method.
+// withPrefix returns an iterator over the entries of a sorted map whose keys begin with the given
+// prefix, with the prefix removed. The first argument is a function that iterates over the map,
+// starting at a given key.
 func withPrefix(from func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		for key, value := range from(prefix) {

@@ -46,7 +46,8 @@ const (
 	ExpireSession Op = -21
 )
 
-// Operation is one request to the tree. Op determines which of the other fields are used.
+// Operation is one request to the tree of znodes, such as a create, a read or the opening of a
+// session. Op determines which of the other fields are used.
 type Operation struct {
 	// Op is the opcode.
 	Op Op
@@ -262,7 +263,8 @@ const (
 	ChildrenChanged
 )
 
-// Batch is the replicated command: a sequence of operations from one server.
+// Batch is a sequence of ZooKeeper operations from one server, which the consensus protocol
+// replicates as one log entry.
 type Batch struct {
 	// Time is the leader's wall clock in Unix milliseconds.
 	Time int64
@@ -276,9 +278,10 @@ type Batch struct {
 // Probe is a query that reads nothing. A reply to it proves that there is a leader with a quorum.
 type Probe struct{}
 
-// Entry is one operation in a replicated Batch, with the session, connection and sequence number
-// that identify it. A client's entry takes effect at most once, however often it is in the log:
-// only if its connection is the session's current one and its sequence number is the next in line.
+// Entry is one ZooKeeper operation in a replicated batch, with the session, connection and sequence
+// number that identify it. A client's operation takes effect at most once, however often it is in
+// the log. It is executed only if its connection is the session's current one, and its sequence
+// number is the next on that connection.
 type Entry struct {
 	// Session is the ID of the requesting session, or 0 for an operation that a server proposes.
 	Session int64
@@ -293,8 +296,9 @@ type Entry struct {
 // Outcomes lists the results and changes of the operations of a replicated Batch, in order.
 type Outcomes []Outcome
 
-// Outcome is the effect of one Entry. Every server triggers watches from it, and the server that
-// submitted the entry responds to the client. A duplicate entry has no Outcome.
+// Outcome is what one replicated operation did: its result and its changes to znodes and sessions.
+// Every server triggers watches from it, and the server that submitted the operation responds to
+// the client. An operation that is skipped as a duplicate has no Outcome.
 type Outcome struct {
 	// Session is the ID of the requesting session, or 0 for an operation that a server proposed.
 	Session int64

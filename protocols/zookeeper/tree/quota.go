@@ -57,8 +57,9 @@ func quotaValue(text, name string) int64 {
 	return -1
 }
 
-// addUsage adds znodes and bytes to the usage of the quota that covers path. If path is a newly
-// created zookeeper_stats znode, it first counts the existing usage.
+// addUsage adds the given numbers of znodes and bytes to the recorded usage of the quota that
+// covers a path. If the path is a newly created zookeeper_stats znode, in which a quota's usage is
+// stored, it first counts the existing usage.
 func (c *txn) addUsage(path string, nodes, bytes int) {
 	if of, ok := strings.CutPrefix(path, quotaRoot); ok && nodes > 0 {
 		if of, ok = strings.CutSuffix(of, statsNode); ok {

@@ -77,15 +77,16 @@ func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	return result
 }
 
-// childPrefix returns the prefix that the keys of a znode's children share in Tree.Nodes.
+// childPrefix returns the prefix that the keys of all children of a znode share in the sorted map
+// that stores the znodes.
 func childPrefix(path string) string { return strings.TrimSuffix(path, "/") + "\x00" }
 
 // maxNameBlockBytes is the maximum size of a block of memory that the names in a list of children
 // share.
 const maxNameBlockBytes = 16 << 10
 
-// children returns the sorted names of the children of a znode that has count children. The names
-// share blocks of memory, because allocating each one would take most of the time.
+// children returns the sorted names of a znode's children. The second argument is their number. The
+// names share blocks of memory, because allocating each one would take most of the time.
 func (t *Tree) children(path string, count int) []string {
 	names := slices.Grow([]string(nil), count)
 	var block strings.Builder
@@ -101,8 +102,8 @@ func (t *Tree) children(path string, count int) []string {
 	return names
 }
 
-// ListExceeds reports whether the list of a znode's children has a Result.Size of more than limit
-// bytes. Its running time depends on the limit, not on the number of children.
+// ListExceeds reports whether a result that lists the znode's children would be larger than the
+// given limit in bytes. Its running time depends on the limit, not on the number of children.
 func (t *Tree) ListExceeds(path string, limit int) bool {
 	n, _ := t.node(path)
 	bytes := int(n.Children) * stringBytes

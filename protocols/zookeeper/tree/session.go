@@ -99,8 +99,9 @@ func (c *txn) authenticate(o Operation) (result Result) {
 	return result
 }
 
-// AddIdentities returns the union of a client's identities and its newly verified ones. If proved
-// is empty or the union is too large, it returns before and AuthFailed.
+// AddIdentities returns the union of a client's existing identities (the first argument) and its
+// newly verified ones (the second). If there are no new ones or the union is too large, it returns
+// the existing ones and AuthFailed.
 func AddIdentities(before, proved []Identity) ([]Identity, Code) {
 	identities := slices.Clone(before)
 	for _, identity := range proved {
@@ -139,8 +140,8 @@ func (t *Tree) EphemeralCount() int {
 	return count
 }
 
-// DueForDeletion returns the paths of the empty containers and expired TTL znodes at the time now,
-// in Unix milliseconds. The leader deletes them with DeleteContainer.
+// DueForDeletion returns the paths of the empty container znodes, and of the TTL znodes that have
+// expired by the given time in Unix milliseconds. The leader then proposes their deletion.
 func (t *Tree) DueForDeletion(now int64) []string {
 	var paths []string
 	for key := range t.Owned.From(ownedKey(containerOwner, "")) {
@@ -152,8 +153,9 @@ func (t *Tree) DueForDeletion(now int64) []string {
 	return paths
 }
 
-// isDueForDeletion reports whether the znode has no children and is either a container that has had
-// a child or a TTL znode that has expired at the time now.
+// isDueForDeletion reports whether the server should delete the znode automatically. The znode must
+// have no children. It must also be a container that once had a child, or a TTL znode that has
+// expired by the given time.
 func (n *node) isDueForDeletion(now int64) bool {
 	switch {
 	case n.Owner >= 0 || n.Children > 0:

@@ -72,8 +72,8 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 // and znodes in it.
 const partHeaderBytes = 80 + maxBackupNameBytes + 20
 
-// SplitSnapshot splits a snapshot of the tree into chunks of about size bytes, so that a large tree
-// can be sent in several messages.
+// SplitSnapshot splits a snapshot of the tree into chunks of about the given size in bytes, so that
+// a large tree can be sent in several messages.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	full := snapshot.(Snapshot)
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}

@@ -56,9 +56,9 @@ func isBuiltin(path string) bool {
 	return path == "/" || path == "/zookeeper" || path == quotaRoot || path == configPath
 }
 
-// Apply executes a committed command. It returns Outcomes for a Batch of operations, a LoadStatus
-// for a part of a backup, and nil for a Mark, which takes a snapshot for comparing replicas. It
-// ignores other commands.
+// Apply executes a committed log entry on the tree of znodes. For a batch of operations it returns
+// their outcomes. For a part of a backup it returns the progress of the restore. For a Mark, the
+// command that takes a snapshot for comparing replicas, it returns nil. It ignores other commands.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
@@ -71,13 +71,14 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	return nil
 }
 
-// maxClockSkew is how many milliseconds a Batch's time may be behind the tree's time without
-// setting the tree's time back. Leaders' clocks differ slightly. A larger difference means that an
-// earlier clock was wrong, and time must not stand still until the others catch up with it.
+// maxClockSkew is the largest backward jump, in milliseconds, that the clock for znode timestamps
+// ignores. That clock follows the leader's timestamps in the log, and successive leaders' clocks
+// differ slightly. A larger jump means that an earlier leader's clock was wrong. The clock is then
+// set back, because it would otherwise stand still until real time caught up.
 const maxClockSkew = 60_000
 
-// Execute executes a batch, appends the outcomes of its entries to done, and returns the extended
-// slice.
+// Execute executes a batch of replicated operations on the tree of znodes. It appends their
+// outcomes to the given slice, and returns the extended slice.
 func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
 	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > maxClockSkew { // The bound keeps differences from overflowing.
 		t.Time = stamp
@@ -136,8 +137,9 @@ type undoRecord struct {
 	found bool
 }
 
-// execute executes one entry and returns its outcome and true. It returns false, and changes
-// nothing, if the entry is a duplicate or an earlier entry of its connection is missing.
+// execute executes one replicated operation, and returns its outcome and true. It returns false,
+// and changes nothing, if the operation is a duplicate or an earlier one from the same connection
+// is missing. The second argument says whether hard quota limits are enforced.
 func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, executed bool) {
 	session, open := t.Sessions[e.Session]
 	isCurrent := open && e.Attachment == session.Attachment
@@ -211,9 +213,9 @@ func (c *txn) executeServerOp(o Operation) Result {
 	return Result{Code: SessionExpired} // A client's operation needs a session.
 }
 
-// set stores a value under a key in the tree's map of znodes or in its index of owners, or removes
-// the key if keep is false. During a Multi it records the old value, so that the change can be
-// undone.
+// set stores a value under a key in the given map, or removes the key if the last argument is
+// false. The map is the tree's table of znodes, or its index of ephemeral, container and TTL
+// znodes. During a Multi, set records the old value, so that the change can be undone.
 func (c *txn) set(of *pages.Map, key, value string, keep bool) {
 	if c.atomic {
 		before, found := of.Get(key)
@@ -235,14 +237,14 @@ func (c *txn) node(path string) (node, bool) {
 	return c.Tree.node(path)
 }
 
-// put packs a znode and stores it at a path.
+// put encodes a znode as a string and stores it at a path.
 func (c *txn) put(path string, n node) {
 	delete(c.large, normalizeRoot(path))
 	c.set(&c.Nodes, nodeKey(path), n.pack(), true)
 }
 
-// update stores a change to an existing znode. If the znode is large and the operation may change
-// it again, packing is deferred until flush.
+// update stores a change to an existing znode. If the znode is large and the current operation may
+// change it again, encoding it for storage is deferred until the operation ends.
 func (c *txn) update(path string, n node) {
 	once := !c.atomic && len(c.closedSessions) == 0
 	if once || len(n.Data)+aclSize(n.ACL) < 512 {

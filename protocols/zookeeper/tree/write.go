@@ -78,8 +78,9 @@ func (c *txn) create(o Operation) Result {
 	return Result{Path: path, Stat: n.stat()}
 }
 
-// owner returns the value of node.Owner for the znode that an operation creates. It returns false
-// if the operation's Flags or TTL are invalid.
+// owner returns ZooKeeper's ephemeralOwner value for the znode that an operation creates. That is
+// the session ID for an ephemeral znode, a special negative value for a container or TTL znode, and
+// otherwise 0. It returns false if the operation's create mode or TTL is invalid.
 func (c *txn) owner(o Operation) (int64, bool) {
 	timed := o.Flags == WithTTL || o.Flags == SequentialWithTTL
 	switch {
