@@ -18,8 +18,8 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// Measurements holds the raw results of all runs that a report on protocols is based on, before
-// they are aggregated over the seeds.
+// Measurements holds the raw results of all runs for a report that compares protocols, before they
+// are aggregated over the random seeds.
 type Measurements struct {
 	rows   []Row
 	models []Model
@@ -28,13 +28,14 @@ type Measurements struct {
 	isRecorded bool
 }
 
-// Seeds returns the seeds for which all runs were completed.
+// Seeds returns the random seeds with which all simulations for the report were completed.
 func (m *Measurements) Seeds() []uint64 { return m.seeds }
 
-// Collect gathers the data for a report. For each protocol configuration (row), it simulates each
-// of its fault experiments with each seed, on all cores. The result does not depend on the number
-// of cores. If ctx ends early, Collect returns the seeds completed so far together with the error.
-// If progress is not nil, it is called after each run, never concurrently.
+// Collect gathers the data for a report that compares protocols. Each of the given rows is a
+// protocol with a choice of parameters and a list of simulations, such as a partition and a crash.
+// Collect runs every simulation with each seed, on all cores. The result does not depend on the
+// number of cores. If ctx ends early, Collect returns the seeds completed so far together with the
+// error. The optional callback is called after each run, never concurrently.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, total int)) (*Measurements, error) {
 	m := &Measurements{rows: slices.Clone(rows), models: modelHierarchy(slices.ContainsFunc(rows, Row.hasTransactions))}
 	type job struct {
@@ -85,13 +86,14 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 	return m, err
 }
 
-// countsCostIn reports whether messages and fsyncs are counted in the named experiment (phase) of
-// this configuration. They are counted in one designated experiment without faults, or in the only
+// countsCostIn reports whether messages and fsyncs are counted in the named phase. A phase is one
+// of the situations, such as a partition, in which a report simulates this protocol configuration.
+// Costs are counted in one designated phase without faults, or in the only phase if there is just
 // one.
 func (r *Row) countsCostIn(phase string) bool { return phase == phaseCost || len(r.Phases) == 1 }
 
-// hasTransactions reports whether clients run list-append transactions in any of the experiments
-// for this configuration.
+// hasTransactions reports whether clients run list-append transactions in any of the simulations of
+// this protocol configuration.
 func (r Row) hasTransactions() bool {
 	return slices.ContainsFunc(r.Phases, func(phase string) bool { return runner.HasTransactions(r.findRun(phase)) })
 }
@@ -135,7 +137,8 @@ func MeasureRecordings(ctx context.Context, recordings []Recording) (*Measuremen
 	return m, ctx.Err()
 }
 
-// measure returns the availability, latency and staleness that the recorded history shows.
+// measure returns the availability, the latency and the staleness of reads that the recorded client
+// history shows.
 func (r *Recording) measure() sample {
 	ops := measure.FromHistory(slices.Concat(r.History, r.Transactions))
 	s := sample{ops: ops}
@@ -166,8 +169,8 @@ func (r *Recording) measure() sample {
 	return s
 }
 
-// check returns the result of checking the recorded history against each consistency model or
-// isolation level. The first must be linearizability.
+// check returns the result of checking the recorded client history against each of the given
+// consistency models or isolation levels. The first of the models must be linearizability.
 func (r *Recording) check(ctx context.Context, models []Model) []checker.ModelResult {
 	h := checker.MixedHistory{
 		KVHistory:    checker.KVHistory{History: r.History, Initial: r.Initial, Search: history.Options{Clock: r.Clock}, SettleTime: int64(recordedSettleTime)},

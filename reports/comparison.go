@@ -37,8 +37,9 @@ type Configuration struct {
 	Placement i18n.Message `json:"placement,omitzero"`
 }
 
-// isInComparison reports whether the configuration is measured with the built-in scenario that puts
-// all protocols through the same faults, as opposed to a user's scenario or a recorded history.
+// isInComparison reports whether this protocol configuration is measured with the built-in scenario
+// that puts all protocols through the same faults, as opposed to a user's scenario or a recorded
+// history.
 func (c *Configuration) isInComparison() bool { return c.FaultTarget != "" }
 
 // describeFaultTarget returns a phrase for the node that is isolated and crashed when protocols are
@@ -50,7 +51,8 @@ func (c *Configuration) describeFaultTarget() i18n.Message {
 	return i18n.New("report.target.coordinator", "Node", c.FaultTarget)
 }
 
-// leaderRole is the name by which a scenario's timeline refers to the current leader.
+// leaderRole is the name by which a scenario's schedule of faults refers to whichever node is the
+// leader at the time.
 const leaderRole = "leader"
 
 // configurations returns all protocol configurations that a report can compare: the parameter sets
@@ -97,8 +99,9 @@ func ConfigurationNames(lab *scenarios.Lab) []string {
 	return names
 }
 
-// Row is one row of a report's tables: a protocol configuration, together with the experiments,
-// such as a partition or a crash, that are simulated for it.
+// Row is one row of the tables in a report that compares protocols. It holds a protocol with a
+// choice of parameters, and the situations, such as a partition or a crash, in which that protocol
+// is simulated.
 type Row struct {
 	// Configuration identifies the protocol and its parameters.
 	Configuration
@@ -112,15 +115,15 @@ type Row struct {
 	samples [][]sample
 }
 
-// findRun returns the definition of the named experiment (phase), which is the scenario's run of
-// that name.
+// findRun returns the scenario's run that defines the named phase. A phase is one of the
+// situations, such as a partition, in which a report simulates this protocol configuration.
 func (r *Row) findRun(phase string) *spec.Run {
 	return find(r.Scenario.Runs, func(run *spec.Run) bool { return run.Name == phase })
 }
 
 // ComparisonRows returns the rows for a report that compares protocols: one for each protocol
-// configuration, all with the same workload and the same faults. If names is not empty, it returns
-// only the configurations whose ID or protocol is in names.
+// configuration, all with the same workload and the same faults. If any names are given, it returns
+// only the configurations whose ID or protocol is among them.
 func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
 	var rows []Row
 	for _, c := range configurations(lab) {
@@ -141,7 +144,7 @@ func ComparisonRows(lab *scenarios.Lab, names []string) ([]Row, error) {
 }
 
 // ScenarioRows returns the rows for a report that compares the runs of one scenario, with one row
-// for each run. If protocols is not empty, it returns only the runs of those protocols.
+// for each run. If any protocol names are given, it returns only the runs of those protocols.
 func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 	var rows []Row
 	for i := range scenario.Runs {
@@ -160,8 +163,8 @@ func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 	return rows
 }
 
-// These are the names of the experiments (phases) that every protocol goes through in the built-in
-// comparison. They are the runs in comparison.yaml.tmpl.
+// These are the names of the phases, the situations in which every protocol is simulated for the
+// built-in comparison report. Each is a run in comparison.yaml.tmpl.
 const (
 	phasePartition  = "partition"  // Two nodes, including any leader, are isolated.
 	phaseCrash      = "crash"      // The leader, or else the first node, crashes.
@@ -178,8 +181,8 @@ const (
 // without faults.
 var steadyDelays = []int{1, 5, 10, 20, 40}
 
-// steadyDelay returns the one-way network delay in the name of an experiment without faults, such
-// as "steady-5ms". The result ok is false for any other name.
+// steadyDelay extracts the one-way network delay from the name of a simulation without faults, such
+// as 5 from "steady-5ms". It returns false for any other name.
 func steadyDelay(phase string) (millis int, ok bool) {
 	_, err := fmt.Sscanf(phase, steadyPrefix+"%dms", &millis)
 	return millis, err == nil
@@ -221,7 +224,8 @@ func comparisonScenario(lab *scenarios.Lab, c Configuration) (*spec.Scenario, er
 	return lab.Parse("comparison-"+c.ID+".yaml", &text)
 }
 
-// ClientNames returns the comma-separated names of the clients whose name has the given prefix.
+// ClientNames returns the comma-separated names of the simulated clients whose name has the given
+// prefix, for use in the scenario template.
 func (d comparisonData) ClientNames(prefix string) string {
 	var names []string
 	for _, c := range d.Clients {
@@ -268,8 +272,9 @@ type probe struct {
 	WriteMillis, ReadMillis int // These are times since the start of the run.
 }
 
-// These constants give the schedule of the clients that test for lost writes, by writing keys
-// (probes) once during the fault and reading them later. Times and intervals are in milliseconds.
+// These constants give the schedule of the clients that test for lost writes. Each writes some keys
+// (its probes) once during a partition or crash, and reads them later. Times and intervals are in
+// milliseconds.
 const (
 	probesPerClient   = 9
 	firstProbeWrite   = 8200
@@ -284,8 +289,9 @@ const (
 	crossReadProbe = 5
 )
 
-// probes returns the schedule of the test for lost writes. One client at each node writes a new key
-// every second during the fault, and the keys are read one after another at the end of the run.
+// probes returns the schedule of the test for lost writes. While a partition or crash lasts, one
+// client at each node writes a new key every second. The keys are read one after another at the end
+// of the run.
 func probes() []probe {
 	var list []probe
 	for i := range probesPerClient {

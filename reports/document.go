@@ -106,8 +106,8 @@ func (r *Report) violationSections() []section {
 	return append([]section{{Level: 2, Title: i18n.New("report.heading.violations")}}, all...)
 }
 
-// violationTitle returns the heading for a counterexample. It says that the protocol configuration
-// whose title is in row violates the named consistency models.
+// violationTitle returns the heading for a counterexample. It says that a protocol configuration
+// violates the named consistency models. The first argument is the title of that configuration.
 func violationTitle(row i18n.Message, models []string) i18n.Message {
 	var names []i18n.Message
 	for _, model := range models {

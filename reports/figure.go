@@ -46,8 +46,9 @@ type Availability struct {
 	Percent *Figure `json:"percent"`
 }
 
-// newAvailability computes the availability over several runs (samples). The function shareOf
-// returns one run's counts of successful and of all operations.
+// newAvailability computes the share of successful operations over several runs. Each sample holds
+// the measurements of one run, and the given function extracts from it the counts of successful and
+// of all operations.
 func newAvailability(samples []sample, shareOf func(*sample) measure.Share) (a Availability) {
 	for i := range samples {
 		a.Add(shareOf(&samples[i]))

@@ -27,9 +27,9 @@ import (
 type CreateFunc func(name string, write func(io.Writer) error) error
 
 // Write writes all files of the report r, which Summarize must have made from m. Besides the pages
-// and plots, each simulated protocol configuration gets a folder with its scenario, a history and
-// the files of its counterexamples. Write repeats runs to produce those, and records their paths in
-// r.
+// and plots, each simulated protocol configuration gets a folder with its scenario, a client
+// history and the files of its counterexamples. Write simulates some runs again to produce those
+// files, and records their paths in r.
 func (m *Measurements) Write(ctx context.Context, lab *scenarios.Lab, r *Report, create CreateFunc) error {
 	for i := range r.Rows {
 		if m.rows[i].Scenario == nil {
@@ -82,8 +82,8 @@ type rowWriter struct {
 }
 
 // writeFolder writes one protocol configuration's scenario, the files of its counterexamples and
-// one client history. The history is from the run of the first counterexample, or else from the
-// first experiment with firstSeed.
+// one client history. The history is from the run of the first counterexample. If there is none, it
+// is from the scenario's first run, with the given seed.
 func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSeed uint64) error {
 	report.ScenarioFile = path.Join(w.row.ID, "scenario.yaml")
 	if err := w.create(report.ScenarioFile, textWriter(w.row.Scenario.Text)); err != nil {
@@ -146,8 +146,8 @@ func (w *rowWriter) writeCounterexample(ctx context.Context, model string, c *Co
 	return err
 }
 
-// repeatRun returns the run in which a counterexample occurred, in the form that the step-by-step
-// viewer needs. The first call for a run simulates it again and writes its trace to the path
+// repeatRun returns the run in which a counterexample occurred, in the form that the interactive
+// debugger needs. The first call for a run simulates it again and writes its trace to the path
 // c.Trace.
 func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.Tree, error) {
 	if tree := w.runs[c.Trace]; tree != nil {
@@ -162,9 +162,9 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.
 	return tree, w.create(c.Trace, func(out io.Writer) error { return tree.Save(ctx, tree.Branch(), out) })
 }
 
-// writeHistoryPages writes Porcupine's visualization of each key that is not linearizable in a run,
-// to files whose paths begin with prefix. It returns the path of the page for the given key, or of
-// the first page if that key has none.
+// writeHistoryPages writes a web page for each key whose history in a run is not linearizable,
+// using the visualization of the checker Porcupine. The files' paths begin with the given prefix.
+// It returns the path of the page for the given key, or of the first page if that key has none.
 func (w *rowWriter) writeHistoryPages(ctx context.Context, prefix, key string, result *runner.Result) (page string, err error) {
 	single, _ := result.History.SplitTransactions()
 	remaining := append(record.InitialWrites(result.Run.Initial), single...)

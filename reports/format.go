@@ -18,8 +18,8 @@ var noValue = i18n.Plain("–")
 // modelName returns the translatable name of a consistency model or an isolation level.
 func modelName(model string) i18n.Message { return i18n.Lookup("report.model."+model, model) }
 
-// phaseName returns the display name of one of a report's experiments (phases), such as
-// "partition". Only the built-in experiments have translations.
+// phaseName returns the display name of a phase, a situation in which a report simulates the
+// protocols, such as "partition". Only the built-in phases have translations.
 func phaseName(phase string) i18n.Message { return i18n.Lookup("report.phase."+phase, phase) }
 
 // sideName returns the display name of a group of clients, such as those on the majority side of a
@@ -108,9 +108,9 @@ func (f *Figure) describe() i18n.Message {
 	return i18n.Plain(text)
 }
 
-// describeWait formats the measured time until an event, such as a failover, that was expected in
-// the given number of runs. If f is nil although there were such runs, it says that the event never
-// happened.
+// describeWait formats the median and quartiles of the measured time until an event, such as a
+// failover. The argument is the number of runs in which the event was expected. If that is positive
+// but f is nil, the text says that the event never happened.
 func (f *Figure) describeWait(runs int) i18n.Message {
 	if f == nil && runs > 0 {
 		return i18n.New("report.figure.always-missing", "Count", runs)
@@ -144,7 +144,8 @@ func (l Latency) describe() i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s / %s / %s%s, n=%d", formatOptional(l.P50), formatOptional(l.P99), formatOptional(l.P999), l.Median.formatQuartiles(), l.N))
 }
 
-// describeBriefly returns the median, the 99th percentile and the number of operations.
+// describeBriefly formats the median latency, the 99th percentile and the number of operations, for
+// a table cell.
 func (l Latency) describeBriefly() i18n.Message {
 	if l.N == 0 {
 		return noValue
@@ -178,8 +179,8 @@ func (v *VerdictReport) describeBriefly() i18n.Message {
 	return v.describe()
 }
 
-// describeViolatingRuns says how many runs of each experiment violated the consistency model, as in
-// "2 of 3 partition runs". The result is empty if only one run tested the model.
+// describeViolatingRuns says how many runs violated the consistency model in each simulated
+// situation, as in "2 of 3 partition runs". The result is empty if only one run tested the model.
 func (v *VerdictReport) describeViolatingRuns() i18n.Message {
 	if v.Runs == 1 {
 		return i18n.Message{}

@@ -21,8 +21,9 @@ type Model struct {
 	StickyAvailable bool `json:"sticky_available"`
 }
 
-// These limit the number of steps in the search for a linearizable or a sequentially consistent
-// order of a history's operations. A search that reaches its limit gives the verdict unknown.
+// These constants limit the number of steps in the search for a linearizable or a sequentially
+// consistent order of a history's operations. A search that reaches its limit gives the verdict
+// "unknown".
 const (
 	maxLinearizableSteps = 2_000_000
 	maxSequentialSteps   = 30_000

@@ -52,7 +52,8 @@ func (m *Measurements) drawPlots(r *Report) (plots []plot) {
 	return plots
 }
 
-// axisLabel returns the label of an axis in the report's language. The name is the last part of a message ID.
+// axisLabel returns the label of a plot's axis in the report's language. It looks up the
+// translatable text whose ID is "report.axis." followed by the given name.
 func (r *Report) axisLabel(name string) string { return r.translate(i18n.New("report.axis." + name)) }
 
 // drawPanels draws one or more charts (panels) as a single SVG image. It chooses their size by how
@@ -70,8 +71,9 @@ func (r *Report) drawPanels(panels []charts.Panel) []byte {
 	return charts.Draw(panels, gridColumns, width, height)
 }
 
-// plottedPhase returns the name of the experiment (phase) that the report's plots show: the
-// partition, if the first configuration has that experiment, or else its first one.
+// plottedPhase returns the name of the simulated situation (the phase) that the report's plots
+// show. That is "partition" if the first protocol configuration was simulated with one, and
+// otherwise that configuration's first phase.
 func (m *Measurements) plottedPhase() string {
 	if slices.Contains(m.rows[0].Phases, phasePartition) {
 		return phasePartition
@@ -79,16 +81,18 @@ func (m *Measurements) plottedPhase() string {
 	return m.rows[0].Phases[0]
 }
 
-// plottedSamples returns the measurements that the plots show for the configuration with the index
-// row, one for each seed. They come from the experiment chosen for the plots or, if the
-// configuration lacks it, from its first one.
+// plottedSamples returns the measurements that the plots show for one protocol configuration, one
+// for each seed. The argument is the configuration's index in the report. They come from the
+// simulated situation that plottedPhase selects, usually the partition, or from the configuration's
+// first one if it lacks that.
 func (m *Measurements) plottedSamples(row int) []sample {
 	return m.rows[row].samples[max(0, slices.Index(m.rows[row].Phases, m.plottedPhase()))]
 }
 
-// timePanels returns one chart for each compared configuration, with time on the horizontal axis
-// and the faults of the first run shaded. Each is a copy of panel with the data that seriesOf
-// returns. Configurations for which seriesOf returns nil are omitted.
+// timePanels returns one chart for each compared protocol configuration, with time on the
+// horizontal axis and the faults of the first run shaded. The argument panel is the template for
+// every chart. The function seriesOf turns a configuration's measurements into the chart's data; if
+// it returns nil, that chart is omitted.
 func (m *Measurements) timePanels(r *Report, panel charts.Panel, seriesOf func([]sample) []charts.Series) (panels []charts.Panel) {
 	for i, row := range m.rows {
 		samples := m.plottedSamples(i)
@@ -113,8 +117,8 @@ var sideStyles = map[string]int{sideMajority: 0, sideOtherNodes: 0, sideAll: 0, 
 const customSideStyle = 2
 
 // availabilitySeries returns a plot line for each group of clients, such as the majority side of a
-// partition. It shows the percentage of successful operations in each second, over all the given
-// runs (samples).
+// partition. It shows the percentage of successful operations in each second, over all runs. Each
+// sample holds the measurements of one run.
 func availabilitySeries(samples []sample) []charts.Series {
 	sums, all := map[string][]measure.Share{}, []charts.Series{}
 	for i := range samples {
@@ -142,9 +146,9 @@ func availabilitySeries(samples []sample) []charts.Series {
 	return all
 }
 
-// latencySeries returns the points for a plot of each completed operation's latency over time, in
-// the first of the given runs (samples). Successful, failed and indeterminate operations each form
-// a series.
+// latencySeries returns the points for a plot of each completed operation's latency over time. Each
+// sample holds the measurements of one run, and only the first is used. Successful, failed and
+// indeterminate operations each form a series.
 func latencySeries(samples []sample) (all []charts.Series) {
 	for style, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
 		series := charts.Series{Style: style, IsScatter: true}
@@ -159,7 +163,8 @@ func latencySeries(samples []sample) (all []charts.Series) {
 }
 
 // divergenceSeries returns a plot line of how many conflicting values the replicas of a key held
-// over time, in the first of the given runs (samples). It returns nil if keys are not replicated.
+// over time. Each sample holds the measurements of one run, and only the first is used. It returns
+// nil if keys are not replicated.
 func divergenceSeries(samples []sample) []charts.Series {
 	if samples[0].maxDivergence == nil {
 		return nil
@@ -172,9 +177,9 @@ func divergenceSeries(samples []sample) []charts.Series {
 	return []charts.Series{{IsStepped: true, Points: points}}
 }
 
-// tradeoffPanels returns a chart of each configuration's write latency against the strongest
-// consistency model that it satisfied, or nil if none has writes. Each configuration gets a line of
-// its own, so that labels cannot overlap.
+// tradeoffPanels returns a chart of each protocol configuration's write latency against the
+// strongest consistency model that it satisfied, or nil if none has writes. Each configuration gets
+// its own row in the chart, so that labels cannot overlap.
 func (r *Report) tradeoffPanels() []charts.Panel {
 	writeLatency := func(row RowReport) *float64 { return row.BaselineLatency[history.Write].P50 }
 	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(row RowReport) bool { return writeLatency(row) == nil })
@@ -198,8 +203,8 @@ func (r *Report) tradeoffPanels() []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// stalenessPanels returns a chart with the cumulative distribution of how outdated the values that
-// reads returned were. It has a line for each configuration with stale reads.
+// stalenessPanels returns a chart with the cumulative distribution of the age of stale reads. It
+// has a line for each compared protocol configuration that had such reads.
 func (m *Measurements) stalenessPanels(r *Report) []charts.Panel {
 	panel := charts.Panel{XLabel: r.axisLabel("age"), YLabel: r.axisLabel("share-of-reads"), LogX: true, MaxY: 1.02, HasLegend: true}
 	for i := range m.rows {
@@ -229,8 +234,9 @@ func (m *Measurements) stalenessPanels(r *Report) []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// visibilityPanels returns a chart of each configuration's t-visibility in the named experiment
-// (phase): the probability that a read sees a write, by the time since the write was acknowledged.
+// visibilityPanels returns a chart of each protocol configuration's t-visibility: the probability
+// that a read sees a write, by the time since the write was acknowledged. The argument names the
+// simulated situation to plot, such as "partition".
 func (r *Report) visibilityPanels(phase string) []charts.Panel {
 	panel := charts.Panel{XLabel: r.axisLabel("since-acknowledgement"), YLabel: r.axisLabel("share-fresh"), LogX: true, MaxY: 1.02, HasLegend: true}
 	for i := range r.Rows {
@@ -244,8 +250,8 @@ func (r *Report) visibilityPanels(phase string) []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// costPanels returns a chart of the messages per read and per write of each compared configuration,
-// or nil if no messages were counted.
+// costPanels returns a chart of the messages per read and per write of each compared protocol
+// configuration, or nil if no messages were counted.
 func (r *Report) costPanels() []charts.Panel {
 	panel := charts.Panel{XLabel: r.axisLabel("messages")}
 	for _, row := range slices.Backward(r.Rows) {

@@ -89,9 +89,9 @@ type RowReport struct {
 	ViolatedInvariants []string `json:"invariants_violated"`
 }
 
-// PACELC classifies a configuration as in Abadi, "Consistency Tradeoffs in Modern Distributed
-// Database System Design" (2012): during a partition (P) it keeps availability (A) or consistency
-// (C); else (E) it prefers low latency (L) or consistency (C).
+// PACELC classifies a protocol configuration as in Abadi, "Consistency Tradeoffs in Modern
+// Distributed Database System Design" (2012): during a partition (P) it keeps availability (A) or
+// consistency (C); else (E) it prefers low latency (L) or consistency (C).
 type PACELC struct {
 	// Label is the whole classification, such as "PA/EL".
 	Label string `json:"label"`
@@ -103,8 +103,8 @@ type PACELC struct {
 	Reason i18n.Message `json:"reason"`
 }
 
-// PhaseReport holds one protocol configuration's results in one experiment (phase), such as a
-// partition or a crash. The experiment is one run of a scenario, repeated with each seed.
+// PhaseReport holds one protocol configuration's results in one phase. A phase is a situation, such
+// as a partition or a crash, that is simulated once with each random seed.
 type PhaseReport struct {
 	// Name is the name of the run in the scenario.
 	Name string `json:"name"`
@@ -171,8 +171,9 @@ type KindReport struct {
 	Supported bool `json:"supported"`
 }
 
-// StalenessReport describes the stale reads in one experiment. A read is stale if it misses a write
-// that was acknowledged before the read began.
+// StalenessReport describes the stale reads of one protocol configuration in one simulated
+// situation, such as a partition. A read is stale if it misses a write that was acknowledged before
+// the read began.
 type StalenessReport struct {
 	// Reads is the number of reads that were examined.
 	Reads int `json:"reads"`
@@ -276,8 +277,8 @@ type VerdictReport struct {
 	UnknownReason i18n.Message `json:"unknown_reason,omitzero"`
 }
 
-// PhaseCount says how many runs of one experiment (phase), such as the partition, violated a
-// consistency model.
+// PhaseCount says how many runs violated a consistency model in one phase. A phase is a situation,
+// such as a partition, that is simulated once with each random seed.
 type PhaseCount struct {
 	// Phase is the name of the phase. All phases that only vary the network delay count as "no-fault".
 	Phase string `json:"phase"`
@@ -350,19 +351,20 @@ type CostReport struct {
 	MessageDelays *Figure `json:"message_delays"`
 }
 
-// HasEvidence reports whether the clients of this configuration made any request from which its
-// consistency or availability can be judged.
+// HasEvidence reports whether clients made any request from which the consistency or availability
+// of this protocol configuration can be judged.
 func (r *RowReport) HasEvidence() bool {
 	return slices.ContainsFunc(r.Verdicts, func(v VerdictReport) bool { return v.Runs > 0 }) ||
 		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
 }
 
-// linearizability returns this configuration's verdict on linearizability, over all its runs.
+// linearizability returns this protocol configuration's verdict on linearizability, over all its
+// runs.
 func (r *RowReport) linearizability() *VerdictReport { return &r.Verdicts[0] }
 
-// strongestModel returns the strongest consistency model that this configuration satisfied, as its
-// index in r.Verdicts and its name. If it satisfied none, the results are len(r.Verdicts) and the
-// phrase "none".
+// strongestModel returns the strongest consistency model that this protocol configuration
+// satisfied, as its index in r.Verdicts and its name. If it satisfied none, the results are
+// len(r.Verdicts) and the phrase "none".
 func (r *RowReport) strongestModel() (int, i18n.Message) {
 	for i, v := range r.Verdicts {
 		if v.Status == verdict.Holds {
@@ -372,26 +374,27 @@ func (r *RowReport) strongestModel() (int, i18n.Message) {
 	return len(r.Verdicts), i18n.New("report.none")
 }
 
-// findPhase returns this configuration's results in the named experiment, such as "partition", or
-// nil if it has no such experiment.
+// findPhase returns this protocol configuration's results in the simulated situation with the given
+// name, such as "partition". It returns nil if there is no such situation.
 func (r *RowReport) findPhase(name string) *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.Name == name })
 }
 
-// partitionPhase returns this configuration's results in the first experiment in which a partition
-// took effect and clients on its minority side made requests. It returns nil if there is no such
-// experiment.
+// partitionPhase returns this protocol configuration's results under a network partition. They come
+// from the first simulated situation in which a partition took effect and clients on its minority
+// side made requests. It returns nil if there is none.
 func (r *RowReport) partitionPhase() *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.findSide(sideMinority) != nil && p.RunsWithFault > 0 })
 }
 
-// mainPhase returns the results of the experiment that represents this configuration in summaries:
-// the one with a partition if there is one, or else the first.
+// mainPhase returns the results that represent this protocol configuration in summaries. They are
+// those of the simulated partition if there is one, and otherwise those of the first simulated
+// situation.
 func (r *RowReport) mainPhase() *PhaseReport { return cmp.Or(r.partitionPhase(), &r.Phases[0]) }
 
-// inDoubtAfterCrash returns how long prepared participants were blocked in the experiment in which
-// the coordinator crashes. All values are nil if the configuration has no such experiment, or does
-// not use an atomic commit protocol.
+// inDoubtAfterCrash returns how long the prepared participants of an atomic commit protocol were
+// blocked in the simulations in which the coordinator crashes. All values are nil if that was not
+// simulated, or if this is not such a protocol.
 func (r *RowReport) inDoubtAfterCrash() InDoubtReport {
 	if p := r.findPhase(phaseCrash); p != nil && p.InDoubt != nil {
 		return *p.InDoubt
@@ -399,8 +402,8 @@ func (r *RowReport) inDoubtAfterCrash() InDoubtReport {
 	return InDoubtReport{}
 }
 
-// findSide returns the results for the named group of clients, such as "majority", in this
-// experiment. It returns nil if p is nil or has no such group.
+// findSide returns the availability and latency that the named group of clients saw, such as those
+// on the "majority" side of a partition. It returns nil if p is nil or has no such group.
 func (p *PhaseReport) findSide(name string) *SideReport {
 	if p == nil {
 		return nil
@@ -417,8 +420,9 @@ func (s *SideReport) findKind(kind history.Kind) *KindReport {
 	return find(s.Kinds, func(k *KindReport) bool { return k.Kind == kind })
 }
 
-// successRatio returns the share of this group of clients' operations of one kind that succeeded
-// within the deadline. The result ok is false if the kind was not requested or is not supported.
+// successRatio returns, for this group of clients, the share of operations of the given kind that
+// succeeded within the deadline. It returns false if that kind was not requested or the protocol
+// does not support it.
 func (s *SideReport) successRatio(kind history.Kind) (ratio float64, ok bool) {
 	k := s.findKind(kind)
 	if k == nil || !k.Supported {

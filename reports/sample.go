@@ -29,9 +29,9 @@ const (
 	sideAll        = "all"         // There is no fault, or it affects no particular node.
 )
 
-// sample holds the measurements of a single run: one protocol configuration in one experiment, with
-// one seed. Times are in nanoseconds unless a name says otherwise. A nil number was not measured or
-// did not occur.
+// sample holds the measurements of a single run: one protocol configuration in one situation, such
+// as a partition, with one random seed. Times are in nanoseconds unless a name says otherwise. A
+// nil number was not measured or did not occur.
 type sample struct {
 	seed  uint64
 	steps uint64
@@ -155,9 +155,10 @@ func scheduledOperations(result *runner.Result) []measure.Operation {
 // splitsCluster reports whether a fault is a partition that left the nodes in separate groups.
 func splitsCluster(f record.FaultSpan) bool { return f.Kind == record.Partition && len(f.Groups) > 1 }
 
-// availabilityWindows returns the time intervals of a run, those with faults, in which availability
-// is measured. Partitions get their own intervals, which come first: a response after a partition
-// has healed says nothing about availability during it, even if another fault is still active.
+// availabilityWindows returns the time intervals in which a run's availability is measured, which
+// are those with faults. Partitions get their own intervals, which come first in the result. That
+// is because a response after a partition has healed says nothing about availability during it,
+// even if another fault is still active.
 func availabilityWindows(result *runner.Result) []measure.Window {
 	partitions := *result
 	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })

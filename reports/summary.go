@@ -70,8 +70,9 @@ func (r *Row) summarize(models []Model) RowReport {
 	return row
 }
 
-// summarizePhase aggregates, over all seeds, this configuration's measurements in the experiment
-// with the given index in r.Phases.
+// summarizePhase aggregates, over all random seeds, this protocol configuration's measurements in
+// one simulated situation, such as a partition. The first argument is the index of that situation
+// in r.Phases.
 func (r *Row) summarizePhase(phase int, models []Model) PhaseReport {
 	samples := r.samples[phase]
 	p := PhaseReport{Name: r.Phases[phase], Runs: len(samples), Errors: []measure.ErrorCount{}}
@@ -113,7 +114,7 @@ func (r *Row) summarizePhase(phase int, models []Model) PhaseReport {
 	return p
 }
 
-// add adds each count of other to the same count of l.
+// add adds the given counts of acknowledged and lost writes, from another run, to those in l.
 func (l *LostWritesReport) add(other LostWritesReport) {
 	l.Acknowledged += other.Acknowledged
 	l.Lost += other.Lost
@@ -139,9 +140,9 @@ func (r *Row) supportedKinds() map[history.Kind]bool {
 	return isSupported
 }
 
-// summarizeSides aggregates the availability and latency during the fault over the given runs
-// (samples). It does so for each kind of operation and each group of clients, such as the minority
-// side of a partition.
+// summarizeSides aggregates, over several runs, the availability and latency while faults lasted.
+// Each sample holds the measurements of one run. There is a result for each kind of operation and
+// each group of clients, such as the minority side of a partition.
 func summarizeSides(samples []sample, isSupported map[history.Kind]bool) []SideReport {
 	kindsBySide := map[string][]history.Kind{}
 	for i := range samples {
@@ -177,9 +178,10 @@ func summarizeSides(samples []sample, isSupported map[history.Kind]bool) []SideR
 	return sides
 }
 
-// sortedLatencies returns, for each run (sample), the sorted latencies of one kind of operation,
-// either before or during the fault. The argument side selects a group of clients, such as
-// "minority", or all clients if it is "".
+// sortedLatencies returns the sorted latencies of one kind of operation, with one slice for each
+// run. Each sample holds the measurements of one run. The second argument selects the operations
+// before or during the faults. The third selects a group of clients, such as the "minority" side of
+// a partition, or all clients if it is "".
 func sortedLatencies(samples []sample, when period, side string, kind history.Kind) [][]int64 {
 	runs := make([][]int64, len(samples))
 	for i := range samples {
@@ -197,8 +199,8 @@ func sortedLatencies(samples []sample, when period, side string, kind history.Ki
 // from a write's acknowledgement to a later read.
 var visibilityBounds = []float64{0, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}
 
-// summarizeStaleness counts the stale reads in the given runs (samples), and aggregates how
-// outdated they were.
+// summarizeStaleness counts the stale reads of several runs, and aggregates how outdated they were.
+// Each sample holds the measurements of one run.
 func summarizeStaleness(samples []sample) (r StalenessReport) {
 	for i, to := range append(visibilityBounds[1:], -1) { // The last bucket has no end.
 		r.Visibility = append(r.Visibility, VisibilityBucket{FromMillis: visibilityBounds[i], ToMillis: to})
@@ -232,8 +234,9 @@ func summarizeStaleness(samples []sample) (r StalenessReport) {
 	return r
 }
 
-// summarizeInDoubt aggregates, over the given runs (samples), how long prepared participants were
-// blocked waiting for a transaction's outcome. It returns nil if no run measured that.
+// summarizeInDoubt aggregates, over several runs, how long prepared participants were blocked
+// waiting for a transaction's outcome. Each sample holds the measurements of one run. It returns
+// nil if no run measured that.
 func summarizeInDoubt(samples []sample) *InDoubtReport {
 	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.inDoubt == nil })
 	if len(samples) == 0 {
@@ -248,9 +251,9 @@ func summarizeInDoubt(samples []sample) *InDoubtReport {
 	}
 }
 
-// summarizeSensitivity computes how this configuration's latency grows with the network delay, for
-// each kind of operation, from the experiments without faults. It omits a kind that was measured at
-// fewer than two delays.
+// summarizeSensitivity computes how this protocol configuration's latency grows with the network
+// delay, for each kind of operation, from the simulations without faults. It omits a kind that was
+// measured at fewer than two delays.
 func (r *Row) summarizeSensitivity() []SensitivityReport {
 	all := []SensitivityReport{}
 	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer} {
@@ -280,8 +283,9 @@ func (r *Row) summarizeSensitivity() []SensitivityReport {
 // costKinds lists the kinds of operation for which a report gives the cost in messages and fsyncs.
 var costKinds = []string{cost.Read, cost.Write}
 
-// addCosts fills in this configuration's messages, bytes and fsyncs per operation, and its rate of
-// background messages, from those of the given runs (samples) in which they were counted.
+// addCosts fills in this protocol configuration's messages, bytes and fsyncs per operation, and its
+// rate of messages that no request caused. Each sample holds the measurements of one run, and those
+// in which costs were not counted are ignored.
 func (r *RowReport) addCosts(samples []sample) {
 	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.cost == nil || s.end == 0 })
 	r.BackgroundMessages = newFigure(samples, "messages/s", 0, func(s *sample) *float64 {
@@ -315,9 +319,10 @@ func (r *RowReport) addCosts(samples []sample) {
 }
 
 // summarizeVerdicts aggregates the results of many runs for one consistency model, given by its
-// index in the report and its name. The runs' measurements (samples) are indexed by experiment
-// (phase) and then by seed. The counterexample is the smallest one of the first experiment that
-// violates the model; ties go to the first seed.
+// index in the report and its name. The argument phases names the simulated situations, such as
+// "partition", and samples[i][j] holds the measurements of situation i with the j-th seed. The
+// reported counterexample is the smallest one in the first situation that violates the model; ties
+// go to the first seed.
 func summarizeVerdicts(index int, model string, phases []string, samples [][]sample) VerdictReport {
 	v := VerdictReport{Model: model, Status: verdict.Holds, ViolatedIn: []PhaseCount{}}
 	var whyVacuous i18n.Message

@@ -12,8 +12,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// columns returns the translatable column titles of a table. Each name is the last part of a
-// title's message ID.
+// columns returns the translatable column titles for a table of a report. Each of the given names
+// is the last part of the ID under which a title is stored in the translation catalog.
 func columns(names ...string) []i18n.Message {
 	headers := make([]i18n.Message, len(names))
 	for i, name := range names {
@@ -29,7 +29,7 @@ func verdictCell(status verdict.Status, text i18n.Message) i18n.Message {
 }
 
 // overviewTable returns the report's first table, which has the main results of each compared
-// configuration: linearizability, availability, latency and failover time.
+// protocol configuration: linearizability, availability, latency and failover time.
 func (r *Report) overviewTable() section {
 	if r.Recorded {
 		return r.recordedOverviewTable()
@@ -92,7 +92,7 @@ func (r *Report) recordedOverviewTable() section {
 }
 
 // describeAvailability returns a table cell with the availability that all clients together saw in
-// this experiment, on one line for each kind of operation.
+// this simulated situation, such as a partition. It has one line for each kind of operation.
 func (p *PhaseReport) describeAvailability() i18n.Message {
 	shares := map[history.Kind]measure.Share{}
 	for _, side := range p.Sides {
@@ -109,8 +109,8 @@ func (p *PhaseReport) describeAvailability() i18n.Message {
 	return joinLines(lines)
 }
 
-// modelTable returns the table of which consistency models each compared configuration satisfied,
-// followed by the definitions of the models.
+// modelTable returns the table of which consistency models each compared protocol configuration
+// satisfied, followed by the definitions of the models.
 func (r *Report) modelTable() section {
 	t := section{Level: 2, Class: "models", Title: i18n.New("report.heading.models"), Note: i18n.New("report.note.models"), Columns: columns("protocol")}
 	for _, m := range r.Models {
@@ -128,9 +128,9 @@ func (r *Report) modelTable() section {
 	return t
 }
 
-// detailTables returns the tables at the end of a report: the injected faults, the results of each
-// experiment, latency by network delay, blocked transactions, and cost per operation. It omits
-// empty tables.
+// detailTables returns the tables at the end of a report: the injected faults, the results in each
+// simulated situation (such as a partition), latency by network delay, blocked transactions, and
+// cost per operation. It omits empty tables.
 func (r *Report) detailTables() []section {
 	var tables []section
 	if !r.Recorded {
@@ -156,8 +156,8 @@ func (r *Report) detailTables() []section {
 	return slices.DeleteFunc(tables, func(t section) bool { return len(t.Rows) == 0 })
 }
 
-// faultTable returns the table of the faults that were injected into each compared configuration in
-// the runs with the first seed.
+// faultTable returns the report's table of the faults that each compared protocol configuration
+// suffered. It shows the runs with the first random seed as examples.
 func (r *Report) faultTable() section {
 	t := section{Title: i18n.New("report.heading.faults"), Columns: columns("protocol", "faults")}
 	if r.Rows[0].isInComparison() {
@@ -178,8 +178,9 @@ func (r *Report) faultTable() section {
 	return t
 }
 
-// availabilityTable returns the table of availability, latency and errors in the named experiment
-// (phase). It has a line for each configuration, group of clients and kind of operation.
+// availabilityTable returns the report's table of availability, latency and errors in one simulated
+// situation. The argument is the name of that situation, such as "partition". The table has a line
+// for each protocol configuration, group of clients and kind of operation.
 func (r *Report) availabilityTable(phase string) section {
 	t := section{
 		Title:   i18n.New("report.heading.phase-availability", "Phase", phaseName(phase)),
@@ -206,8 +207,8 @@ func (r *Report) availabilityTable(phase string) section {
 	return t
 }
 
-// describeErrors lists each error code with the numbers of operations that failed and that have an
-// unknown outcome.
+// describeErrors lists the error codes that clients got while faults lasted. For each code it gives
+// the number of operations that failed, and the number whose outcome is unknown.
 func (p *PhaseReport) describeErrors() i18n.Message {
 	var counts []string
 	for _, e := range p.Errors {
@@ -216,8 +217,9 @@ func (p *PhaseReport) describeErrors() i18n.Message {
 	return i18n.First(i18n.List(counts...), i18n.New("report.none"))
 }
 
-// dataTable returns the table of each configuration's failover time, stale reads, replica
-// divergence and lost writes in the named experiment (phase).
+// dataTable returns the report's table of each protocol configuration's failover time, stale reads,
+// replica divergence and lost writes in one simulated situation. The argument is the name of that
+// situation, such as "partition".
 func (r *Report) dataTable(phase string) section {
 	t := section{
 		Title:   i18n.New("report.heading.phase-data", "Phase", phaseName(phase)),
@@ -253,8 +255,9 @@ func (r *Report) dataTable(phase string) section {
 	return t
 }
 
-// describe returns the number of lost writes and of acknowledged writes. If the nodes could not be
-// inspected in any run, it uses the clients' final reads.
+// describe formats how many acknowledged writes were lost, out of how many. The counts normally
+// come from inspecting the nodes' state at the end of each run. If that was possible in no run,
+// they come from the clients' final reads.
 func (l *LostWritesReport) describe() i18n.Message {
 	switch {
 	case l.InspectedRuns == 0:
@@ -283,8 +286,9 @@ func (r *Report) sensitivityTable() section {
 	return t
 }
 
-// inDoubtTable returns the table of how long prepared participants were blocked in the atomic
-// commit protocols, for each configuration and experiment.
+// inDoubtTable returns the report's table of how long prepared participants were blocked waiting
+// for a transaction's outcome. It covers each atomic commit protocol in each simulated situation,
+// such as a crash of the coordinator.
 func (r *Report) inDoubtTable() section {
 	t := section{
 		Title: i18n.New("report.heading.in-doubt"), Note: i18n.New("report.note.in-doubt"),

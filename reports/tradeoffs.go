@@ -40,16 +40,17 @@ func (s *SideReport) isFullyWritable() bool {
 	return s.isFullyAvailable() && writes > 0
 }
 
-// interpret draws the conclusions from one configuration's measurements (row). It sets the PACELC
-// classification, the summary of what the protocol sacrificed, and the explanations. Results that
-// only a bug can cause are added to r.Bugs.
+// interpret draws the conclusions from the given measurements of one protocol configuration, and
+// stores them with those measurements. They are the PACELC classification, a summary of what the
+// protocol sacrificed, and explanations of surprising values. Results that only a bug can cause are
+// added to r.Bugs.
 func (r *Report) interpret(row *RowReport) {
 	row.PACELC, row.Tradeoff = row.classify(), r.describeTradeoff(row)
 	r.explainFigures(row)
 	r.Bugs = append(r.Bugs, r.findBugs(row)...)
 }
 
-// classify derives this configuration's PACELC classification, such as "PA/EL", from its
+// classify derives this protocol configuration's PACELC classification, such as "PA/EL", from its
 // measurements.
 func (r *RowReport) classify() PACELC {
 	p, partitionReason := r.classifyPartition()
@@ -57,9 +58,9 @@ func (r *RowReport) classify() PACELC {
 	return PACELC{Label: "P" + p + "/E" + e, Partition: p, Else: e, Reason: i18n.Sentences(partitionReason, elseReason)}
 }
 
-// classifyPartition returns the first letter of this configuration's PACELC classification, and a
-// sentence that justifies it. The letter says what it kept during a partition: availability ("A"),
-// consistency ("C"), neither ("–"), or unknown ("?").
+// classifyPartition returns the "P" half of this protocol configuration's PACELC classification,
+// and a sentence that justifies it. The letter says what the protocol kept during a partition:
+// availability ("A"), consistency ("C"), neither ("–"), or unknown ("?").
 func (r *RowReport) classifyPartition() (letter string, reason i18n.Message) {
 	p := r.partitionPhase()
 	if p == nil {
@@ -77,10 +78,10 @@ func (r *RowReport) classifyPartition() (letter string, reason i18n.Message) {
 	return "C", i18n.New("report.pacelc.consistent", "Percent", threshold)
 }
 
-// classifyElse returns the second letter of this configuration's PACELC classification, and a
-// sentence that justifies it. The letter is "L" (latency) if, without faults, a node responds
-// before any other has replied or a run is not linearizable. Otherwise it is "C" (consistency), or
-// "?" if that was not measured.
+// classifyElse returns the "E" half of this protocol configuration's PACELC classification, which
+// covers operation without faults, and a sentence that justifies it. The letter is "L" (latency) if
+// a node answers its client without waiting for any other node, or if a run is not linearizable.
+// Otherwise it is "C" (consistency), or "?" if that was not measured.
 func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
 	if len(r.DelaySensitivity) == 0 {
 		return "?", i18n.New("report.pacelc.no-delays")
@@ -96,9 +97,9 @@ func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
 	return "C", i18n.New("report.pacelc.waits")
 }
 
-// describeTradeoff returns sentences that say what one configuration (row) sacrificed in its runs:
-// consistency, availability, progress or isolation. If it sacrificed nothing, or the runs do not
-// show what, the result says so.
+// describeTradeoff returns sentences that say what a protocol configuration sacrificed, according
+// to the given results: consistency, availability, progress or isolation. If it sacrificed nothing,
+// or the runs do not show what, the sentences say so.
 func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
 	sentences := row.describeLostConsistency()
 	for _, side := range row.mainPhase().Sides {
@@ -130,7 +131,7 @@ func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
 	return i18n.New("report.tradeoff.nothing")
 }
 
-// describeLostConsistency returns sentences about this configuration's violations of
+// describeLostConsistency returns sentences about this protocol configuration's violations of
 // linearizability and its lost writes. It returns nil if linearizability was not violated.
 func (r *RowReport) describeLostConsistency() []i18n.Message {
 	if r.linearizability().Status != verdict.Violated {
@@ -167,9 +168,10 @@ func (s *SideReport) describeLostAvailability() i18n.Message {
 	return i18n.New("report.tradeoff.availability", "Place", place, "Shares", i18n.And(shares...))
 }
 
-// findBugs describes those results of one configuration (row) that only a bug can cause. One is a
-// violated invariant of the protocol. The other is a consistency model that held although the CAP
-// theorem rules it out, because every request succeeded on both sides of a partition.
+// findBugs describes whatever in the given results of one protocol configuration only a bug can
+// cause. One such result is a violated invariant of the protocol. The other is a consistency model
+// that held although the CAP theorem rules it out, because every request succeeded on both sides of
+// a partition.
 func (r *Report) findBugs(row *RowReport) []i18n.Message {
 	var bugs []i18n.Message
 	p := row.partitionPhase()

@@ -15,7 +15,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// typedCommand is a command that has no key of its own, and is typed after a colon.
+// typedCommand is a debugger command that has no key of its own, and is typed after a colon as in
+// vi, for example ":go 12".
 type typedCommand struct {
 	// name is the command's first word. Its description has the message ID "terminal.command." +
 	// name.
@@ -26,7 +27,7 @@ type typedCommand struct {
 	run func(m *Model, args []string) (cmd tea.Cmd, problem i18n.Message)
 }
 
-// typedCommands returns all commands that can be typed after a colon.
+// typedCommands returns all debugger commands that the user can type after a colon, as in vi.
 func typedCommands() []typedCommand {
 	return []typedCommand{
 		{"go", "STEP", (*Model).runGo},
@@ -39,8 +40,8 @@ func typedCommands() []typedCommand {
 	}
 }
 
-// runCommandLine executes the text that was typed after the colon. The name of a command may be
-// abbreviated, and a number alone goes to that step.
+// runCommandLine executes a debugger command that the user has typed after a colon, as in vi. The
+// name of the command may be abbreviated, and a number alone moves to that step of the run.
 func (m *Model) runCommandLine(text string) tea.Cmd {
 	words := strings.Fields(text)
 	if len(words) == 0 {
@@ -93,8 +94,9 @@ func (m *Model) runTime(args []string) (cmd tea.Cmd, problem i18n.Message) {
 	return m.do(stepper.Command{Name: stepper.GoToTime, Time: at}), problem
 }
 
-// nodeCommand returns the function that runs a typed command whose arguments are the names of one
-// or two nodes, in any case. It sends the controller the named command with those nodes.
+// nodeCommand returns the handler for a typed debugger command that acts on nodes, such as crashing
+// one. The handler takes the names of one or two nodes, in upper or lower case, and executes the
+// given command on them.
 func nodeCommand(name stepper.CommandName) func(*Model, []string) (tea.Cmd, i18n.Message) {
 	return func(m *Model, args []string) (cmd tea.Cmd, problem i18n.Message) {
 		var nodes [2]protocols.NodeID

@@ -20,8 +20,8 @@ type laneLayout struct {
 	nodeLanes int
 }
 
-// newLaneLayout returns the layout of a diagram of the given width, for the named nodes and a run
-// with the given number of steps.
+// newLaneLayout returns the column widths for a space-time diagram of the given total width, for
+// the named nodes and a run with the given number of steps.
 func newLaneLayout(width int, names []string, steps int) laneLayout {
 	const minLabelWidth = 16
 	widest := len("client")
@@ -35,8 +35,9 @@ func newLaneLayout(width int, names []string, steps int) laneLayout {
 	return l
 }
 
-// columnOf returns the column of a node's vertical line, counted from the first lane. For node 0,
-// and for a node without a lane, it returns the column of the clients' lane.
+// columnOf returns the screen column of a node's vertical line in the space-time diagram, counted
+// from the start of the first node's lane. For node 0, and for a node that does not fit on the
+// screen, it returns the column of the clients' line.
 func (l *laneLayout) columnOf(node protocols.NodeID) int {
 	if node == 0 || int(node) > l.nodeLanes {
 		return l.nodeLanes*l.laneWidth + l.laneWidth/2
@@ -70,8 +71,8 @@ func (m *Model) diagramLines(b box) []string {
 	return lines
 }
 
-// shortenName shortens a name that is wider than width, but keeps its trailing number:
-// subscriber12 becomes sub12.
+// shortenName shortens a node's name to the given width if necessary, but keeps its trailing
+// number: subscriber12 becomes sub12.
 func shortenName(name string, width int) string {
 	stem := strings.TrimRight(name, "0123456789")
 	number := name[len(stem):]
@@ -99,8 +100,9 @@ func (m *Model) visibleSteps(height int) []int {
 	return steps
 }
 
-// diagramLine draws one step as a line of the space-time diagram. inCausalPast says whether it
-// happened before the current step in Lamport's sense.
+// diagramLine draws one step of the run as a line of the space-time diagram. The argument
+// inCausalPast says whether that step happened before the one that the user is viewing, in
+// Lamport's sense.
 func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width int) string {
 	t := m.tree()
 	b, row := t.Branch(), t.Row(step)
@@ -172,7 +174,7 @@ func (l *laneLayout) drawLanes(row *stepper.Row, faults *stepper.FaultState) []r
 	return cells
 }
 
-// drawArrow draws a horizontal arrow from one column of cells to another.
+// drawArrow draws a horizontal arrow into a line of characters, between the two given indexes.
 func drawArrow(cells []rune, from, to int) {
 	for x := min(from, to) + 1; x < max(from, to); x++ {
 		if cells[x] == ' ' {

@@ -28,8 +28,8 @@ func (m *Model) handleKey(msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// runBinding calls the handler of a key. Any key stops playback, except those that set its
-// speed or choose a panel.
+// runBinding performs the action that is bound to a key. Any key stops the automatic playback of
+// the run, except those that set its speed or choose a panel.
 func (m *Model) runBinding(key string) tea.Cmd {
 	b := bindingOf(key)
 	if b == nil {
@@ -45,7 +45,8 @@ func (m *Model) quit() tea.Cmd {
 	return tea.Quit
 }
 
-// leave returns from a lesson to the contents of the course, or quits if there is no course.
+// leave closes the open lesson and returns to the table of contents of the built-in course. If no
+// course is loaded, it quits the program.
 func (m *Model) leave() tea.Cmd {
 	if len(m.options.Course) == 0 {
 		return m.quit()
@@ -64,10 +65,11 @@ func (m *Model) closeTree() {
 	m.controller.Close()
 }
 
-// move moves forward by n steps, or backward if n is negative.
+// move moves the debugger forward by n steps of the current run, or backward if n is negative.
 func (m *Model) move(n int) tea.Cmd { return m.do(stepper.Command{Name: stepper.Move, Number: n}) }
 
-// moveInPanel moves down by n lines in the panel that has the focus. In the diagram, a line is a step.
+// moveInPanel moves down by n lines in the panel that has the focus. In the space-time diagram,
+// each line is one step of the run.
 func (m *Model) moveInPanel(n int) tea.Cmd {
 	switch m.focus {
 	case panelDiagram:
@@ -80,8 +82,9 @@ func (m *Model) moveInPanel(n int) tea.Cmd {
 	return nil
 }
 
-// next moves on to the next notable step, run or lesson. If that reaches the end of a run or goes
-// beyond it, it focuses the diagram panel, where a run's summary and introduction appear.
+// next moves on to the next step with commentary, a fault or a violation, or else to the next run
+// or lesson. If that reaches the end of a run or goes beyond it, it focuses the diagram panel,
+// where a run's summary and introduction appear.
 func (m *Model) next() tea.Cmd {
 	wasAtEnd := m.tree().Step() == m.tree().StepCount()
 	cmd := m.do(stepper.Command{Name: stepper.Next})
@@ -93,7 +96,8 @@ func (m *Model) next() tea.Cmd {
 
 // handleEnter handles the Enter key. If the list of pending events has the focus, it makes the
 // selected event happen. Otherwise it opens or closes the panel with the details of the last step.
-// On a run's introduction, where there is no such step, it moves on as the key n does.
+// While a run's introduction is shown there is no last step, so it moves on to the next notable
+// one.
 func (m *Model) handleEnter() tea.Cmd {
 	switch {
 	case m.showsFirstPage():
@@ -108,8 +112,8 @@ func (m *Model) handleEnter() tea.Cmd {
 	return nil
 }
 
-// applyToSelection delivers, drops, duplicates or delays the selected pending event, as the named
-// command says.
+// applyToSelection delivers, drops, duplicates or delays the pending event that the user has
+// selected, such as a message in flight. The argument says which of these to do.
 func (m *Model) applyToSelection(name stepper.CommandName) tea.Cmd {
 	switch item := m.selection(); {
 	case item != nil:
@@ -168,7 +172,8 @@ func (m *Model) togglePlayback() tea.Cmd {
 	return m.scheduleTick()
 }
 
-// scheduleTick returns the command that plays the next step, or nil if playback has stopped.
+// scheduleTick returns the Bubble Tea command that takes the next step of a run's automatic
+// playback after a delay. It returns nil if playback has stopped.
 func (m *Model) scheduleTick() tea.Cmd {
 	if !m.playing {
 		return nil

@@ -24,21 +24,23 @@ type binding struct {
 	handle keyHandler
 }
 
-// keyHandler reacts to a key, which it receives under Bubble Tea's name.
+// keyHandler reacts to a key press. It receives the key under the name that Bubble Tea gives it,
+// such as "pgdown".
 type keyHandler func(m *Model, key string) tea.Cmd
 
-// sendCommand returns a key handler that executes the named stepper command, which takes no
-// arguments.
+// sendCommand returns a key handler that executes the given debugger command, such as Undo. The
+// command must take no arguments.
 func sendCommand(name stepper.CommandName) keyHandler {
 	return func(m *Model, _ string) tea.Cmd { return m.do(stepper.Command{Name: name}) }
 }
 
-// runCmd returns the handler that calls f and runs the Bubble Tea command that f returns.
+// runCmd returns a key handler that calls f and runs the Bubble Tea command that f returns.
 func runCmd(f func(*Model) tea.Cmd) keyHandler {
 	return func(m *Model, _ string) tea.Cmd { return f(m) }
 }
 
-// changeScreen returns the handler that calls f, which changes only the state of the screen.
+// changeScreen returns a key handler that calls f. It is for keys that change only the display, and
+// so need no Bubble Tea command.
 func changeScreen(f func(*Model)) keyHandler {
 	return func(m *Model, _ string) tea.Cmd { f(m); return nil }
 }
@@ -72,8 +74,8 @@ func movementKeys() []binding {
 	}
 }
 
-// interventionKeys returns the key bindings that intervene in a run, for example by crashing a node
-// or dropping a message.
+// interventionKeys returns the key bindings with which the user changes a run, for example by
+// crashing a node or dropping a message.
 func interventionKeys() []binding {
 	return []binding{
 		{"enter", "deliver", runCmd((*Model).handleEnter)},
@@ -90,14 +92,14 @@ func interventionKeys() []binding {
 	}
 }
 
-// keyOfCommand maps a stepper command to its key, for the commands that the screen suggests
-// together with the key to press.
+// keyOfCommand maps a debugger command to its keyboard key, for the commands that the screen
+// suggests together with the key to press.
 var keyOfCommand = map[stepper.CommandName]string{
 	stepper.Deliver: "enter", stepper.Drop: "x", stepper.Duplicate: "D", stepper.Delay: "w",
 	stepper.PreventFault: "X", stepper.Crash: "c", stepper.CutLinks: "P", stepper.Next: "n",
 }
 
-// viewKeys returns the keys that change what is shown.
+// viewKeys returns the key bindings that change what the screen shows, and not the run itself.
 func viewKeys() []binding {
 	return []binding{
 		{"tab", "next-panel", changeScreen(func(m *Model) { m.focusPanel(m.focus%panelNodes + 1) })},
@@ -123,7 +125,7 @@ func viewKeys() []binding {
 	}
 }
 
-// bindings returns the list of all keys.
+// bindings returns all key bindings of the terminal debugger.
 func bindings() []binding { return slices.Concat(movementKeys(), interventionKeys(), viewKeys()) }
 
 // bindingOf returns the binding of a key, or nil if the key does nothing.
@@ -146,7 +148,7 @@ func (b *binding) formatKeys() string { return keyAbbreviations.Replace(b.keys) 
 // alternative keys such as "pgdown".
 var keyAbbreviations = strings.NewReplacer(" pgdown", "", " pgup", "", " home", "", " end", "", "right", "→", "left", "←", "down", "↓", "up", "↑", " 2 3 4 5 6 ", "–")
 
-// Keys returns Bubble Tea's names of all keys that the stepper uses.
+// Keys returns Bubble Tea's names of all keyboard keys that the terminal debugger uses.
 func Keys() (keys []string) {
 	for _, b := range bindings() {
 		keys = append(keys, strings.Fields(b.keys)...)
@@ -154,7 +156,8 @@ func Keys() (keys []string) {
 	return keys
 }
 
-// KeyTable returns an English table of all keys, in which each line begins with indent.
+// KeyTable returns a table, in English, of the terminal debugger's keyboard keys and what they do.
+// The argument is the indentation for each line.
 func KeyTable(indent string) string {
 	var table strings.Builder
 	for _, b := range bindings() {

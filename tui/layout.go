@@ -17,13 +17,14 @@ const (
 	panelNodes
 )
 
-// panelNames holds the last part of the message ID of each panel's title.
+// panelNames maps each panel of the screen to the last part of the ID under which its title is
+// stored in the translation catalog.
 var panelNames = map[panel]string{
 	panelInbox: "inbox", panelDiagram: "diagram", panelInspector: "inspector", panelChanges: "changes",
 	panelHistory: "history", panelVerdicts: "verdicts", panelNodes: "nodes",
 }
 
-// title returns the name of the panel for people.
+// title returns the translatable heading of this panel of the screen.
 func (p panel) title() i18n.Message { return i18n.New("terminal.panel." + panelNames[p]) }
 
 // Sizes, in characters, that determine how the screen is divided into panels.
@@ -51,9 +52,9 @@ type layout struct {
 	hasScrubber            bool // hasScrubber is true if the progress bar is shown.
 }
 
-// newLayout divides a screen into panels. summaryHeight is the number of lines in the table of node
-// states, and lower is the panel below that table. If the screen is small, or maximized is true,
-// only the focused panel is shown.
+// newLayout divides a screen into panels. The argument summaryHeight is the number of lines in the
+// table of node states, and the argument lower is the panel to show below that table. If the screen
+// is small, or the last argument is true, only the focused panel is shown.
 func newLayout(width, height, summaryHeight int, focus, lower panel, maximized bool) layout {
 	l := layout{narrationHeight: 3, hasScrubber: true}
 	if height < minTwoPanelHeight {

@@ -12,8 +12,9 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// newContentsMenu returns the contents of the course. The cursor starts on the lesson that the
-// user has just left unfinished, or else on the next lesson to do.
+// newContentsMenu returns the table of contents of the built-in course, as a menu of lessons. The
+// cursor starts on the lesson that the user has just left unfinished, or else on the next lesson to
+// do.
 func newContentsMenu(m *Model) *menu {
 	c := m.controller
 	contents := &menu{title: i18n.New("terminal.contents.title"), cursor: -1, extraHint: i18n.New("terminal.hint.contents")}
@@ -155,8 +156,8 @@ func (m *Model) topologyLines(width int) (lines []string) {
 	return lines
 }
 
-// serverRowLines draws the servers joined by a line, below the names of their clients if any
-// server has clients. clientsAt[i] names the clients of servers[i].
+// serverRowLines draws the servers side by side, joined by a line, with the names of each server's
+// clients above it. The element clientsAt[i] names the clients of servers[i].
 func (m *Model) serverRowLines(servers []string, clientsAt [][]string, width int) []string {
 	laneWidth := min(24, (width-2)/len(servers))
 	var clientLine, connectorLine, serverLine string
@@ -183,7 +184,8 @@ func (m *Model) serverRowLines(servers []string, clientsAt [][]string, width int
 	return []string{clientLine, connectorLine, serverLine}
 }
 
-// abbreviateNames lists up to three names, and otherwise gives the first, the last and their number.
+// abbreviateNames lists the given names if there are at most three. Otherwise it gives the first,
+// the last and how many there are.
 func abbreviateNames(names []string) string {
 	if n := len(names); n > 3 {
 		return fmt.Sprintf("%s … %s (%d)", names[0], names[n-1], n)

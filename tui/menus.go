@@ -12,8 +12,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// newMenuItem converts a menu entry that the stepper offers into a line of a terminal menu.
-// Choosing the line executes the entry's command.
+// newMenuItem converts a menu entry that the debugger offers, such as crashing a certain node, into
+// a line of a terminal menu. Choosing the line performs that action.
 func (m *Model) newMenuItem(entry stepper.MenuEntry) menuItem {
 	return menuItem{
 		text:    strings.TrimSpace(m.render(entry.Label) + "  " + m.render(entry.Detail)),
@@ -22,8 +22,9 @@ func (m *Model) newMenuItem(entry stepper.MenuEntry) menuItem {
 	}
 }
 
-// newNodeMenu returns the menu that applies a command to one of the nodes. The cursor starts on
-// the current node if the command is possible there, and otherwise on the first possible node.
+// newNodeMenu returns the menu in which the user picks the node for a debugger command, such as a
+// crash. The cursor starts on the node of the selected event or of the last step if the command is
+// possible there, and otherwise on the first possible node.
 func newNodeMenu(m *Model, title i18n.Message, command stepper.CommandName) *menu {
 	nodes := &menu{title: title, cursor: -1}
 	for i, entry := range m.controller.NodeMenu(command) {
@@ -51,8 +52,8 @@ func (m *Model) currentNode() protocols.NodeID {
 // maxPartitionGroups is the number of groups into which the partition menu can sort the nodes.
 const maxPartitionGroups = 3
 
-// newPartitionMenu returns the menu that partitions the nodes. The user can sort them into
-// groups, or choose a common shape around one node.
+// newPartitionMenu returns the menu that injects a network partition. The user can sort the nodes
+// into groups, or choose a preset, such as one node bridging two groups.
 func newPartitionMenu(m *Model) *menu {
 	t, nodes := m.tree(), m.controller.NodeMenu(stepper.Isolate)
 	centre, groups := max(m.currentNode(), 1), make([]int, len(nodes))
@@ -88,8 +89,8 @@ func newPartitionMenu(m *Model) *menu {
 	return partitions
 }
 
-// newBranchMenu returns the menu of the scenario's runs, and of the variations that the user has
-// created by intervening.
+// newBranchMenu returns the menu for switching between runs. It lists the scenario's runs, and the
+// variations of them that the user has created, for example by crashing a node.
 func newBranchMenu(m *Model) *menu {
 	branches := &menu{title: i18n.New("terminal.menu.branches"), extraHint: i18n.New("terminal.hint.rename")}
 	for i, entry := range m.controller.BranchMenu() {
@@ -111,7 +112,8 @@ func newBranchMenu(m *Model) *menu {
 	return branches
 }
 
-// newHelpMenu returns the list of all keys. Choosing an item has the effect of pressing its key.
+// newHelpMenu returns a menu that lists all keyboard shortcuts. Choosing an item has the effect of
+// pressing its key.
 func newHelpMenu(m *Model) *menu {
 	help := &menu{title: i18n.New("terminal.menu.keys"), searchable: true}
 	headings := []i18n.Message{i18n.New("keys.group.move"), i18n.New("keys.group.intervene"), i18n.New("keys.group.view")}
@@ -127,8 +129,9 @@ func newHelpMenu(m *Model) *menu {
 	return help
 }
 
-// newMarkViewer returns a pop-up that lists the user's bookmarks, each named by a letter. When the
-// user types a letter, it executes the command, which sets that bookmark or jumps to it.
+// newMarkViewer returns a pop-up that lists the user's bookmarks in the runs, each named by a
+// letter. When the user types a letter, the pop-up executes the given debugger command, which
+// either sets that bookmark or jumps to it.
 func newMarkViewer(m *Model, title i18n.Message, command stepper.CommandName) *textViewer {
 	viewer := &textViewer{title: title, onLetter: func(letter string) tea.Cmd { return m.do(stepper.Command{Name: command, Text: letter}) }}
 	marks := m.tree().Marks

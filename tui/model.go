@@ -16,8 +16,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Model is the terminal screen of the stepper, the interactive tool for stepping through runs. It
-// implements Bubble Tea's tea.Model.
+// Model is the terminal screen of the interactive debugger, in which a user steps through simulated
+// runs. It implements Bubble Tea's tea.Model.
 type Model struct {
 	ctx        context.Context
 	options    Options
@@ -53,7 +53,8 @@ type Model struct {
 // playbackSpeeds lists the speeds of automatic playback, in steps per second.
 var playbackSpeeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 
-// NewModel returns a screen of 80 by 24 characters on which nothing is open yet.
+// NewModel returns the debugger's terminal screen, with a size of 80 by 24 characters and no
+// scenario open yet.
 func NewModel(ctx context.Context, options Options) *Model {
 	options.Lang = cmp.Or(options.Lang, course.English)
 	m := &Model{
@@ -89,15 +90,16 @@ func (m *Model) Init() tea.Cmd {
 // given run and step.
 func (m *Model) open() tea.Cmd { return runTasks(m.controller.Open(m.options.Run, m.options.Step)) }
 
-// do passes a command to the controller, and returns the Bubble Tea command for its tasks.
+// do executes a user's debugger command, such as moving to a step. It returns the Bubble Tea
+// command that runs any slow work that remains.
 func (m *Model) do(command stepper.Command) tea.Cmd { return runTasks(m.controller.Do(command)) }
 
 // callback is the message that every Bubble Tea command of this package returns. Update calls
 // it, so unlike the command itself it may change the model.
 type callback func() tea.Cmd
 
-// runTasks returns the Bubble Tea command that runs the controller's tasks in the background and
-// their completions in Update.
+// runTasks returns the Bubble Tea command that runs the debugger's slow work, such as executing a
+// run, in the background. The result of each task is then applied in Update.
 func runTasks(tasks []stepper.Task) tea.Cmd {
 	cmds := make([]tea.Cmd, len(tasks))
 	for i, task := range tasks {
@@ -149,8 +151,8 @@ func (m *Model) handleMessage(msg tea.Msg) tea.Cmd {
 	return nil
 }
 
-// followController adapts the screen to a change in the controller: a scenario that has opened
-// or has failed to open, or a new position.
+// followController adapts the screen to a change in the debugger's state: a scenario has opened or
+// has failed to open, or the user has moved to another step.
 func (m *Model) followController() (cmd tea.Cmd) {
 	defer m.updateLayout()
 	t, err := m.tree(), m.controller.Err
@@ -189,12 +191,12 @@ func (m *Model) verifyTrace() tea.Cmd {
 	}
 }
 
-// hashDelay is how long the user must stay at a step before a large cluster state is hashed for the
-// status line.
+// hashDelay is how long the user must stay at one step of a run before the status line shows the
+// hash of a large cluster state, which is slow to compute.
 const hashDelay = 60 * time.Millisecond
 
 // hashLater returns the Bubble Tea command that hashes the cluster's state for the status line once
-// the user stops moving. It returns nil if the hash is known or quick to compute.
+// the user stops stepping through the run. It returns nil if the hash is known or quick to compute.
 func (m *Model) hashLater() tea.Cmd {
 	t := m.tree()
 	if t == nil || m.hashPending {
@@ -214,7 +216,8 @@ func (m *Model) hashLater() tea.Cmd {
 	})
 }
 
-// updateLayout divides the screen into panels for the current size, focus and position.
+// updateLayout divides the screen into panels, according to the terminal's size, the focused panel
+// and the step being viewed.
 func (m *Model) updateLayout() {
 	summaryHeight := 0
 	if m.tree() != nil {
@@ -239,8 +242,8 @@ func (m *Model) showsFirstPage() bool {
 	return m.tree() != nil && m.tree().Step() == 0 && m.focus == panelDiagram && !m.isFiltered()
 }
 
-// showsLastPage reports whether the summary of the run replaces the diagram. Runs of models and
-// of real nodes have no summary.
+// showsLastPage reports whether the summary at the end of a run is shown in place of the space-time
+// diagram. Runs that come from the model checker or from real nodes have no summary.
 func (m *Model) showsLastPage() bool {
 	t := m.tree()
 	return t != nil && t.Step() == t.StepCount() && !m.isFiltered() && t.IsSimulated()

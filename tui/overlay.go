@@ -43,7 +43,8 @@ type menu struct {
 	extraHint      i18n.Message // extraHint describes the extra keys in the footer.
 }
 
-// visibleItems returns the items that contain all words of the query.
+// visibleItems returns the menu's items that contain all words of the search query that the user
+// has typed.
 func (u *menu) visibleItems() []menuItem {
 	words := strings.Fields(strings.ToLower(u.query))
 	return slices.DeleteFunc(slices.Clone(u.items), func(item menuItem) bool {
@@ -130,9 +131,9 @@ func (u *menu) lines(m *Model, width, height int) []string {
 	return append([]string{title}, lines[first:]...)
 }
 
-// itemText returns the text of the i-th visible menu item, with the digit that chooses it and, if
-// it cannot be chosen, the reason. In a searchable menu the text may be wider than width, and is
-// wrapped by the caller.
+// itemText returns the text of the i-th visible menu item, with the digit key that chooses it and,
+// if it cannot be chosen, the reason. In a searchable menu the text may exceed the given width, and
+// is wrapped by the caller.
 func (u *menu) itemText(m *Model, item menuItem, i, width int) string {
 	text := item.text
 	if !item.refusal.IsZero() {
@@ -159,7 +160,7 @@ func (u *menu) footer(m *Model) string {
 }
 
 // listLine draws one line of a menu or of the list of pending events. The selected line has a
-// pointer and inverted colours; a line whose command is impossible has a cross.
+// pointer and inverted colours. A line whose action is currently impossible is marked with a cross.
 func (m *Model) listLine(text string, selected, impossible bool, width int) string {
 	switch {
 	case selected && impossible:

@@ -82,8 +82,8 @@ func (m *Model) inspectorLines(b box) []string {
 	return m.wrapMessages(b.width, paragraphs...)
 }
 
-// itemDetailLines draws the details of a pending event: when it happens, which commands apply to
-// it, and its content.
+// itemDetailLines draws the details of a pending event, such as a message in flight: when it will
+// happen, what the user can do with it, and its content.
 func (m *Model) itemDetailLines(b box, item *stepper.InboxItem) []string {
 	when := i18n.New("terminal.inspector.not-soon")
 	if item.NextStep > 0 {
@@ -152,8 +152,9 @@ func (m *Model) historyLines(b box) (lines []string) {
 	return lines
 }
 
-// operationBar draws the bar of an operation between two columns. Its last character shows
-// whether the operation succeeded, failed, has an unknown outcome or is still pending.
+// operationBar draws a client operation as a horizontal bar between two screen columns. Its last
+// character shows whether the operation succeeded, failed, has an unknown outcome or is still
+// pending.
 func operationBar(o *stepper.Operation, from, to int) []rune {
 	line, end := "─", '┤'
 	switch {

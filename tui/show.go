@@ -12,7 +12,7 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// Options says what the stepper shows, and on which terminal.
+// Options says which scenario or trace the interactive debugger shows, and on which terminal.
 type Options struct {
 	// Source is what to open. If its Scenario is nil, the contents of the course are shown first.
 	Source *stepper.Source
@@ -40,8 +40,8 @@ type Options struct {
 	Out io.Writer
 }
 
-// Show runs the stepper on a terminal until the user quits, and then prints the command line
-// that returns to the last position.
+// Show runs the interactive debugger on a terminal until the user quits. It then prints the shell
+// command that reopens the last viewed step.
 func Show(ctx context.Context, options Options) error {
 	m := NewModel(ctx, options)
 	program := tea.NewProgram(m, tea.WithContext(ctx), tea.WithInput(options.In), tea.WithOutput(options.Out))

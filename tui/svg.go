@@ -21,7 +21,8 @@ var styledRun = regexp.MustCompile(`(?:\x1b\[([0-9;]*)m)?([^\x1b]*)`)
 // trueColour matches the part of a colour code that sets the foreground to a 24-bit colour.
 var trueColour = regexp.MustCompile(`38;2;(\d+);(\d+);(\d+)`)
 
-// WriteSVG writes the screen that the options would open, 80 by 24 characters, as an SVG image.
+// WriteSVG writes a screenshot of the terminal debugger, 80 by 24 characters, as an SVG image. The
+// options say which scenario and step it shows.
 func WriteSVG(ctx context.Context, w io.Writer, options Options) error {
 	m := NewModel(ctx, options)
 	stepper.RunTasks(m.controller.Open(options.Run, options.Step))

@@ -13,12 +13,14 @@ import (
 	"quorumlab/sim/render"
 )
 
-// maxTextLength is the number of characters at which WriteText cuts off the text of a step.
+// maxTextLength is the most characters that the description of one step may have when a run is
+// printed as plain text.
 const maxTextLength = 800
 
-// WriteText prints the current run of t as plain text in the given language, with one line for each
-// step, and with commentary and violations at their steps. It leaves out everything before the step
-// with the number from. The run's properties must have been checked.
+// WriteText prints a run as plain text in the given language, with one line for each step, and with
+// commentary and violations at their steps. It leaves out everything before the step
+// with the number from. The run is the one that is selected in t, the
+// debugger's collection of runs, and its properties must have been checked.
 func WriteText(w io.Writer, t *stepper.Tree, from int, lang string) error {
 	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
 	title := i18n.Plain(b.Run.Title)

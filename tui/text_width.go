@@ -51,8 +51,8 @@ func fill(lines []string, width, height int) []string {
 	return block
 }
 
-// wrapStyled breaks a text, which may contain colour codes and newlines, into lines of at most the
-// given width. Chinese text without colour codes is broken by the rules of Wrap.
+// wrapStyled breaks a text, which may contain ANSI colour codes and newlines, into lines of at most
+// the given width. Text without colour codes may also be broken between Chinese characters.
 func wrapStyled(text string, width int) []string {
 	if width < 1 {
 		return nil
@@ -67,7 +67,8 @@ func wrapStyled(text string, width int) []string {
 	return strings.Split(lipgloss.Wrap(text, width, ""), "\n")
 }
 
-// wrapIndented is like wrapStyled, but indents every line except the first.
+// wrapIndented breaks a text, which may contain ANSI colour codes, into lines of at most the given
+// width. It indents every line except the first.
 func wrapIndented(text string, width, indent int) []string {
 	lines := wrapStyled(text, max(4, width-indent))
 	for i := 1; i < len(lines); i++ {
@@ -85,8 +86,8 @@ func applyStyle(style lipgloss.Style, lines []string) []string {
 }
 
 // Wrap breaks a text into one or more lines of at most the given width, at spaces and between
-// Chinese characters. used is the number of columns that are already taken on the first line. A
-// word that is wider than a line is not split.
+// Chinese characters. The last argument is the number of columns that are already taken on the
+// first line. A word that is wider than a line is not split.
 func Wrap(text string, width, used int) []string {
 	var lines []string
 	line, length := "", used
@@ -135,7 +136,7 @@ func isChinese(r rune) bool {
 	return unicode.Is(unicode.Han, r) || r >= '\u3000' && r <= '\u303f' || r >= '\uff00' && r <= '\uffef'
 }
 
-// Clip returns the first limit characters of a text, followed by an ellipsis if it had more.
+// Clip shortens a text to the given number of characters, and appends an ellipsis if it had more.
 func Clip(text string, limit int) string {
 	if runes := []rune(text); len(runes) > limit {
 		return string(runes[:limit]) + "…"

@@ -102,7 +102,7 @@ func (m *Model) bodyLines() []string {
 	return lines
 }
 
-// panelTitle returns the title of a panel for what the panel currently shows.
+// panelTitle returns the title of a panel of the screen, adapted to the panel's current content.
 func (m *Model) panelTitle(p panel) i18n.Message {
 	switch query, steps := m.controller.Filter(); {
 	case p == panelDiagram && m.showsFirstPage():
@@ -158,8 +158,8 @@ func (m *Model) panelLines(b box) []string {
 	}
 }
 
-// applyScroll returns a panel's lines from its scroll position on, after limiting that position
-// to the number of lines.
+// applyScroll returns the part of a panel's lines that begins at the panel's scroll position. It
+// first clamps that position, so that the user cannot scroll past the end.
 func (m *Model) applyScroll(b box, lines []string) []string {
 	top := max(0, min(m.scroll[b.panel], len(lines)-b.height))
 	m.scroll[b.panel] = top

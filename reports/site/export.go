@@ -17,7 +17,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Format is a file format to which a run can be exported.
+// Format is a file format, such as a web page or an SVG diagram, to which the steps of a simulated
+// run can be exported.
 type Format struct {
 	// Name is the value of the flag --format.
 	Name string
@@ -27,7 +28,8 @@ type Format struct {
 	write func(e *excerpt, w io.Writer) error
 }
 
-// Formats returns all formats. The first is the web page.
+// Formats returns all file formats to which a run can be exported. The first is the interactive web
+// page.
 func Formats() []Format {
 	return []Format{
 		{"html", ".html", (*excerpt).writePage},
@@ -37,7 +39,7 @@ func Formats() []Format {
 	}
 }
 
-// Title returns a short description of the format for people.
+// Title returns a short, human-readable description of the export format.
 func (f Format) Title() i18n.Message { return i18n.New("page.format." + f.Name) }
 
 // MaxExportedSteps is the number of steps that are exported of a long run, unless the options
@@ -59,16 +61,17 @@ type ExportOptions struct {
 	Lang string
 }
 
-// excerpt is the range of steps that is being exported, with its options filled in.
+// excerpt is the part of a run that is being exported to a file: a range of its steps, and the
+// export options with their defaults filled in.
 type excerpt struct {
 	ExportOptions
 	tree *stepper.Tree
 	rows []stepper.Row
 }
 
-// Write exports part of the current run of t in this format. The run's properties must have been
-// checked. Write may move t to another step. If it returns an error other than one from w, it has
-// written nothing.
+// Write exports part of a run in this format. The run is the one that is selected in t, the
+// debugger's collection of runs, and its properties must have been checked. Write may move t to
+// another step. If it returns an error other than one from w, it has written nothing.
 func (f Format) Write(t *stepper.Tree, options ExportOptions, w io.Writer) error {
 	if options.To != 0 && options.From > options.To {
 		return fmt.Errorf("step %d is after step %d", options.From, options.To)

@@ -12,8 +12,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Labels holds the fixed texts of the stepper's web page, which do not depend on the step, in the
-// reader's language.
+// Labels holds the fixed texts of the debugger's web page, such as button labels and the glossary,
+// in the reader's language.
 type Labels struct {
 	// Text maps the ID of each message that the page's script and HTML use to its text.
 	Text map[string]string
@@ -31,11 +31,13 @@ type Term struct {
 	Meaning string `json:"meaning"`
 }
 
-// labelPrefixes lists the beginnings of the message IDs that stepper.js and stepper.html may use.
+// labelPrefixes lists the prefixes of the IDs of those translatable texts that the web page's
+// script and HTML (stepper.js and stepper.html) may use.
 var labelPrefixes = []string{"page.", "keys.help."}
 
-// labelIDs returns the IDs of the messages that stepper.js and stepper.html use. It finds them as
-// the string literals and attribute values that begin with one of the labelPrefixes.
+// labelIDs returns the IDs of the translatable texts that the web page's script and HTML
+// (stepper.js and stepper.html) use. It finds them as the string literals and attribute values that
+// begin with one of the labelPrefixes.
 func labelIDs() (ids []string) {
 	for _, prefix := range labelPrefixes {
 		quotedID := regexp.MustCompile(`"` + regexp.QuoteMeta(prefix) + `[a-z.-]+"`)
@@ -46,7 +48,8 @@ func labelIDs() (ids []string) {
 	return ids
 }
 
-// newLabels returns the fixed texts of the stepper's web page in a language; "" means English.
+// newLabels returns the fixed texts of the debugger's web page, such as button labels, in the given
+// language; "" means English.
 func newLabels(lab *scenarios.Lab, lang string) Labels {
 	labels := Labels{Text: map[string]string{}}
 	terms, _ := course.Glossary(lab, cmp.Or(lang, course.English)) // Every language has an embedded glossary.

@@ -9,6 +9,8 @@ import (
 	"quorumlab/scenarios/course"
 )
 
+// These are the embedded files of the web pages: the style sheet that all pages share, and the
+// style sheet, HTML body and script of the interactive debugger.
 var (
 	//go:embed base.css
 	baseStyle string
@@ -20,7 +22,7 @@ var (
 	stepperScript string
 )
 
-// Page is a web page of the lab: the stepper, an exported run or a report.
+// Page is a generated web page: the interactive debugger, an exported run or a report.
 type Page struct {
 	// Title is the title of the document.
 	Title string
@@ -64,8 +66,8 @@ func (p Page) Write(w io.Writer) error {
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 
-// StepperPage returns the web page for stepping through runs. scriptFiles names the scripts that
-// provide the simulator; a page with an exported run needs none.
+// StepperPage returns the web page for stepping through runs. The arguments name the script files
+// that provide the simulator; a page that only shows an exported run needs none.
 func StepperPage(scriptFiles ...string) Page {
 	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), ScriptFiles: scriptFiles, Script: template.JS(stepperScript)}
 }

@@ -33,7 +33,8 @@ type Link struct {
 	Lang string `json:"lang"`
 }
 
-// The requests that a Session answers itself. It passes all others to its stepper.Controller.
+// These are the requests from the web page that a Session answers itself. It passes all others on
+// to the debugger (stepper.Controller).
 const (
 	// GetLabels selects the language Link.Lang, and is answered with the Labels in that language.
 	GetLabels stepper.CommandName = "labels"
@@ -55,20 +56,22 @@ type Request struct {
 	Link Link `json:"link"`
 }
 
-// Session connects the page in one browser tab to a stepper.Controller. It decodes the page's
-// requests, runs the controller's tasks at once, and encodes the resulting view.
+// Session connects the web page in one browser tab to the interactive debugger
+// (stepper.Controller). It decodes the page's requests, executes them synchronously, and encodes
+// what the page must show next.
 type Session struct {
 	lab    *scenarios.Lab
 	course []course.Chapter // course is nil until the first request.
 	views  viewBuilder
 }
 
-// NewSession returns a session in which nothing is open.
+// NewSession returns the debugger's state for one browser tab, with no scenario open yet.
 func NewSession(lab *scenarios.Lab) *Session { return &Session{lab: lab} }
 
-// Handle executes a Request and returns the response, both as JSON. The response is a View, unless
-// the documentation of the request says otherwise. If the request fails, the response is an
-// object whose member "error" gives the reason.
+// Handle executes a Request from the debugger's web page and returns the response, both as JSON.
+// The response is a View, which holds what the page must show, unless the documentation of the
+// request says otherwise. If the request fails, the response is an object whose member "error"
+// gives the reason.
 func (s *Session) Handle(requestJSON []byte) []byte {
 	var request Request
 	var response any
@@ -83,7 +86,8 @@ func (s *Session) Handle(requestJSON []byte) []byte {
 	return data
 }
 
-// respond executes a decoded request, and returns the value to encode as the response.
+// respond executes a decoded request from the debugger's web page, and returns the value to encode
+// as the response.
 func (s *Session) respond(request *Request) (response any, err error) {
 	if request.Name == GetLabels || s.course == nil {
 		if s.course, err = course.Chapters(s.lab, cmp.Or(request.Link.Lang, course.English)); err != nil {
@@ -117,9 +121,9 @@ func (s *Session) respond(request *Request) (response any, err error) {
 	return view, nil
 }
 
-// openLink returns a new controller at the step that a shared URL identifies. It executes the
-// scenario's run and then each of the user's interventions in turn, so that the reader can undo
-// them one by one.
+// openLink returns a new debugger, positioned at the step that a shared URL identifies. It executes
+// the scenario's run, and then repeats each manual action that the URL records, such as a crash, so
+// that the reader can undo them one by one.
 func (s *Session) openLink(link *Link) (*stepper.Controller, error) {
 	scenario, err := s.lab.LoadBuiltin(link.Scenario)
 	if err != nil {

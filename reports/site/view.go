@@ -13,7 +13,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// View is everything that the stepper's web page shows at one step of a run, in the form in which
+// View is everything that the debugger's web page shows at one step of a run, in the form in which
 // the page's script receives it. All texts are already in the reader's language.
 type View struct {
 	// Link identifies the position.
@@ -81,7 +81,8 @@ type View struct {
 	CausalPast []int
 }
 
-// MenuEntry is a command that the page offers as a button or an option.
+// MenuEntry is a debugger command, such as switching to another run, that the web page offers as a
+// button or an option.
 type MenuEntry struct {
 	// Label is the text of the button or option.
 	Label string
@@ -101,7 +102,7 @@ type Symbol struct {
 	Text string
 }
 
-// Node is a node in the picture of the cluster.
+// Node describes one node for the web page's drawing of the cluster.
 type Node struct {
 	// Name is the name of the node.
 	Name string
@@ -125,7 +126,7 @@ type SummaryRow struct {
 }
 
 // InboxItem is a pending event, such as a message in flight or a timer, as the web page shows it.
-// Commands refer to it by its index in View.Inbox.
+// The user's requests to deliver or drop it refer to it by its index in View.Inbox.
 type InboxItem struct {
 	// Kind says what kind of event is pending.
 	Kind stepper.ItemKind
@@ -167,7 +168,8 @@ type Operation struct {
 	IsViolation bool
 }
 
-// Row is one step in the space-time diagram.
+// Row is one row of the space-time diagram on the web page. It shows one step of a run, such as the
+// delivery of a message.
 type Row struct {
 	// Step is the number of the step.
 	Step int
@@ -185,7 +187,8 @@ type Row struct {
 	Down []protocols.NodeID
 }
 
-// Limits on the length of the lists in a View.
+// These constants limit how much the web page shows at a time: the rows of the space-time diagram,
+// the client operations, the changed fields and the pending events.
 const (
 	rowsBefore, rowsAfter = 40, 30 // The diagram shows this many steps before and after the position.
 	maxOperations         = 8
@@ -193,7 +196,7 @@ const (
 	maxInboxItems         = 40
 )
 
-// viewBuilder converts the state of the stepper into the data that the web page shows.
+// viewBuilder converts the state of the interactive debugger into the data that the web page shows.
 type viewBuilder struct {
 	controller    *stepper.Controller
 	lang          string
@@ -207,7 +210,7 @@ type viewBuilder struct {
 // render returns the text of a message in the reader's language.
 func (b *viewBuilder) render(message i18n.Message) string { return render.In(b.lang, message) }
 
-// renderAll applies render to each of the messages.
+// renderAll returns the text of each message in the reader's language.
 func (b *viewBuilder) renderAll(messages []i18n.Message) (texts []string) {
 	for _, message := range messages {
 		texts = append(texts, b.render(message))
@@ -261,7 +264,7 @@ func (b *viewBuilder) view() *View {
 	return v
 }
 
-// menu converts the stepper's menu entries to the web page's form, in the reader's language.
+// menu converts the debugger's menu entries to the web page's form, in the reader's language.
 func (b *viewBuilder) menu(entries []stepper.MenuEntry) (menu []MenuEntry) {
 	for _, entry := range entries {
 		menu = append(menu, MenuEntry{b.render(entry.Label), entry.Command, entry.IsCurrent})

@@ -48,11 +48,13 @@ func (a Applications) names() (all []string) {
 	return all
 }
 
-// NoProtocol is the protocol name of a run that has only applications.
+// NoProtocol is the value of a scenario's key `protocol` for a run that has no servers, only nodes
+// of the example applications.
 const NoProtocol = "none"
 
-// Protocol returns the protocol that a run's nodes execute, combined with the run's applications if
-// it has any. The result known is false if no protocol has the name that the run gives.
+// Protocol returns the protocol that a run's nodes execute. If the run also has application nodes,
+// such as users of a lock, the result includes their code. It returns false if no protocol has the
+// name that the run gives.
 func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool) {
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
@@ -90,7 +92,8 @@ func (r *Run) peerGroup(node int) (first, count int) {
 	return first, count
 }
 
-// Servers returns the nodes that run the protocol. They precede the applications in Cluster.Nodes.
+// Servers returns the nodes that run the protocol. In Cluster.Nodes they precede the application
+// nodes, which only use the protocol as a service.
 func (r *Run) Servers() []Node {
 	return r.Cluster.Nodes[:len(r.Cluster.Nodes)-len(r.Applications.names())]
 }

@@ -4,10 +4,11 @@ import (
 	"strings"
 )
 
-// Relation is the comparison operator of a Bound.
+// Relation is the comparison operator, such as ">=", in a limit that a scenario puts on a
+// measurement.
 type Relation string
 
-// The relations of a Bound.
+// The comparison operators that a scenario's limit on a measurement may use.
 const (
 	Equal   Relation = "="
 	AtLeast Relation = ">="
@@ -16,7 +17,8 @@ const (
 	Below   Relation = "<"
 )
 
-// Bound is a constraint on a number; the field that holds it gives the unit.
+// Bound is a limit that a scenario puts on a measured number, such as ">= 99%" or "1s ± 200ms". The
+// unit depends on what is measured.
 type Bound struct {
 	// Relation compares the measured number, on the left, with Value.
 	Relation Relation

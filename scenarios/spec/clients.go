@@ -28,7 +28,8 @@ type Client struct {
 	Timeout time.Duration `yaml:"timeout" above0:"a timeout"`
 }
 
-// clientForm holds the keys of a `clients` entry beyond the fields of Client.
+// clientForm holds those YAML keys of an item in a scenario's section `clients` that have no direct
+// counterpart in the type Client.
 type clientForm struct {
 	// Count creates several clients and appends 1, 2, … to their name.
 	Count int `yaml:"count,omitempty"`
@@ -44,8 +45,8 @@ type clientForm struct {
 // maxClients is the maximum number of clients in a run.
 const maxClients = 2000
 
-// clients decodes the section `clients`. If the section is empty, it returns one client for each
-// server.
+// clients decodes a scenario's section `clients` from the YAML node t. If the section is empty, it
+// returns one client for each server.
 func (d *decoder) clients(t *tree) []Client {
 	items := d.items(t, false)
 	if len(items) == 0 {
@@ -75,8 +76,8 @@ func (d *decoder) clients(t *tree) []Client {
 }
 
 // completeClient fills in a decoded client's default name, the nodes that it tries, and the group
-// under which its availability is reported. If one item of `clients` creates several clients with
-// `count`, number says which of them this is, from 1.
+// under which its availability is reported. One item of the section `clients` may create several
+// clients; the last argument says which of them this is, counted from 1.
 func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int) {
 	switch {
 	case c.Name == "":

@@ -13,7 +13,8 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Cluster describes the machines of a run.
+// Cluster describes the machines in one run of a scenario: their names, which of them vote, and
+// their disks and clocks.
 type Cluster struct {
 	// Nodes is the number of nodes (named n1, n2, …) or a list of their names. Default 3.
 	Nodes []Node `yaml:"nodes,omitempty"`
@@ -95,7 +96,8 @@ func (c *Cluster) encode(e encoder) *tree {
 	return e.encodeStructs(&written)
 }
 
-// addApplicationNodes appends the run's applications to the cluster's nodes, as non-voters.
+// addApplicationNodes appends to the cluster, as non-voters, the nodes that use the protocol as a
+// service, such as the users of a distributed lock.
 func (d *decoder) addApplicationNodes(c *Cluster) {
 	c.Members = c.Voters()
 	where := d.document.at("applications")
@@ -166,8 +168,8 @@ func (d *decoder) nodes(t *tree) []Node {
 	return nodesNamed(names)
 }
 
-// namesOrCount decodes either a list of names, which it returns with its length, or a count, for
-// which names is nil.
+// namesOrCount decodes the YAML node t as either a list of names or a number. For a list it returns
+// the names and their count. For a number it returns nil and that number.
 func (d *decoder) namesOrCount(t *tree) (names []string, count int) {
 	switch t.kind {
 	case kindSequence:
@@ -182,8 +184,9 @@ func (d *decoder) namesOrCount(t *tree) (names []string, count int) {
 	return nil, 0
 }
 
-// rejectDuplicates reports every list item that repeats an earlier item. foundFormat describes the
-// duplicate and has %s for its text.
+// rejectDuplicates reports an error for every item of a YAML list that repeats an earlier one. The
+// error has the form "found …, expected …". The two strings fill its gaps, and the first is a
+// format with %s for the item's text.
 func (d *decoder) rejectDuplicates(items []*tree, foundFormat, expected string) {
 	seen := make(map[string]bool, len(items))
 	for _, item := range items {
@@ -194,13 +197,14 @@ func (d *decoder) rejectDuplicates(items []*tree, foundFormat, expected string) 
 	}
 }
 
-// node decodes a node name and returns the node's ID, or 0 if the name is unknown.
+// node decodes the name of a cluster node from the YAML value t. It returns the node's ID, or 0 if
+// the name is unknown.
 func (d *decoder) node(t *tree) protocols.NodeID {
 	return d.nodeNamed(t.position, d.text(t, asName))
 }
 
-// nodeNamed returns the ID of the named node, or 0 for an unknown name. It reports that name as an
-// error, unless the decoder is only checking syntax.
+// nodeNamed returns the ID of the cluster node with the given name. For an unknown name it returns
+// 0 and reports an error at the given position, unless the decoder is only checking syntax.
 func (d *decoder) nodeNamed(where position, name string) protocols.NodeID {
 	nodes := d.run.Cluster.Nodes
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == name })

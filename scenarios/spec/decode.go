@@ -16,8 +16,9 @@ type decodable interface {
 	decode(d *decoder, t *tree)
 }
 
-// decoder fills structs from trees and collects problems. It makes two passes over a document. The
-// first checks only the syntax. The second decodes each run, resolves names and validates values.
+// decoder fills Go structs from the parsed YAML of a scenario file, and collects the errors in it.
+// It makes two passes over the file. The first checks only the syntax. The second decodes each run,
+// resolves names and validates values.
 type decoder struct {
 	fieldCache
 	problems   Problems
@@ -31,19 +32,22 @@ type decoder struct {
 	protocol protocols.Protocol
 }
 
-// maxProblemsRecorded limits the number of recorded problems, and thereby the time spent on a file
-// full of errors.
+// maxProblemsRecorded limits the number of errors that are collected from one scenario file, and
+// thereby the time spent on a file full of errors.
 const maxProblemsRecorded = 100
 
-// hasMaxProblems reports whether the decoder has stopped recording problems.
+// hasMaxProblems reports whether the decoder has found so many errors in the scenario file that it
+// has stopped recording them.
 func (d *decoder) hasMaxProblems() bool { return len(d.problems) >= maxProblemsRecorded }
 
-// fail records a problem of the form "found …, expected …". hint may be empty.
+// fail records an error of the form "found …, expected …" at a position in the scenario file. The
+// hint, which suggests a correction, may be empty.
 func (d *decoder) fail(where position, found, expected, hint string) {
 	d.report(where, mismatch(found, expected), hint)
 }
 
-// report records a problem unless an equal one has been recorded. hint may be empty.
+// report records an error at a position in the scenario file, unless an equal one has been
+// recorded. The hint, which suggests a correction, may be empty.
 func (d *decoder) report(where position, message, hint string) {
 	if d.hasMaxProblems() {
 		return
@@ -55,8 +59,8 @@ func (d *decoder) report(where position, message, hint string) {
 	}
 }
 
-// failUnknown reports that name is not among the known names, and suggests the closest one. what is
-// the kind of name, such as "node".
+// failUnknown records an error for a name that is not among the known ones, and suggests the
+// closest match. The second argument says what kind of thing is being named, such as "node".
 func (d *decoder) failUnknown(where position, what, name string, known []string) {
 	d.fail(where, "the unknown "+what+" "+quote(name), "one of "+joinNames(known), didYouMean(name, known))
 }
@@ -69,9 +73,9 @@ func (d *decoder) failIfResolving(where position, found, expected, hint string) 
 	}
 }
 
-// decodeStructs fills the structs that parts point to from the YAML mapping t, and reports missing
-// and unknown keys. It returns true if the caller should go on to validate the values: t must be a
-// mapping, and the decoder must be past its first pass, which checks only syntax.
+// decodeStructs fills one or more structs, given as pointers, from the YAML mapping t, and reports
+// missing and unknown keys. It returns true if the caller should go on to validate the values: t
+// must be a mapping, and the decoder must be past its first pass, which checks only syntax.
 func (d *decoder) decodeStructs(t *tree, parts ...any) bool {
 	if t.kind != kindMapping {
 		d.fail(t.position, t.describe(), "a mapping with "+joinNames(d.keys(parts...)), "")
@@ -116,7 +120,7 @@ func (d *decoder) decodeField(t *tree, v reflect.Value, f field) {
 	}
 }
 
-// decodeInto fills the Go value that target points to from the YAML node t.
+// decodeInto fills a Go value, given as a pointer, from the YAML node t.
 func (d *decoder) decodeInto(t *tree, target any) {
 	d.decodeValue(t, reflect.ValueOf(target).Elem(), "")
 }
@@ -149,8 +153,9 @@ func (d *decoder) decodeValue(t *tree, v reflect.Value, syntax string) {
 	}
 }
 
-// decodeCustom fills the value that target points to from the YAML node t, if its type needs
-// special decoding, as node names and delay distributions do. It reports whether it did.
+// decodeCustom fills a Go value, given as a pointer, from the YAML node t if its type needs special
+// decoding, as node names and delay distributions do. It reports whether it did. The last argument
+// is the field's struct tag `as`, which says how the value is written.
 func (d *decoder) decodeCustom(t *tree, target any, syntax string) bool {
 	if syntax == asProtocol && t.kind == kindMapping {
 		d.decodeStructs(t, &Program{}) // This checks only the syntax. decodeProgram stores the values.
@@ -200,7 +205,7 @@ func (d *decoder) items(t *tree, several bool) []*tree {
 	return nil
 }
 
-// requireMapping reports whether t is a mapping, and records a problem if it is not.
+// requireMapping reports whether t is a YAML mapping, and records an error if it is not.
 func (d *decoder) requireMapping(t *tree) bool {
 	if t.kind != kindMapping {
 		d.fail(t.position, t.describe(), "a mapping", "write `key: value` lines, or {key: value}")
@@ -208,7 +213,7 @@ func (d *decoder) requireMapping(t *tree) bool {
 	return t.kind == kindMapping
 }
 
-// decodeMap fills the Go map v from the mapping t.
+// decodeMap fills the Go map v from the YAML mapping t.
 func (d *decoder) decodeMap(t *tree, v reflect.Value) {
 	if !d.requireMapping(t) {
 		return
@@ -223,17 +228,18 @@ func (d *decoder) decodeMap(t *tree, v reflect.Value) {
 	}
 }
 
-// validateKeys reports each key of the YAML mapping t that is not in known; the argument what says
-// in the error what such a key is, such as "node". It does nothing in the decoder's first,
-// syntax-only pass, because the valid keys depend on the rest of the scenario.
+// validateKeys records an error for each key of the YAML mapping t that is not among the known
+// ones. The second argument is the noun for such a key in the error, such as "node". It does
+// nothing in the decoder's first, syntax-only pass, because the valid keys depend on the rest of
+// the scenario.
 func (d *decoder) validateKeys(t *tree, what string, known []string) {
 	if d.resolving {
 		d.rejectUnknownKeys(t, what, known)
 	}
 }
 
-// rejectUnknownKeys reports each key of the mapping t that is not in known. what is the kind of
-// key, such as "parameter".
+// rejectUnknownKeys records an error for each key of the YAML mapping t that is not among the known
+// ones. The second argument is the noun for such a key in the error, such as "parameter".
 func (d *decoder) rejectUnknownKeys(t *tree, what string, known []string) {
 	for _, e := range t.entries {
 		if !d.hasMaxProblems() && !slices.Contains(known, e.key) {
@@ -266,7 +272,7 @@ func (d *decoder) chooseForm(t *tree, forms []form) (form, bool) {
 	return form{}, false
 }
 
-// decodeVariant fills the struct that target points to from a YAML mapping that can take several
+// decodeVariant fills a struct, given as a pointer, from a YAML mapping that can take several
 // shapes, such as a read or a write operation. The argument forms lists the shapes, each identified
 // by a key. It returns the key of the matching shape, or "" if none matches.
 func (d *decoder) decodeVariant(t *tree, forms []form, target any) string {

@@ -14,9 +14,9 @@ import (
 )
 
 // Render encodes a scenario as a JSON document on one line, with all defaults written out. Use it
-// for a scenario that code has built or changed, for example by shrinking, because the scenario's
-// stored texts are then out of date. Parse turns the result back into an equal scenario, except for
-// those texts.
+// for a scenario that code has built or changed, because the source texts stored in s.Text and
+// s.Canonical are then out of date. Parse turns the result back into an equal scenario, except for
+// those two fields.
 func Render(s *Scenario) string {
 	root := encoder{fieldCache: fieldCache{}}.encodeStructs(&s.Heading)
 	runs, expect := newMapping(), newMapping()
@@ -31,9 +31,9 @@ func Render(s *Scenario) string {
 	return root.render()
 }
 
-// Notation returns the entry's action on one line, as a scenario file would have it but without
+// Notation returns a scheduled action on one line, as a scenario file would have it but without
 // quotes and default values, such as "partition: {isolate: n1}, for: 2s". The groups of a partition
-// are abbreviated, as in "partition: n1 | n2 n3". run supplies the node names.
+// are abbreviated, as in "partition: n1 | n2 n3". The node names come from the given run.
 func (e *Entry) Notation(run *Run) string {
 	action := encoder{fieldCache{}, run}.encodeStructs(formOf(e.Action))
 	defaults := map[string]string{"keep": "random", "torn": "false", "power": "false"}
@@ -41,11 +41,12 @@ func (e *Entry) Notation(run *Run) string {
 	return strings.Join(namesOf(keys, (*entry).notation), ", ")
 }
 
-// notation formats a key and its value for Entry.Notation.
+// notation formats a YAML key and its value on one line and without quotes, for showing a scheduled
+// fault to the user.
 func (e *entry) notation() string { return e.key + ": " + e.value.notation() }
 
-// notation formats a YAML value for Entry.Notation: in flow style, without quotes, and with a list
-// of lists written as groups that bars separate.
+// notation formats a YAML value on one line and without quotes, for showing a scheduled fault to
+// the user. A list of lists is written as groups with bars between them, as in "n1 | n2 n3".
 func (t *tree) notation() string {
 	switch {
 	case t.kind == kindText:
@@ -77,7 +78,7 @@ func sequenceOf[T any](values []T, item func(T) *tree) *tree {
 	return t
 }
 
-// put appends an entry to the mapping t.
+// put appends a key and its value to the YAML mapping t.
 func (t *tree) put(key string, value *tree) {
 	t.entries = append(t.entries, &entry{key: key, value: value})
 }
@@ -94,14 +95,15 @@ type keyFilter interface {
 	writesKey(key string) bool
 }
 
-// encoder converts the values of one run to trees. It is the inverse of decoder.
+// encoder converts the Go values that describe one run of a scenario to YAML nodes. It is the
+// inverse of decoder.
 type encoder struct {
 	fieldCache
 	run *Run
 }
 
-// encodeStructs returns one YAML mapping with the fields of all structs that parts point to. Only
-// fields with a `yaml` tag are included.
+// encodeStructs returns one YAML mapping with the fields of all the given structs, which are passed
+// as pointers. Only fields with a `yaml` tag are included.
 func (e encoder) encodeStructs(parts ...any) *tree {
 	t := newMapping()
 	for _, part := range parts {
@@ -153,7 +155,7 @@ func (e encoder) encodeValue(v reflect.Value, syntax string) *tree {
 	return e.encodeScalar(v, syntax)
 }
 
-// encodeMap returns a mapping with the entries of the Go map v, sorted by key.
+// encodeMap returns a YAML mapping with the entries of the Go map v, sorted by key.
 func (e encoder) encodeMap(v reflect.Value) *tree {
 	values := map[string]*tree{}
 	for key, value := range v.Seq2() {
@@ -188,17 +190,17 @@ func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 	return numberSyntaxes[cmp.Or(syntax, defaultSyntax(v.Type()))].write(int64(v.Uint()))
 }
 
-// encodeVariant returns the struct that target points to as a YAML mapping in one of several
-// shapes, such as a read or a write operation. The argument forms lists the shapes, and key selects
-// one.
+// encodeVariant returns a struct, given as a pointer, as a YAML mapping in one of several shapes,
+// such as a read or a write operation. The second argument lists the shapes, and the first is the
+// identifying key of the one to use.
 func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
 	written := forms[slices.IndexFunc(forms, func(f form) bool { return f.key == key })].new()
 	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) })
 	return e.encodeStructs(target, written)
 }
 
-// render returns the tree as JSON on one line, with keys in source order. A space follows every
-// comma and colon, as YAML's flow style requires.
+// render returns this YAML node as JSON on one line, with keys in source order. A space follows
+// every comma and colon, as YAML's flow style requires.
 func (t *tree) render() string {
 	switch t.kind {
 	case kindNull:

@@ -7,18 +7,19 @@ import (
 	"time"
 )
 
-// actionForm is implemented by helper structs that hold the YAML keys of a timeline action whose
-// own type has a different layout. The method action converts the helper to that Action.
+// actionForm is implemented by helper structs that hold the YAML keys of a scheduled action, such
+// as a fault, whose own Go type has a different layout. Its method converts the helper to that
+// Action.
 type actionForm interface{ action() Action }
 
-// healForm holds the YAML key of a Heal.
+// healForm holds the YAML key of a scheduled action that ends network partitions.
 type healForm struct {
 	// Heal selects the links to restore: `all`, the links among a list of nodes, or a list of
 	// one-way links such as n1 -> n2.
 	Heal Heal `yaml:"heal" jsonschema:"required"`
 }
 
-// reconfigureForm holds the YAML key of a Reconfigure.
+// reconfigureForm holds the YAML key of a scheduled membership change.
 type reconfigureForm struct {
 	// Reconfigure changes the voting members. An operator sends the request to one node after
 	// another.
@@ -34,8 +35,8 @@ func (f *healForm) action() Action { return f.Heal }
 // action returns the membership change that the decoded YAML key describes.
 func (f *reconfigureForm) action() Action { return f.Reconfigure }
 
-// formOf returns a pointer to a struct whose tagged fields are the YAML keys of a timeline action,
-// ready for encoding. For most actions that is a copy of the action itself.
+// formOf returns a pointer to a struct whose tagged fields are the YAML keys of a scheduled action,
+// such as a crash, ready for encoding. For most actions that is a copy of the action itself.
 func formOf(action Action) any {
 	switch a := action.(type) {
 	case Partition:
@@ -50,7 +51,8 @@ func formOf(action Action) any {
 	return pointerTo(action)
 }
 
-// timeline decodes the section `timeline` and sorts its entries by time.
+// timeline decodes a scenario's section `timeline`, its schedule of faults and commentary, and
+// sorts the entries by time.
 func (d *decoder) timeline(t *tree) []Entry {
 	var entries []Entry
 	for _, item := range d.items(t, false) {
@@ -60,8 +62,8 @@ func (d *decoder) timeline(t *tree) []Entry {
 	return entries
 }
 
-// crashEntry is an Entry whose key `at` is optional, because a crash may be triggered by an fsync
-// instead.
+// crashEntry is the form in which a scheduled crash is decoded. Unlike for other faults, its time
+// (the key `at`) is optional, because an fsync may trigger the crash instead.
 type crashEntry struct {
 	// At is the time of the crash or, with `on-fsync`, the time from which fsyncs are counted.
 	// Default 0s.
@@ -69,14 +71,15 @@ type crashEntry struct {
 	Action Action
 }
 
-// validatable is implemented by timeline actions with constraints that involve several of their
-// keys. The decoder calls validate, with the entry's YAML node, once names have been resolved.
+// validatable is implemented by scheduled actions, such as crashes, with constraints that involve
+// several of their YAML keys. The decoder calls the method with the action's YAML node, once node
+// names have been resolved.
 type validatable interface {
 	validate(d *decoder, t *tree)
 }
 
-// decodeEntries decodes one item of the timeline. An item that names several nodes or links yields
-// one Entry for each.
+// decodeEntries decodes one item of a scenario's schedule of faults from the YAML node t. An item
+// that names several nodes or links yields one Entry for each.
 func (d *decoder) decodeEntries(t *tree) []Entry {
 	f, ok := d.chooseForm(t, entryForms)
 	if !ok {
@@ -109,11 +112,11 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 	return entries
 }
 
-// encode returns the timeline entry, with its time and its action, as a YAML mapping.
+// encode returns a scheduled action of a scenario, such as a crash, and its time as a YAML mapping.
 func (e *Entry) encode(en encoder) *tree { return en.encodeStructs(e, formOf(e.Action)) }
 
-// actionOf returns the timeline action that a decoded struct describes, given a pointer to that
-// struct.
+// actionOf returns the scheduled action, such as a crash, that a struct decoded from YAML
+// describes. The argument is a pointer to that struct.
 func actionOf(written any) Action {
 	if f, is := written.(actionForm); is {
 		return f.action()
@@ -121,8 +124,9 @@ func actionOf(written any) Action {
 	return reflect.ValueOf(written).Elem().Interface().(Action)
 }
 
-// validate checks the `crash` entry in the YAML node t: it needs a time or an fsync to wait for,
-// and `when` is allowed only with the latter.
+// validate checks the `crash` entry in the YAML node t. The crash needs either a time or an fsync
+// to wait for. The key `when`, which puts it before or after that fsync, is allowed only in the
+// second case.
 func (c *Crash) validate(d *decoder, t *tree) {
 	switch onFsync := t.entry("on-fsync"); {
 	case onFsync == nil && t.entry("at") == nil:
@@ -161,8 +165,8 @@ func (f *DiskFault) validate(d *decoder, t *tree) {
 	}
 }
 
-// validate checks that the `edit` entry in the YAML node t sets only parameters that the protocol
-// has, to allowed values.
+// validate checks the `edit` entry in the YAML node t, which changes a node's configuration file.
+// The entry may set only parameters that the protocol has, to allowed values.
 func (*Edit) validate(d *decoder, t *tree) { d.validateParameters(child(t, "parameters")) }
 
 // validate checks that the `links` entry in the YAML node t changes at least one network condition,
@@ -209,8 +213,8 @@ func (r *Rot) encode(encoder) *tree {
 }
 
 // numberOrWord decodes the YAML node t as either an integer of at least the given minimum or one of
-// the given words. It returns that integer or word, and the zero value for the other. The argument
-// expected describes the allowed values in the error message.
+// the given words. It returns that integer or word, and the zero value for the other. The third
+// argument describes the allowed values, for the error message.
 func (d *decoder) numberOrWord(t *tree, minimum int64, expected string, words []string) (int64, string) {
 	if t.kind == kindText && slices.Contains(words, t.text) {
 		return 0, t.text

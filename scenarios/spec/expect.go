@@ -49,9 +49,9 @@ func (e *Expectation) HasMeasurements() bool {
 	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{}
 }
 
-// AvailabilityExpectation bounds the share of operations that succeeded within Run.Deadline. It
-// counts the operations that were due during faults or, if all faults were instantaneous, from the
-// first fault on.
+// AvailabilityExpectation is a scenario's limit on the share of operations that succeeded within
+// the run's deadline. It counts the operations that were due during faults or, if all faults were
+// instantaneous, from the first fault on.
 type AvailabilityExpectation struct {
 	// Side selects the clients by Client.Side.
 	Side string
@@ -61,9 +61,10 @@ type AvailabilityExpectation struct {
 	Bound Bound
 }
 
-// WaitExpectation bounds the longest latency of successful operations, measured from the time when
-// they were due. If Since and Until are set, it instead bounds the time from one node's note to the
-// resulting notes of other nodes.
+// WaitExpectation is a scenario's limit on the longest latency of successful operations, measured
+// from the time when they were due. If Since and Until are set, it instead limits how long an
+// update takes to spread. That is the time from a note, a milestone that one node reports (such as
+// "published"), to the resulting notes of other nodes (such as "learned").
 type WaitExpectation struct {
 	// Side selects the clients by their side. Default: all sides.
 	Side string `yaml:"side,omitempty"`
@@ -93,9 +94,11 @@ type InDoubtExpectation struct {
 	Bystanders *Bound `yaml:"bystanders,omitempty" as:"whole"`
 }
 
-// Condition is an event that must occur in a run, so that the run cannot pass vacuously. The number
-// of matching events must satisfy Count. Exactly one of Note, Operation, Fault and Lost is set. The
-// other fields, where not zero, restrict which events match.
+// Condition describes an event that a scenario requires to occur in a run, so that the run cannot
+// pass vacuously. The event is a note (a milestone that a node reports), a client operation, a
+// fault or a lost write, so exactly one of Note, Operation, Fault and Lost is set. The number of
+// matching events must satisfy Count. The other fields, where not zero, restrict which events
+// match.
 type Condition struct {
 	// Phrase describes the condition in reports. It may be empty.
 	Phrase string
@@ -126,10 +129,11 @@ type Condition struct {
 }
 
 // conditionForms lists the kinds of event that a scenario can require to happen, each with its YAML
-// keys: an event that a node reports, a client operation, a fault, or a lost write.
+// keys: a note (a milestone that a node reports), a client operation, a fault, or a lost write.
 var conditionForms = []form{{"note", noteForm{}}, {"operation", outcomeForm{}}, {"fault", faultForm{}}, {"lost", lostForm{}}}
 
-// conditionBase holds the YAML keys that all kinds of Condition except `lost` share.
+// conditionBase holds the YAML keys that are common to a scenario's requirements that some event
+// occurs: a description and a number of occurrences. Requirements on lost writes do not use it.
 type conditionBase struct {
 	// Phrase describes the condition in reports.
 	Phrase string `yaml:"phrase,omitempty"`
@@ -137,7 +141,8 @@ type conditionBase struct {
 	Count Bound `yaml:"count" as:"whole"`
 }
 
-// noteForm holds the YAML keys of a Condition that counts notes.
+// noteForm holds the YAML keys with which a scenario requires a note to occur. A note is a
+// milestone that a node reports, such as becoming the leader.
 type noteForm struct {
 	conditionBase
 	// Note is the kind of note, such as leading, synchronized or halted.
@@ -150,7 +155,8 @@ type noteForm struct {
 	During Phase `yaml:"during,omitempty"`
 }
 
-// outcomeForm holds the YAML keys of a Condition that counts client operations.
+// outcomeForm holds the YAML keys with which a scenario requires certain client operations to
+// occur, such as failed writes.
 type outcomeForm struct {
 	conditionBase
 	// Operation is the kind of operation, or any.
@@ -167,14 +173,15 @@ type outcomeForm struct {
 	During Phase `yaml:"during,omitempty"`
 }
 
-// faultForm holds the YAML keys of a Condition that counts faults.
+// faultForm holds the YAML keys with which a scenario requires a fault of some kind to take effect.
 type faultForm struct {
 	conditionBase
 	// Fault is the kind of fault.
 	Fault FaultKind `yaml:"fault" jsonschema:"required"`
 }
 
-// lostForm holds the YAML keys of a Condition that counts lost writes.
+// lostForm holds the YAML keys with which a scenario says how many acknowledged writes it expects
+// to be lost.
 type lostForm struct {
 	// Phrase describes the condition in reports.
 	Phrase string `yaml:"phrase,omitempty"`
@@ -183,7 +190,8 @@ type lostForm struct {
 	Count Bound `yaml:"lost" jsonschema:"required" as:"whole"`
 }
 
-// Phase is a period of a run, defined by the faults in effect.
+// Phase is a period of a run, defined by the faults in effect, such as before the first fault or
+// during a partition.
 type Phase string
 
 // These are the periods of a run to which an expected event can be restricted. A period during
@@ -238,9 +246,9 @@ func (e *Expectation) encode(en encoder) *tree {
 	return t
 }
 
-// merge combines e with the expectations of another section of `expect`. The other section's
+// merge combines the expected results e with the given ones, which take precedence. The argument's
 // verdicts, and its bounds on availability and in-doubt transactions, replace those of e. Its
-// latency bounds and required events are added.
+// latency bounds and required events are added to those of e.
 func (e *Expectation) merge(over Expectation) {
 	if e.Properties == nil {
 		e.Properties = over.Properties
@@ -320,15 +328,16 @@ func (w *WaitExpectation) decode(d *decoder, t *tree) {
 	d.validateNoteKind(t, "until", w.Until)
 }
 
-// validateNoteKind reports an error at the given key of the YAML mapping t if the protocol's nodes
-// never report events of this kind.
+// validateNoteKind reports an error at the given key of the YAML mapping t if the protocol never
+// emits this kind of note. A note is a milestone that a node reports, such as becoming the leader.
 func (d *decoder) validateNoteKind(t *tree, key string, kind protocols.NoteKind) {
 	if known := d.protocol.Notes(); kind != "" && d.protocol.Name != "" && !slices.Contains(known, kind) {
 		d.failUnknown(t.at(key), "note", string(kind), toStrings(known...))
 	}
 }
 
-// All yields the YAML key and value of each bound that is set.
+// All yields the YAML key and the value of each limit that the scenario puts on the cost of
+// in-doubt transactions.
 func (d *InDoubtExpectation) All() iter.Seq2[string, Bound] {
 	return func(yield func(string, Bound) bool) {
 		for i, bound := range []*Bound{d.Longest, d.LockTime, d.Bystanders} {

@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Links describes the network between the nodes. The section `links` also accepts the keys of
-// ConditionsChange, which set Default.
+// Links describes the network between the nodes, as a scenario's section `links` gives it. That
+// section also accepts keys such as `delay` and `loss`, which set the field Default.
 type Links struct {
 	// Kind selects datagrams or streams. Default: the kind that the protocol requires.
 	Kind protocols.LinkKind `yaml:"kind" as:"datagram|stream"`
@@ -30,8 +30,8 @@ type Links struct {
 	ClientLoss network.Probability `yaml:"client-loss"`
 }
 
-// LinkConditions holds all conditions of one one-way link. Links.Between is sorted by From and To,
-// and lists each link at most once.
+// LinkConditions holds the delay, loss and other network conditions of a single directed link. In
+// Links.Between these values are sorted by sender and receiver, and each link occurs at most once.
 type LinkConditions struct {
 	// Pair identifies the link by its sender and receiver.
 	network.Pair
@@ -39,7 +39,8 @@ type LinkConditions struct {
 	Conditions network.Conditions
 }
 
-// pairForm holds the keys of an item of `links.between` that identify the link.
+// pairForm holds the YAML keys that name the sender and the receiver of a link in a scenario's list
+// `links.between`.
 type pairForm struct {
 	// From is the sending node.
 	From protocols.NodeID `yaml:"from" jsonschema:"required"`
@@ -47,7 +48,8 @@ type pairForm struct {
 	To protocols.NodeID `yaml:"to" jsonschema:"required"`
 }
 
-// ConditionsOf returns the initial conditions of the link from one node to another.
+// ConditionsOf returns the delay, loss and other conditions that the link from one node to another
+// has before any fault.
 func (l Links) ConditionsOf(from, to protocols.NodeID) network.Conditions {
 	for _, b := range l.Between {
 		if b.Pair == (network.Pair{From: from, To: to}) {
@@ -121,8 +123,8 @@ func (l *LinkConditions) encode(e encoder) *tree {
 	return e.encodeStructs(&pair, &change)
 }
 
-// ConditionsChange is a partial update of network.Conditions. A nil field leaves its condition
-// unchanged.
+// ConditionsChange is a partial update of a link's delay, loss and other network conditions. A nil
+// field leaves its condition unchanged.
 type ConditionsChange struct {
 	// Delay is the one-way delay of a message. Default {uniform: [1ms, 5ms]}.
 	Delay *network.Distribution `yaml:"delay,omitempty"`
@@ -144,7 +146,8 @@ type ConditionsChange struct {
 	MTU *uint64 `yaml:"mtu,omitempty"`
 }
 
-// Reordering changes how often and for how long datagrams are held back.
+// Reordering says how often and for how long a link holds back datagrams, so that later ones
+// overtake them.
 type Reordering struct {
 	// Chance is the probability that a datagram is held back.
 	Chance *network.Probability `yaml:"chance,omitempty" jsonschema:"required"`
@@ -186,7 +189,8 @@ func (c *ConditionsChange) validate(d *decoder, t *tree) {
 	}
 }
 
-// Apply returns a copy of conditions with the change applied.
+// Apply returns a copy of the given network conditions, such as delay and loss, with this change
+// applied.
 func (c ConditionsChange) Apply(conditions network.Conditions) network.Conditions {
 	setIfGiven(&conditions.Delay, c.Delay)
 	setIfGiven(&conditions.Loss, c.Loss)
@@ -219,7 +223,7 @@ type distributionForm struct {
 	Spikes *spikesForm `yaml:"spikes,omitempty"`
 }
 
-// logNormalForm holds the keys of the mapping under `lognormal`.
+// logNormalForm holds the YAML keys of a log-normal distribution of delays.
 type logNormalForm struct {
 	// Median is the delay that half of all samples stay below.
 	Median time.Duration `yaml:"median" jsonschema:"required"`
@@ -228,7 +232,7 @@ type logNormalForm struct {
 	Sigma uint32 `yaml:"sigma" jsonschema:"required" as:"decimal"`
 }
 
-// spikesForm holds the keys of the mapping under `spikes`.
+// spikesForm holds the YAML keys that add rare, long delays (spikes) to a distribution of delays.
 type spikesForm struct {
 	// Chance is the probability of a spike.
 	Chance network.Probability `yaml:"chance" jsonschema:"required"`

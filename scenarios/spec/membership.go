@@ -6,9 +6,10 @@ import "strconv"
 // leadership transfers. No client may have this name.
 const Operator = "operator"
 
-// Reconfigure is an action in which the operator requests new members, and retries until it gets a
-// reply. If Members is nil, the new members are those at the time of the first request, minus
-// Remove and plus Add. Lists that the document omits are nil.
+// Reconfigure is a scheduled membership change in a scenario. A simulated administrator requests
+// the new set of voters, and retries until it gets a reply. If Members is nil, the new voters are
+// those at the time of the first request, minus Remove and plus Add. Lists that the scenario file
+// omits are nil.
 type Reconfigure struct {
 	// Members lists the new members: a node, a list, roles, or `all`. It cannot be combined with
 	// `add` or `remove`.
@@ -21,23 +22,24 @@ type Reconfigure struct {
 	MinMembers int `yaml:"min-members"`
 }
 
-// Handover is an action in which the operator sends the leader one request to transfer leadership.
+// Handover is a scheduled leadership transfer in a scenario. A simulated administrator sends the
+// leader a single request to hand over to another node.
 type Handover struct {
 	// To is the node or role that should become leader. The operator requests the transfer as soon
 	// as there is a leader, which may refuse.
 	To Target `yaml:"lead" jsonschema:"required" as:"each"`
 }
 
-// validate reports an error at the timeline entry t if the protocol does not support leadership
-// transfers.
+// validate reports an error at the YAML node t, which schedules a leadership transfer, if the
+// protocol does not support such transfers.
 func (*Handover) validate(d *decoder, t *tree) {
 	d.requireReconfigure(t.position, "leadership transfers")
 }
 
-// Core is an action that keeps some nodes, the core, healthy and connected for the rest of the run,
-// so that liveness can be checked. The core is a prefix of Order with at least Size nodes that
-// contains a majority of both the current and the requested members. The other nodes are
-// partitioned away or crashed.
+// Core is a scheduled action that keeps some nodes, the core, healthy and connected for the rest of
+// the run, so that liveness can be checked. The core is a prefix of Order with at least Size nodes.
+// It contains a majority of the current voters, and of those that any pending membership change
+// requests. The other nodes are partitioned away or crashed.
 type Core struct {
 	// Order lists all nodes in order of preference. The first nodes that form a majority of the
 	// members stay healthy from now on.
@@ -54,8 +56,9 @@ type Core struct {
 // says how many unsynced writes survive, is omitted unless the action crashes nodes.
 func (c *Core) writesKey(key string) bool { return key != "keep" || c.Crash }
 
-// requireReconfigure reports a problem if the protocol supports neither membership changes nor
-// leadership transfers. what names the feature that the document uses.
+// requireReconfigure reports an error at the given position if the protocol supports neither
+// membership changes nor leadership transfers. The second argument names the feature that the
+// scenario uses, for the error message.
 func (d *decoder) requireReconfigure(where position, what string) {
 	if d.protocol.Name == "" || d.protocol.SupportsReconfigure {
 		return
@@ -111,9 +114,10 @@ func (s *joiningNodes) decode(d *decoder, t *tree) {
 	}
 }
 
-// validate checks the timeline entry t, which keeps a majority of nodes healthy and cuts off or
-// crashes the others. The entry must rank all nodes and have a valid size, and may use `keep` only
-// if the others crash.
+// validate checks the scheduled action in the YAML node t, which keeps a majority of nodes healthy
+// and cuts off or crashes the others. It must list all nodes in order of preference, and give a
+// valid size for that majority. It may say how many unsynced writes survive (`keep`) only if the
+// others crash.
 func (c *Core) validate(d *decoder, t *tree) {
 	if t.entry("keep") != nil && !c.Crash {
 		d.report(t.at("keep"), "`keep` requires `outside: crash`", "")

@@ -7,15 +7,16 @@ import (
 	"strings"
 )
 
-// override is a parsed `--set path=value` argument.
+// override is a parsed `--set path=value` argument, which replaces one value in a scenario file.
 type override struct {
 	path     []string
 	value    *tree
 	position position // of the override's text
 }
 
-// parseOverride parses `path=value`. A value that begins with [, {, " or ' is parsed as YAML. Any
-// other value is a plain scalar, so that `>= 99%` needs no quotes.
+// parseOverride parses the argument of `--set`, which has the form path=value and replaces one
+// value in a scenario file. A value that begins with [, {, " or ' is parsed as YAML. Any other
+// value is a plain scalar, so that `>= 99%` needs no quotes.
 func parseOverride(argument string) (override, *Problem) {
 	src := newSource("--set "+argument, argument)
 	o := override{position: position{source: src, line: 1, column: 1}}
@@ -44,7 +45,7 @@ func parseOverride(argument string) (override, *Problem) {
 	return o, nil
 }
 
-// clone returns a deep copy of the tree.
+// clone returns a deep copy of this YAML node.
 func (t *tree) clone() *tree {
 	c := *t
 	c.items = make([]*tree, len(t.items))
@@ -93,8 +94,9 @@ func (o override) apply(root *tree) *Problem {
 	return o.set(root, o.path)
 }
 
-// checkRun returns a problem unless the run named in a path `runs.NAME…` exists. An override never
-// creates a run.
+// checkRun returns an error if a `--set` argument with a path `runs.NAME…` names a run that does
+// not exist, because `--set` never creates a run. The argument is the YAML node of the scenario's
+// section `runs`.
 func (o override) checkRun(runs *tree) *Problem {
 	if runs == nil || runs.kind != kindMapping {
 		return o.position.problem("a path into `runs`", "a scenario with runs", "set "+quote(strings.Join(o.path[min(2, len(o.path)-1):], "."))+" at the top level")
@@ -106,7 +108,7 @@ func (o override) checkRun(runs *tree) *Problem {
 	return nil
 }
 
-// child returns the value of key in the mapping t, or nil if the key is absent.
+// child returns the value of the given key in the YAML mapping t, or nil if the key is absent.
 func child(t *tree, key string) *tree {
 	if e := t.entry(key); e != nil {
 		return e.value
@@ -179,10 +181,10 @@ func (o override) slot(t *tree, step string) (**tree, *Problem) {
 // by runs.
 func scenarioKeys() []string { return []string{"name", "title", "about", "source", "runs", "expect"} }
 
-// merge returns the YAML mapping base with the keys of the second mapping replacing or adding to
-// its own. If top is true, they are a scenario's top level and a run's section, and a value that is
-// a mapping in both is merged key by key. Deeper values are always replaced whole, because half of
-// a distribution or partition would be meaningless.
+// merge returns the first YAML mapping with the keys of the second replacing or adding to its own.
+// The last argument is true if the two are a scenario's top level and the section of one run. In
+// that case a value that is a mapping in both is merged key by key. Deeper values are always
+// replaced whole, because half of a distribution or partition would be meaningless.
 func merge(base, over *tree, top bool) *tree {
 	merged := &tree{kind: kindMapping, position: over.position}
 	replaced := make(map[string]bool, len(over.entries))

@@ -17,7 +17,8 @@ import (
 // operations.
 const MaxFileSize = 64 << 20
 
-// Vocabulary lists the names that a scenario may use but that the language does not define.
+// Vocabulary lists the names that a scenario file may use but that other packages define, such as
+// those of protocols and properties.
 type Vocabulary struct {
 	// Protocols holds the protocols that `protocol` may name.
 	Protocols []protocols.Protocol
@@ -33,9 +34,10 @@ type Vocabulary struct {
 	Bounds []string
 }
 
-// Load reads and parses a scenario of at most MaxFileSize bytes. file is the name to use in error
-// messages. Each of sets is an override `path=value` that is applied before validation. The error
-// is either Problems or the error from reading r.
+// Load reads and parses a scenario of at most MaxFileSize bytes. The file name is used in error
+// messages. The final arguments are overrides of the form path=value, which replace values in the
+// scenario before it is validated. The error is either of type Problems or the error from reading
+// r.
 func Load(file string, r io.Reader, vocabulary Vocabulary, sets ...string) (*Scenario, error) {
 	data, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
 	if err != nil {
@@ -44,8 +46,9 @@ func Load(file string, r io.Reader, vocabulary Vocabulary, sets ...string) (*Sce
 	return Parse(file, data, vocabulary, sets...)
 }
 
-// Parse parses and validates a scenario in memory. The argument file is the name to use in error
-// messages, and each of sets is an override `path=value`. Any error has the type Problems.
+// Parse parses and validates a scenario in memory. The file name is used in error messages. The
+// final arguments are overrides of the form path=value, which replace values in the scenario. Any
+// error has the type Problems.
 func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Scenario, error) {
 	if len(data) > MaxFileSize {
 		where := position{source: &source{name: file}, line: 1, column: 1}
@@ -79,8 +82,9 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 	return s, nil
 }
 
-// Decode parses a YAML file other than a scenario, such as a Translation, into a T by the rules for
-// scenarios. file is the name to use in error messages. The error is always Problems.
+// Decode parses a YAML file other than a scenario, such as a translation, into a T, with the same
+// syntax and checks as for scenarios. The file name is used in error messages. Any error has the
+// type Problems.
 func Decode[T any](file string, data []byte) (value T, err error) {
 	root, problem := parseTree(file, string(data))
 	if problem != nil {
@@ -100,8 +104,8 @@ const maxRuns = 32
 // kebabCase matches valid names of scenarios and runs.
 var kebabCase = regexp.MustCompile(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
-// decode fills s from the document. The first pass checks the syntax of the whole document, and the
-// second resolves and validates each run.
+// decode fills s from the parsed YAML of a scenario file, in two passes. The first checks the
+// syntax of the whole file. The second resolves the names in each run and validates its values.
 func (s *Scenario) decode(d *decoder, root *tree) {
 	var doc document
 	d.run = &doc.Run
@@ -133,7 +137,8 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	}
 }
 
-// validateRunNames checks the keys of the sections `runs` and `expect`.
+// validateRunNames checks the names of runs that a scenario file uses as the keys of its sections
+// `runs` and `expect`.
 func validateRunNames(d *decoder, runs, expect []*entry) {
 	known := []string{"all"}
 	for _, run := range runs {
@@ -164,8 +169,9 @@ const (
 	defaultDeadline = time.Second
 )
 
-// decodeRun decodes one run of a scenario. The argument document is the file's top level merged
-// with the run's own section, and expect holds the entries of the section `expect`.
+// decodeRun decodes the named run of a scenario. The second argument is the YAML of the file's top
+// level, merged with the run's own section. The third holds the entries of the section `expect`,
+// which lists the expected results.
 func (d *decoder) decodeRun(name string, document *tree, expect []*entry) Run {
 	run := Run{
 		Name: name, Until: defaultUntil, Deadline: defaultDeadline,
@@ -248,7 +254,8 @@ func (d *decoder) validateParameters(given *tree) {
 	}
 }
 
-// numberedNames returns count names: prefix1, prefix2, and so on.
+// numberedNames returns the given number of names, each the prefix followed by a number, such as
+// n1, n2 and n3.
 func numberedNames(prefix string, count int) []string {
 	names := make([]string, count)
 	for i := range names {

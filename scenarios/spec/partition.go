@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// Partition is an action that cuts links. Links that are already cut stay cut.
+// Partition is a scheduled network partition in a scenario. Links that are already cut stay cut.
 type Partition struct {
 	// Cut selects the links to cut: groups such as [[n1], [n2, n3]], or one of {isolate: n1},
 	// {minority: n1}, {majority: n1}, {one-way: {from: n1, to: n2}}, {bridge: n3}, {cut: [n1 ->
@@ -28,8 +28,8 @@ type Partition struct {
 	After string `yaml:"after,omitempty"`
 }
 
-// validate checks that the message type named by the partition's key `after`, if any, exists in the
-// protocol.
+// validate checks a partition that is to begin after a message of a certain type (the key `after`).
+// That type must exist in the protocol.
 func (p *Partition) validate(d *decoder, t *tree) {
 	if names := MessageNames(d.protocol); p.After != "" && !slices.Contains(names, p.After) {
 		d.fail(child(t, "after").position, quote(p.After), "a message type of "+d.protocol.Name, didYouMean(p.After, names))
@@ -62,7 +62,8 @@ func (p Partition) IsTriggeredBy(message protocols.Message, types protocols.Type
 // withoutPrefix returns a type's name without its package prefix: "NewLeader" for "zab.NewLeader".
 func withoutPrefix(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
-// flap holds the YAML keys of a Partition whose Every is set.
+// flap holds the YAML keys of a flapping partition, which cuts and restores the same links
+// repeatedly.
 type flap struct {
 	// Cut selects the links that are cut repeatedly; see `partition`.
 	Cut `yaml:"flap" jsonschema:"required"`
@@ -87,7 +88,7 @@ type Cut struct {
 	Pairs []TargetPair
 }
 
-// CutShape is the topology of a partition.
+// CutShape is the topology of a network partition, such as separate groups or a ring.
 type CutShape string
 
 // These are the shapes of a partition. Package network computes their links.
@@ -100,7 +101,7 @@ const (
 	ShapePairs    CutShape = "cut"      // the links in Pairs are cut
 )
 
-// Heal is an action that restores links which partitions have cut.
+// Heal is a scheduled action in a scenario that restores links which network partitions have cut.
 type Heal struct {
 	// All restores every link.
 	All bool
@@ -110,8 +111,8 @@ type Heal struct {
 	Pairs []TargetPair
 }
 
-// cutForm holds the YAML keys of a Cut that is written as a mapping. The mapping has exactly one
-// key.
+// cutForm holds the YAML keys that select the links of a network partition, as in {isolate: n1} or
+// {bridge: n3}. A scenario gives exactly one of them.
 type cutForm struct {
 	// Groups lists groups of nodes that cannot reach each other. `rest` stands for all other nodes.
 	Groups nodeGroups `yaml:"groups,omitempty"`
@@ -129,7 +130,8 @@ type cutForm struct {
 	Cut []TargetPair `yaml:"cut,omitempty"`
 }
 
-// oneWayForm holds the keys of the mapping under `one-way`.
+// oneWayForm holds the YAML keys of a one-way partition, which drops the messages from some nodes
+// to others but not those in the opposite direction.
 type oneWayForm struct {
 	// From selects the senders: a node or a list.
 	From []Target `yaml:"from" jsonschema:"required" as:"several"`
@@ -285,8 +287,9 @@ func (h *Heal) encode(e encoder) *tree {
 }
 
 // Cuts returns the sorted links that the partition cuts in a network with the given number of
-// nodes. The function resolve turns a node's name or a role such as `leader` into a node ID, or
-// into 0 to ignore it. Cuts calls it once for each such reference other than `rest`, in order.
+// nodes. The callback turns a node's name or a role such as `leader` into a node ID, or into 0 to
+// ignore it. Cuts calls it once for each such reference, in order, except for `rest`, which stands
+// for all remaining nodes.
 func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pair {
 	switch p.Shape {
 	case ShapeRing:
@@ -310,9 +313,9 @@ func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pa
 	panic("spec: unknown partition shape " + string(p.Shape))
 }
 
-// resolveGroups returns the node IDs in each group of a partition, using resolve to turn names and
-// roles such as `leader` into IDs. A node that is selected more than once belongs to the first
-// group that selects it.
+// resolveGroups returns the node IDs in each group of a partition, in a cluster with the given
+// number of nodes. The callback turns names and roles such as `leader` into IDs. A node that is
+// selected more than once belongs to the first group that selects it.
 func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][]protocols.NodeID {
 	taken := make([]bool, nodes+1)
 	taken[0] = true
@@ -339,8 +342,8 @@ func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][
 }
 
 // ResolvePairs turns links whose ends are node names or roles, such as `leader`, into sorted,
-// distinct pairs of node IDs. It skips a link if the function resolve returns 0 for either end, or
-// the same node for both.
+// distinct pairs of node IDs. The callback gives the ID for one end. A link is skipped if that is 0
+// for either end, or the same for both.
 func ResolvePairs(pairs []TargetPair, resolve func(Target) protocols.NodeID) []network.Pair {
 	out := make([]network.Pair, 0, len(pairs))
 	for _, p := range pairs {

@@ -24,8 +24,8 @@ type Problem struct {
 	Excerpt string
 }
 
-// Error returns the position and the message, followed by the excerpt and the hint on their own
-// lines.
+// Error returns the error's position in the scenario file and its message. The offending source
+// line and any suggested correction follow on their own lines.
 func (p *Problem) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s:%d:%d: %s", p.File, p.Line, p.Column, p.Message)
@@ -38,14 +38,15 @@ func (p *Problem) Error() string {
 	return b.String()
 }
 
-// maxProblemsShown is the number of problems that Problems.Error lists.
+// maxProblemsShown is the most errors in a scenario file that are printed. The rest are only
+// counted.
 const maxProblemsShown = 10
 
 // Problems is the error that Parse and Load return for an invalid scenario. It is never empty, is
 // sorted by position, and holds at most 100 problems.
 type Problems []*Problem
 
-// Error lists the first ten problems and counts the rest.
+// Error lists the first ten errors in the scenario file and counts the rest.
 func (ps Problems) Error() string {
 	parts := make([]string, 0, maxProblemsShown+1)
 	for i, p := range ps {
@@ -76,26 +77,29 @@ func newSource(name, text string) *source {
 	return &source{name: name, lines: lines}
 }
 
-// position is a line and column in a source, both counted from 1.
+// position is a line and a column in a scenario file or a command-line override, both counted from
+// 1.
 type position struct {
 	source       *source
 	line, column int
 }
 
-// problem returns a Problem of the form "found …, expected …" at the position.
+// problem returns an error of the form "found …, expected …" at this position in a scenario file.
+// The hint suggests a correction, and may be empty.
 func (p position) problem(found, expected, hint string) *Problem {
 	return p.newProblem(mismatch(found, expected), hint)
 }
 
-// newProblem returns a Problem with the given message at the position.
+// newProblem returns an error with the given message at this position in a scenario file. The hint
+// suggests a correction, and may be empty.
 func (p position) newProblem(message, hint string) *Problem {
 	return &Problem{File: p.source.name, Line: p.line, Column: p.column, Message: message, Hint: hint, Excerpt: p.excerpt()}
 }
 
-// mismatch returns the message for a value that differs from what the language expects.
+// mismatch returns the error message "found …, expected …" for a wrong value in a scenario file.
 func mismatch(found, expected string) string { return "found " + found + ", expected " + expected }
 
-// excerptWidth is how many characters of a line an excerpt shows.
+// excerptWidth is the most characters of a scenario file's line that an error message quotes.
 const excerptWidth = 96
 
 // excerpt returns the source line at the position, with a caret below the column.
@@ -133,7 +137,7 @@ func quote(text string) string {
 	return fmt.Sprintf("%q", text)
 }
 
-// namesOf returns the result of name for each element of things.
+// namesOf returns the name of each element of a slice, as computed by the given function.
 func namesOf[T any](things []T, name func(T) string) []string {
 	names := make([]string, len(things))
 	for i, thing := range things {
@@ -151,7 +155,8 @@ func joinNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// didYouMean returns a hint that suggests the known name closest to name, or "" if none is close.
+// didYouMean returns a hint that suggests the known name closest to a misspelled one, or "" if none
+// is close.
 func didYouMean(name string, known []string) string {
 	best := hint.Nearest(name, known)
 	if best == "" {

@@ -12,8 +12,9 @@ import (
 	"quorumlab/protocols/external/maelstrom"
 )
 
-// Program is the long form of the key `protocol`. It makes the nodes run an external program that
-// speaks Maelstrom's protocol.
+// Program describes an external program that speaks Maelstrom's protocol, which a scenario's nodes
+// run in place of a built-in protocol. A scenario file gives it as a mapping under the key
+// `protocol`.
 type Program struct {
 	// Path names the program's file: a WebAssembly module for WASI, or a native executable, whose
 	// runs are not deterministic. A relative path starts at the scenario's folder.
@@ -30,8 +31,8 @@ type Program struct {
 	Log bool `yaml:"log"`
 }
 
-// FinalRequestLead is how long before the end of a run the clients send their final requests to an
-// external program.
+// FinalRequestLead is how long before the end of a run the clients of an external, Maelstrom-style
+// program send their final requests, which check the state that it has converged to.
 const FinalRequestLead = time.Second
 
 // asProtocol is the value of the struct tag `as` for the YAML key that takes either a protocol's
@@ -64,8 +65,9 @@ func (d *decoder) decodeProgram(t *tree) {
 	}
 }
 
-// defaultWorkloadEnd returns the default time at which random operations end. That is the end of
-// the run, unless an external program needs time to converge before the final requests.
+// defaultWorkloadEnd returns the default time at which random client operations end. That is the
+// end of the run, unless the nodes are an external, Maelstrom-style program that needs time to
+// converge before its final state is read.
 func (d *decoder) defaultWorkloadEnd() time.Duration {
 	p := d.run.Program
 	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalRequestLead {
@@ -114,8 +116,9 @@ func (d *decoder) validateProgramWorkload() {
 	}
 }
 
-// Body is the body of a message to an external program. A file gives it as a mapping. It is stored
-// as compact JSON, so that a re-encoded scenario sends the same bytes.
+// Body is the body of a Maelstrom message that a client sends to an external program. A scenario
+// file gives it as a YAML mapping. It is stored as compact JSON, so that a re-encoded scenario
+// sends the same bytes.
 type Body string
 
 // decode reads the body of a request to an external program from the YAML mapping t, and stores it
@@ -137,8 +140,8 @@ func (b *Body) encode(encoder) *tree {
 	return &tree{kind: kindNumber, text: string(*b)} // A number's text is rendered without quotes.
 }
 
-// resolveProgramPaths prefixes relative program paths with the folder of the scenario file, so that
-// they remain valid when a trace embeds the document.
+// resolveProgramPaths prefixes the relative paths of external programs in a scenario's YAML with
+// the folder of the scenario file. They then remain valid when the scenario is copied into a trace.
 func resolveProgramPaths(root *tree, file string) {
 	sections := []*tree{root}
 	if runs := child(root, "runs"); runs != nil {

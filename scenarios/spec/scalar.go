@@ -89,8 +89,8 @@ func hintAddUnit(units ...string) func(*tree) string {
 // from overflowing.
 const maxDuration = int64(24 * time.Hour)
 
-// namePattern matches the valid names of nodes, of clients, and of the kinds of event that nodes
-// report.
+// namePattern matches the valid names of nodes, of clients, and of the kinds of note (the
+// milestones that nodes report).
 var namePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
 
 // parseInteger parses an unquoted decimal integer.
@@ -141,8 +141,9 @@ func parseMillionths(t *tree) (int64, bool) {
 // newMillionths returns a YAML scalar for n parts per million.
 func newMillionths(n int64) *tree { return newText(strconv.FormatInt(n, 10) + "ppm") }
 
-// parseDecimal parses a decimal number and returns it multiplied by unit, which is a power of ten.
-// It fails if the result would need rounding or if the integer part exceeds 20 bits.
+// parseDecimal parses a decimal number and returns it multiplied by the second argument, which must
+// be a power of ten. It fails if the result would need rounding or if the integer part exceeds 20
+// bits.
 func parseDecimal(text string, unit int64) (int64, bool) {
 	text = strings.TrimSpace(text)
 	digits, negative := strings.CutPrefix(text, "-")
@@ -208,9 +209,9 @@ func newBandwidth(bytes int64) *tree {
 // enumeration is implemented by string types that allow only a fixed set of values.
 type enumeration interface{ choices() []string }
 
-// allowedWords returns the words that a scenario may use for the value that target points to, or
-// nil if there is no fixed set. They come from the value's type, or from syntax, a struct tag such
-// as "before|after". For a bool, the first word means false and the second true.
+// allowedWords returns the words that a scenario may use for a value, given as a pointer, or nil if
+// there is no fixed set. They come from the value's type, or from the second argument, a struct tag
+// such as "before|after". For a bool, the first word means false and the second true.
 func allowedWords(target any, syntax string) []string {
 	if c, ok := target.(enumeration); ok {
 		return c.choices()
@@ -253,8 +254,8 @@ func (d *decoder) decodeScalar(t *tree, v reflect.Value, syntax string) {
 	}
 }
 
-// text decodes a string from the YAML node t. If syntax is "name", the string must be a valid name:
-// a letter followed by letters, digits, hyphens and underscores.
+// text decodes a string from the YAML node t. If the second argument is "name", the string must be
+// a valid name: a letter followed by letters, digits, hyphens and underscores.
 func (d *decoder) text(t *tree, syntax string) string {
 	expected, ok := "a text", t.kind < kindSequence && t.kind != kindNull
 	if syntax == asName {

@@ -29,7 +29,7 @@ func (s *Scenario) HasSwarm() bool {
 	return slices.ContainsFunc(s.Runs, func(r Run) bool { return r.HasSwarm() })
 }
 
-// Heading holds the keys that name and describe a scenario.
+// Heading holds the YAML keys that name and describe a scenario.
 type Heading struct {
 	// Name identifies the scenario, in-kebab-case. In the library it equals the file name.
 	Name string `yaml:"name" jsonschema:"required"`
@@ -41,7 +41,8 @@ type Heading struct {
 	Source string `yaml:"source,omitempty"`
 }
 
-// document is the top level of a scenario file, before each run is merged with it.
+// document is the top level of a scenario file as it is written: the scenario's name, the defaults
+// for all its runs, each run's own section, and the expected results.
 type document struct {
 	Heading
 	Run
@@ -55,8 +56,9 @@ type document struct {
 // MainRun names the only run of a scenario that has no `runs`.
 const MainRun = "main"
 
-// Run is one run of a scenario: the file's top level, overridden by the run's own section. Mappings
-// are merged, and all other values are replaced.
+// Run describes one execution within a scenario: a cluster, its client operations, its faults and
+// the expected results. It consists of the scenario file's top level, overridden by the run's own
+// section. YAML mappings are merged, and all other values are replaced.
 type Run struct {
 	// Name is the run's key in `runs`, or MainRun.
 	Name string
@@ -121,7 +123,7 @@ type Run struct {
 	Episodic bool
 }
 
-// Unchecked is an expectation that was not checked.
+// Unchecked records that one of a scenario's expected results was not checked, and why.
 type Unchecked struct {
 	// Run names the run; a sweep writes it as scenario/run.
 	Run string `json:"run"`
@@ -142,7 +144,8 @@ func (r *Run) writesKey(key string) bool { return key != "swarm" || r.HasSwarm()
 // seeds (swarm testing).
 func (r *Run) HasSwarm() bool { return len(r.Swarm.Faults) > 0 }
 
-// Recovery is the liveness requirement that applies after the last fault has ended.
+// Recovery is a scenario's liveness requirement: how soon client operations must succeed again
+// after the last fault has ended.
 type Recovery struct {
 	// Liveness is the time after the end of the last fault within which operations must succeed
 	// again.
@@ -182,9 +185,9 @@ func (l *Topics) decode(d *decoder, t *tree) {
 	}
 }
 
-// Translation is a scenario's text in another language. The key of a line of narration is its
-// English text. The keys of the title and the introduction are "title" and "about", and the key of
-// the title of a run is "run NAME".
+// Translation maps the texts of a scenario to another language. The key for a line of commentary is
+// its English text. The keys for the title and the introduction are "title" and "about", and the
+// key for the title of a run is "run NAME".
 type Translation map[string]string
 
 // Line returns the translation of a line of narration, or the line itself if there is none.

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Swarm describes the random faults that a sweep may add to the timeline. Each seed enables a
-// random subset of the kinds, as in swarm testing (Groce et al., 2012).
+// Swarm describes the random faults that may be injected when a scenario is repeated with many
+// seeds. Each seed enables a random subset of the kinds of fault, as in swarm testing (Groce et
+// al., 2012).
 type Swarm struct {
 	// Faults lists the kinds of fault that may occur. Each seed uses a random subset. If the list
 	// has crash, a quarter of the seeds add edit, and a quarter add handover if the protocol

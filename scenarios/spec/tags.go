@@ -30,7 +30,7 @@ const (
 	asEach    = "each"    // like asSeveral, but each item yields its own timeline entry
 )
 
-// field holds the parsed tags of a struct field that is a key of the document.
+// field holds the parsed tags of a struct field that corresponds to a YAML key of a scenario file.
 type field struct {
 	key      string
 	index    []int
@@ -73,7 +73,7 @@ func appendFields(fields []field, t reflect.Type, within []int) []field {
 	return fields
 }
 
-// keys returns the YAML keys of the structs that parts point to.
+// keys returns the YAML keys of the given structs, which are passed as pointers.
 func (n fieldCache) keys(parts ...any) []string {
 	var keys []string
 	for _, part := range parts {
@@ -84,8 +84,8 @@ func (n fieldCache) keys(parts ...any) []string {
 	return keys
 }
 
-// form is one variant of a mapping, such as the `crash` variant of a timeline entry. The presence
-// of key selects the variant.
+// form is one of the shapes that a YAML mapping in a scenario can take, such as a crash as opposed
+// to a partition. A mapping has this shape if it contains the form's identifying key.
 type form struct {
 	key    string
 	fields any // a struct value that declares the variant's keys and holds their defaults
@@ -102,15 +102,17 @@ func pointerTo(value any) any {
 	return pointer.Interface()
 }
 
-// forEachFormField calls the given function with each field of formStruct, a helper struct that
-// declares YAML keys, and the field of the same name in target. Callers use it to copy values
-// between the two. Both are pointers to structs.
+// forEachFormField pairs the fields of two structs by name, and calls the given function with each
+// pair. The first struct is a helper that declares YAML keys, and the second is the value that is
+// being decoded or encoded. Both are passed as pointers. Callers use it to copy values between the
+// two.
 func forEachFormField(formStruct, target any, do func(inForm, inTarget reflect.Value)) {
 	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), do)
 }
 
-// matchFields calls do with each pair of fields that have the same name in two structs. A field of
-// formStruct that target lacks must be a struct, and its fields are matched in turn.
+// matchFields calls the given function with each pair of fields that have the same name in two
+// structs. A field of the first struct that the second lacks must itself be a struct, and its
+// fields are matched in turn.
 func matchFields(formStruct, target reflect.Value, do func(inForm, inTarget reflect.Value)) {
 	for i := range formStruct.NumField() {
 		if f := target.FieldByName(formStruct.Type().Field(i).Name); f.IsValid() {

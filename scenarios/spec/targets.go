@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Target is the node to which a timeline entry applies. It is either a fixed node or a role.
+// Target is the node to which a scheduled fault applies. It is either a fixed node, or a role such
+// as `leader` that is resolved to a node when the fault is due.
 type Target struct {
 	// Node is the ID of the fixed node, or 0 if Role is set.
 	Node protocols.NodeID
@@ -15,7 +16,8 @@ type Target struct {
 	Role Role
 }
 
-// Role selects a node by its state at the time when a timeline entry is due.
+// Role selects the node for a scheduled fault by its state at the time when the fault is due, as in
+// `leader` or `a-follower`.
 type Role string
 
 // These are the roles by which a scenario can select nodes during a run, instead of naming them.
@@ -35,7 +37,8 @@ const (
 	Rest Role = "rest"
 )
 
-// TargetPair is a one-way link between two targets.
+// TargetPair is a one-way link to which a scheduled fault applies. Each end is a fixed node or a
+// role such as `leader`.
 type TargetPair struct {
 	// From is the sender.
 	From Target
@@ -48,7 +51,8 @@ type TargetPair struct {
 func (d *decoder) target(t *tree) Target { return d.targetNamed(t.position, d.text(t, asName)) }
 
 // targetNamed turns a node's name, or a role such as `leader`, into a reference to a node. It
-// reports an error for an unknown name, for `rest`, and for `leader` in a protocol without one.
+// reports an error for an unknown name, for `leader` in a protocol without one, and for `rest`,
+// which is valid only in the groups of a partition.
 func (d *decoder) targetNamed(where position, name string) Target {
 	if slices.Contains(toStrings(Leader, Follower, AnyNode), name) {
 		if name == string(Leader) && d.protocol.Name != "" && !d.protocol.HasLeader() {
@@ -63,8 +67,8 @@ func (d *decoder) targetNamed(where position, name string) Target {
 	return Target{Node: d.nodeNamed(where, name)}
 }
 
-// targets decodes a list of node names, or `all`, from the YAML node t. If the argument several is
-// true, a single name may stand in place of the list. If roles is true, the list may contain roles
+// targets decodes a list of node names, or `all`, from the YAML node t. If the first flag is true,
+// a single name may stand in place of the list. If the second is true, the list may contain roles
 // such as `leader`.
 func (d *decoder) targets(t *tree, several, roles bool) []Target {
 	items := d.items(t, several)
@@ -99,7 +103,7 @@ func (t *Target) encode(e encoder) *tree {
 }
 
 // pairs decodes a list of links such as "n1 -> n2" from the YAML node t. A two-way arrow yields two
-// pairs. If the argument several is true, a single link may stand in place of the list.
+// pairs. If the flag is true, a single link may stand in place of the list.
 func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 	items := d.items(t, several)
 	pairs := make([]TargetPair, 0, len(items))
@@ -124,8 +128,8 @@ func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 // arrowExpected describes the syntax of a link in error messages.
 const arrowExpected = "an ordered pair of nodes such as n1 -> n2"
 
-// cutArrow splits "a -> b" or "a <-> b" into its two names. The result both is true if the arrow is
-// two-way, and ok is true if the text has this syntax.
+// cutArrow splits "a -> b" or "a <-> b" into its two names. The third result is true if the arrow
+// is two-way, and the fourth is true if the text has this syntax.
 func cutArrow(text string) (from, to string, both, ok bool) {
 	for _, sign := range []string{"<->", "↔", "->", "→"} {
 		if from, to, ok := strings.Cut(text, sign); ok {

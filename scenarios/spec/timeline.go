@@ -4,7 +4,8 @@ import (
 	"time"
 )
 
-// Entry is one item of the timeline: an action and its time.
+// Entry is one item of a scenario's timeline, its schedule of faults and commentary. It holds an
+// action, such as a crash, and the time of that action.
 type Entry struct {
 	// At is the virtual time of the action.
 	At time.Duration `yaml:"at" jsonschema:"required" as:"instant"`
@@ -12,20 +13,22 @@ type Entry struct {
 	Action Action
 }
 
-// Action is a fault, a repair, a scheduling decision or narration in the timeline. Only types of
-// this package implement it.
+// Action is something that a scenario schedules for a certain time: a fault, a repair, a line of
+// commentary, or the forced delivery of a message, timer or fsync. Only types of this package
+// implement it.
 type Action interface {
 	// Kind returns the action's kind of fault, or "" if the action is not a fault.
 	Kind() FaultKind
 }
 
-// Say is an action that shows a line of narration.
+// Say is a scheduled action in a scenario that shows the reader a line of commentary on the run.
 type Say struct {
 	// Text is a line of narration for the reader.
 	Text string `yaml:"say" jsonschema:"required"`
 }
 
-// Ask is an action that puts a question to the learner and then shows the answer.
+// Ask is a scheduled action in a scenario that puts a question about the run to the reader, and
+// then shows the answer.
 type Ask struct {
 	// Question is a question for the learner to answer before the run continues.
 	Question string `yaml:"ask" jsonschema:"required"`
@@ -33,22 +36,23 @@ type Ask struct {
 	Answer string `yaml:"answer" jsonschema:"required"`
 }
 
-// Narration returns the text that a timeline entry shows to the reader: a line of commentary, or a
-// question and its answer. For other entries, such as faults, ok is false.
+// Narration returns the text that this item of a scenario's schedule shows to the reader: a line of
+// commentary, or a question and its answer. For other items, such as faults, it returns false.
 func (e *Entry) Narration() (text, answer string, ok bool) {
 	say, says := e.Action.(Say)
 	ask, asks := e.Action.(Ask)
 	return say.Text + ask.Question, ask.Answer, says || asks
 }
 
-// IsNarration reports whether the timeline entry only shows text to the reader: a line of
-// commentary, or a question and its answer.
+// IsNarration reports whether this item of a scenario's schedule only shows text to the reader: a
+// line of commentary, or a question and its answer.
 func (e *Entry) IsNarration() bool {
 	_, _, ok := e.Narration()
 	return ok
 }
 
-// Crash is an action that stops a node. The node's disk keeps a prefix of the unsynced writes.
+// Crash is a scheduled fault that stops a node. The node's disk keeps a prefix of the unsynced
+// writes.
 type Crash struct {
 	// Node selects the nodes that crash: a name, a list, `all`, `leader`, `a-follower` or `any`.
 	Node Target `yaml:"crash" jsonschema:"required" as:"each"`
@@ -80,13 +84,15 @@ const (
 	KeepRandom Keep = -2
 )
 
-// Restart is an action that boots a node that is down. It has no effect on a running node.
+// Restart is a scheduled action in a scenario that boots a node that is down. It has no effect on a
+// running node.
 type Restart struct {
 	// Node selects the nodes that restart: a name, a list, or `all` nodes that are down.
 	Node Target `yaml:"restart" jsonschema:"required" as:"each"`
 }
 
-// Pause is an action that suspends a node and queues its input, like a long garbage collection.
+// Pause is a scheduled fault that suspends a node and queues its input, like a long garbage
+// collection.
 type Pause struct {
 	// Node selects the nodes that pause: a name, a list or a role.
 	Node Target `yaml:"pause" jsonschema:"required" as:"each"`
@@ -94,7 +100,8 @@ type Pause struct {
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// Slow is an action that delays every step of a node.
+// Slow is a scheduled fault that makes a node take longer to handle every event, such as a message
+// or a timer.
 type Slow struct {
 	// Node selects the nodes that become slow: a name, a list or a role.
 	Node Target `yaml:"slow" jsonschema:"required" as:"each"`
@@ -104,8 +111,8 @@ type Slow struct {
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// ClockFault is an action that makes a node's clock jump or changes its drift. Exactly one of Jump
-// and Drift is set. Drift is stored in parts per million.
+// ClockFault is a scheduled fault that makes a node's clock jump or changes its drift. Exactly one
+// of Jump and Drift is set. Drift is stored in parts per million.
 type ClockFault struct {
 	// Node selects the nodes whose clocks change: a name, a list or a role.
 	Node Target `yaml:"clock" jsonschema:"required" as:"each"`
@@ -116,8 +123,8 @@ type ClockFault struct {
 	Drift *int64 `yaml:"drift,omitempty" as:"drift"`
 }
 
-// DiskFault is an action that injects a fault into a node's disk. Exactly one of Slow, Hung, Full,
-// FailFsync, Rot, Lost, Older and Exchanged is set.
+// DiskFault is a scheduled fault of a node's disk, which may for example become slow, fill up, or
+// lose data. Exactly one of Slow, Hung, Full, FailFsync, Rot, Lost, Older and Exchanged is set.
 type DiskFault struct {
 	// Node selects the nodes whose disks fail: a name, a list or a role.
 	Node Target `yaml:"disk" jsonschema:"required" as:"each"`
@@ -152,10 +159,10 @@ func (f DiskFault) ReplacesDisk() bool { return f.Lost || f.Older > 0 }
 // CorruptsData reports whether the fault makes data on the disk unreadable.
 func (f DiskFault) CorruptsData() bool { return f.Rot != Rot{} }
 
-// Edit is an action that changes a node's configuration file, as an operator would by hand. The
-// node reads the file at its next boot, and refuses to start if a fixed setting differs from the
-// cluster's. An edit replaces all earlier edits of that node, so an edit without settings undoes
-// them.
+// Edit is a scheduled fault that changes a node's configuration file, as an operator would by hand.
+// The node reads the file at its next boot, and refuses to start if a setting that all nodes must
+// share differs from the cluster's. An edit replaces all earlier edits of that node, so an edit
+// without settings undoes them.
 type Edit struct {
 	// Node selects the nodes whose configuration is edited: a name, a list or a role. The edit
 	// takes effect at the next restart.
@@ -173,15 +180,16 @@ type Edit struct {
 	Newer bool `yaml:"newer,omitempty"`
 }
 
-// Deliver is an action that delivers the oldest message on a link now. It has no effect if no
-// message is in flight.
+// Deliver is a scheduled action in a scenario that immediately delivers the oldest message on a
+// link. It has no effect if no message is in flight.
 type Deliver struct {
 	// Link selects one-way links such as n1 -> n3. On each link the oldest message in flight
 	// arrives now.
 	Link TargetPair `yaml:"deliver" jsonschema:"required" as:"each"`
 }
 
-// Fire is an action that fires a node's timer now. It has no effect if the timer is not set.
+// Fire is a scheduled action in a scenario that immediately fires one of a node's timers. It has no
+// effect if the timer is not set.
 type Fire struct {
 	// Node selects the nodes whose timer fires now: a name, a list or a role.
 	Node Target `yaml:"fire" jsonschema:"required" as:"each"`
@@ -189,8 +197,8 @@ type Fire struct {
 	Timer string `yaml:"timer" jsonschema:"required"`
 }
 
-// Fsync is an action that completes a node's pending fsync now. It has no effect if none is
-// pending.
+// Fsync is a scheduled action in a scenario that immediately completes a node's pending fsync. It
+// has no effect if none is pending.
 type Fsync struct {
 	// Node selects the nodes whose pending fsync completes now: a name, a list or a role.
 	Node Target `yaml:"fsync" jsonschema:"required" as:"each"`
@@ -211,8 +219,8 @@ const (
 	RotSnapshot = "snapshot"
 )
 
-// LinksChange is an action that changes the conditions of links. When the change ends, the links
-// return to their initial conditions.
+// LinksChange is a scheduled action in a scenario that changes the delay, loss or other conditions
+// of network links. When the change ends, the links return to their initial conditions.
 type LinksChange struct {
 	// Change lists the conditions that change. The entry counts as a fault while any condition is
 	// worse than at the start.
@@ -252,26 +260,59 @@ func FaultKinds() []FaultKind {
 // choices returns the names of the kinds of fault that a scenario file may use.
 func (k FaultKind) choices() []string { return toStrings(FaultKinds()...) }
 
-func (Say) Kind() FaultKind         { return "" }
-func (Ask) Kind() FaultKind         { return "" }
-func (Heal) Kind() FaultKind        { return "" }
-func (Restart) Kind() FaultKind     { return "" }
-func (Deliver) Kind() FaultKind     { return "" }
-func (Fire) Kind() FaultKind        { return "" }
-func (Fsync) Kind() FaultKind       { return "" }
-func (Partition) Kind() FaultKind   { return FaultPartition }
-func (Crash) Kind() FaultKind       { return FaultCrash }
-func (Pause) Kind() FaultKind       { return FaultPause }
-func (Slow) Kind() FaultKind        { return FaultSlow }
-func (ClockFault) Kind() FaultKind  { return FaultClock }
-func (DiskFault) Kind() FaultKind   { return FaultDisk }
-func (LinksChange) Kind() FaultKind { return FaultLinks }
-func (Edit) Kind() FaultKind        { return FaultEdit }
-func (Reconfigure) Kind() FaultKind { return FaultMembership }
-func (Handover) Kind() FaultKind    { return FaultHandover }
+// Kind returns "", because a line of commentary is not a fault.
+func (Say) Kind() FaultKind { return "" }
 
-// Kind returns the kind of fault that the action inflicts on the nodes outside the majority that it
-// keeps healthy: a crash or a partition.
+// Kind returns "", because a question to the reader is not a fault.
+func (Ask) Kind() FaultKind { return "" }
+
+// Kind returns "", because ending a network partition is not a fault.
+func (Heal) Kind() FaultKind { return "" }
+
+// Kind returns "", because restarting a node is not a fault.
+func (Restart) Kind() FaultKind { return "" }
+
+// Kind returns "", because delivering a message early is not a fault.
+func (Deliver) Kind() FaultKind { return "" }
+
+// Kind returns "", because firing a timer early is not a fault.
+func (Fire) Kind() FaultKind { return "" }
+
+// Kind returns "", because completing an fsync early is not a fault.
+func (Fsync) Kind() FaultKind { return "" }
+
+// Kind returns the category of fault for a network partition.
+func (Partition) Kind() FaultKind { return FaultPartition }
+
+// Kind returns the category of fault for the crash of a node.
+func (Crash) Kind() FaultKind { return FaultCrash }
+
+// Kind returns the category of fault for the suspension of a node.
+func (Pause) Kind() FaultKind { return FaultPause }
+
+// Kind returns the category of fault for the slowdown of a node.
+func (Slow) Kind() FaultKind { return FaultSlow }
+
+// Kind returns the category of fault for a jump or drift of a node's clock.
+func (ClockFault) Kind() FaultKind { return FaultClock }
+
+// Kind returns the category of fault for any failure of a node's disk.
+func (DiskFault) Kind() FaultKind { return FaultDisk }
+
+// Kind returns the category of fault for a change of the links' delay or loss.
+func (LinksChange) Kind() FaultKind { return FaultLinks }
+
+// Kind returns the category of fault for an edit of a node's configuration file.
+func (Edit) Kind() FaultKind { return FaultEdit }
+
+// Kind returns FaultMembership, because scenarios count a membership change as a fault.
+func (Reconfigure) Kind() FaultKind { return FaultMembership }
+
+// Kind returns FaultHandover, because scenarios count a leadership transfer as a fault.
+func (Handover) Kind() FaultKind { return FaultHandover }
+
+// Kind returns FaultCrash or FaultPartition. This action keeps a majority of the nodes healthy, and
+// the result says whether it crashes the others or cuts them off.
 func (c Core) Kind() FaultKind {
 	if c.Crash {
 		return FaultCrash
@@ -279,9 +320,9 @@ func (c Core) Kind() FaultKind {
 	return FaultPartition
 }
 
-// entryForms lists each kind of timeline action with the YAML key that identifies it and its
-// default values. The first kind whose key occurs in an entry is chosen, so `disk` must precede
-// `slow`, which is also an option of a disk fault.
+// entryForms lists each kind of action that a scenario can schedule, such as a crash, with the YAML
+// key that identifies it and its default values. The first kind whose key occurs in a YAML mapping
+// is chosen. Therefore `disk` must precede `slow`, which is also an option of a disk fault.
 var entryForms = []form{
 	{"say", Say{}},
 	{"ask", Ask{}},

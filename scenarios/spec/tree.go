@@ -16,7 +16,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// kind is the YAML type of a tree node.
+// kind is the type of a YAML node, such as a number, a list or a mapping.
 type kind uint8
 
 // These are the types of a YAML node.
@@ -39,21 +39,22 @@ type tree struct {
 	position position
 }
 
-// entry is a key and its value in a mapping.
+// entry is a key and its value in a YAML mapping.
 type entry struct {
 	key      string
 	position position // of the key
 	value    *tree
 }
 
-// maxDepth is the maximum nesting depth of a document. The language needs 7 levels.
+// maxDepth is the maximum nesting depth of the YAML in a scenario file. A valid scenario needs 7
+// levels.
 const maxDepth = 32
 
 // maxBlockKeys is the maximum number of keys in block-style mappings. The YAML parser takes time
 // quadratic in the number of keys of such a mapping.
 const maxBlockKeys = 20_000
 
-// entry returns the mapping's entry with the given key, or nil if there is none.
+// entry returns the entry with the given key in the YAML mapping t, or nil if there is none.
 func (t *tree) entry(key string) *entry {
 	for _, e := range t.entries {
 		if e.key == key {
@@ -63,8 +64,8 @@ func (t *tree) entry(key string) *entry {
 	return nil
 }
 
-// at returns the position of the value at a path of keys. If a key is missing, it returns the
-// position of the mapping that lacks the key.
+// at returns the position in the file of the value that a path of keys selects below the YAML node
+// t. If a key is missing, it returns the position of the mapping that lacks the key.
 func (t *tree) at(path ...string) position {
 	for _, key := range path {
 		e := t.entry(key)
@@ -76,8 +77,8 @@ func (t *tree) at(path ...string) position {
 	return t.position
 }
 
-// describe returns a phrase for the node, such as "the number 3", to follow "found" in an error
-// message.
+// describe returns a phrase for this YAML node, such as "the number 3", to follow "found" in an
+// error message.
 func (t *tree) describe() string {
 	switch t.kind {
 	case kindNull:
@@ -95,14 +96,14 @@ func (t *tree) describe() string {
 	}
 }
 
-// parseTree parses one YAML document. name is the file name to use in error messages.
+// parseTree parses one YAML document. The first argument is the file name to use in error messages.
 func parseTree(name, text string) (*tree, *Problem) {
 	text = strings.TrimPrefix(text, "\ufeff")
 	return newSource(name, text).parse(text)
 }
 
-// parse parses text as one YAML document. Errors quote from src, so text must have the same lines
-// and columns as src.
+// parse parses the given text as one YAML document. Error messages quote their lines from src, so
+// everything in the text must be at the same line and column as in src.
 func (src *source) parse(text string) (*tree, *Problem) {
 	if p := checkCharacters(src); p != nil {
 		return nil, p
@@ -159,9 +160,10 @@ func isControl(r rune) bool {
 	return (r < ' ' && r != '\t') || (r >= 0x7f && r < 0xa0)
 }
 
-// unsupportedToken returns a description and a hint if the token belongs to a YAML feature that
-// scenarios may not use, and empty strings otherwise. Forbidding aliases ensures that no document
-// expands beyond the size of its file.
+// unsupportedToken checks whether a token belongs to a YAML feature that scenarios may not use,
+// such as aliases. If so, it returns a description of the feature and a suggested correction, and
+// otherwise empty strings. Forbidding aliases ensures that no document expands beyond the size of
+// its file.
 func unsupportedToken(t token.Type) (what, hint string) {
 	switch t {
 	case token.AnchorType, token.AliasType, token.MergeKeyType:
@@ -176,8 +178,8 @@ func unsupportedToken(t token.Type) (what, hint string) {
 	return "", ""
 }
 
-// checkTokens rejects the YAML features that the language omits, and nesting so deep that
-// the YAML parser's recursion could exhaust the stack.
+// checkTokens rejects the YAML features that scenario files may not use, such as aliases. It also
+// rejects nesting so deep that the YAML parser's recursion could exhaust the stack.
 func checkTokens(src *source, tokens token.Tokens) *Problem {
 	flow, blockKeys := 0, 0
 	var columns []int // where the open block collections begin
@@ -268,8 +270,8 @@ func onlyDocument(src *source, file *ast.File) (ast.Node, *Problem) {
 	return file.Docs[0].Body, nil
 }
 
-// treeBuilder converts the YAML library's syntax tree to a tree. It keeps only the first problem
-// that it finds.
+// treeBuilder converts the YAML library's syntax tree to this package's simpler YAML nodes. It
+// keeps only the first error that it finds.
 type treeBuilder struct {
 	source  *source
 	problem *Problem
@@ -283,7 +285,8 @@ func (b *treeBuilder) fail(where position, found, expected string) {
 	}
 }
 
-// build converts the YAML node n and its descendants.
+// build converts a node of the YAML library's syntax tree, with its descendants, to this package's
+// simpler form.
 func (b *treeBuilder) build(n ast.Node) *tree {
 	t := &tree{position: tokenPosition(b.source, n.GetToken())}
 	switch n := n.(type) {

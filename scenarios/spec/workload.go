@@ -50,8 +50,8 @@ func operationKinds() []string {
 // including "any".
 func (k OperationKind) choices() []string { return append(operationKinds(), string(AnyOperation)) }
 
-// Plural returns the English plural of the kind, such as "reads". For the empty kind it returns
-// "operations".
+// Plural returns the English plural of this kind of client operation, such as "reads". For the
+// empty kind it returns "operations".
 func (k OperationKind) Plural() string {
 	switch k {
 	case "":
@@ -104,7 +104,8 @@ var operationForms = []form{
 	{"request", requestForm{}},
 }
 
-// requestForm holds the YAML keys of a request to an external program.
+// requestForm holds the YAML key of a scripted client request to an external, Maelstrom-style
+// program.
 type requestForm struct {
 	// Body is the body of a message to a program, without msg_id, such as {type: broadcast,
 	// message: 7}. A poll or commit_offsets with `keys` in place of `offsets` continues where the
@@ -112,13 +113,13 @@ type requestForm struct {
 	Body Body `yaml:"request" jsonschema:"required"`
 }
 
-// readForm holds the YAML key of a read.
+// readForm holds the YAML key with which a scenario scripts a client's read.
 type readForm struct {
 	// Key is the key to read.
 	Key string `yaml:"read" jsonschema:"required"`
 }
 
-// writeForm holds the YAML keys of a write.
+// writeForm holds the YAML keys with which a scenario scripts a client's write.
 type writeForm struct {
 	// Key is the key to write.
 	Key string `yaml:"write" jsonschema:"required"`
@@ -136,19 +137,21 @@ type casForm struct {
 	Value string `yaml:"to" jsonschema:"required"`
 }
 
-// deleteForm holds the YAML key of a delete.
+// deleteForm holds the YAML key with which a scenario scripts a client's delete.
 type deleteForm struct {
 	// Key is the key to delete.
 	Key string `yaml:"delete" jsonschema:"required"`
 }
 
-// transferForm holds the YAML key of a transfer.
+// transferForm holds the YAML key with which a scenario scripts a transfer of money between two
+// keys of the store.
 type transferForm struct {
 	// Transfer atomically moves an amount from one key to another.
 	Transfer transferArguments `yaml:"transfer" jsonschema:"required"`
 }
 
-// transferArguments holds the keys of the mapping under `transfer`.
+// transferArguments holds the YAML keys that describe a transfer of money between two keys of the
+// store: the source, the destination and the amount.
 type transferArguments struct {
 	// Key is the source key. Its value is an integer that never falls below 0.
 	Key string `yaml:"from" jsonschema:"required"`
@@ -191,7 +194,8 @@ func (o *Operation) decode(d *decoder, t *tree) {
 	}
 }
 
-// validateTransfer reports a transfer whose keys are not distinct or whose amount is not positive.
+// validateTransfer reports an error for a scripted transfer of money whose accounts (keys) are not
+// distinct or whose amount is not positive.
 func (o *Operation) validateTransfer(d *decoder, t *tree) {
 	if t.entry("also-read") != nil && (o.AlsoRead == o.Key || o.AlsoRead == o.To || o.AlsoRead == "") {
 		d.fail(t.at("also-read"), "a transfer that also reads "+quote(o.AlsoRead), "a third key", "a transfer always reads the two keys that it changes")
@@ -213,8 +217,8 @@ func (o *Operation) encode(e encoder) *tree {
 	return t
 }
 
-// ListStep is one append or read in a Transaction. Only transactions access lists, and each
-// element of a list is appended once per run.
+// ListStep is one append to a list, or one read of a list, in a list-append transaction. Only
+// transactions access lists, and each element of a list is appended once per run.
 type ListStep struct {
 	// Key names the list.
 	Key string
@@ -286,7 +290,8 @@ type Generator struct {
 	Clients []protocols.ClientID `yaml:"clients" as:"several"`
 }
 
-// Weight is one item of a Generator's mix of operations.
+// Weight gives the relative frequency of one kind of operation, such as reads, among the random
+// client operations of a run.
 type Weight struct {
 	// Kind is the kind of operation.
 	Kind OperationKind
@@ -395,8 +400,8 @@ func (m *operationMix) encode(encoder) *tree {
 	return t
 }
 
-// validateWorkload checks the limits that apply to all operations of a run together, and sorts the
-// script by time.
+// validateWorkload checks the limits that apply to all client operations of a run together, and
+// sorts the scripted ones by time.
 func (d *decoder) validateWorkload() {
 	operations, bytes := 0, int64(0)
 	for i, g := range d.run.Random {
@@ -417,7 +422,8 @@ func (d *decoder) validateWorkload() {
 	slices.SortStableFunc(d.run.Script, func(a, b Operation) int { return cmp.Compare(a.At, b.At) })
 }
 
-// workloadSection returns the value of a key under `workload`, or nil if the key is absent.
+// workloadSection returns the YAML value of the given key in the scenario's section `workload`, or
+// nil if the key is absent.
 func (d *decoder) workloadSection(key string) *tree {
 	if workload := child(d.document, "workload"); workload != nil {
 		return child(workload, key)

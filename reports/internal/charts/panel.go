@@ -14,7 +14,7 @@ import (
 	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// Point is one point of a series.
+// Point is a data point of a chart, with its X and Y values.
 type Point = plotter.XY
 
 // Series is a set of points that is drawn as a line or as separate markers.

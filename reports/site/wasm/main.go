@@ -11,6 +11,8 @@ import (
 	"quorumlab/scenarios"
 )
 
+// main lets the JavaScript of the debugger's web page send requests to the simulator, which runs in
+// the browser as WebAssembly.
 func main() {
 	lab, err := scenarios.NewLab()
 	if err != nil {

@@ -32,7 +32,7 @@ func (s *swarm) drawEpisodes() {
 
 // drawEpisode generates one episode, a short period of random faults, from the given time until
 // s.until. The episode starts with a maintenance job, such as a rolling restart. The second
-// argument is the episode's index, which selects that job.
+// argument selects that job, and grows by one with each episode.
 func (s *swarm) drawEpisode(from time.Duration, number int) {
 	settings := &s.run.Swarm
 	s.victim, s.kinds = s.toServer(s.drawNode()), s.drawKinds(settings.Faults)
