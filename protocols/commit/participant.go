@@ -2,9 +2,9 @@ package commit
 
 import "quorumlab/protocols"
 
-// Participant is a Node that owns part of the data and takes part in atomic commitment. The
-// checkers use the interface to inspect the node's locks and balances, and must not change anything
-// through it.
+// Participant is a node that owns part of the data and takes part in atomic commitment. Checkers
+// use the interface to inspect the node's locks and its integer values (account balances), and must
+// not change anything through it.
 type Participant interface {
 	protocols.Node
 	// Resource returns the data that the node owns, or nil if the node has halted because it cannot
@@ -17,7 +17,8 @@ type Participant interface {
 type Resource interface {
 	// Locked returns the number of locks that the transaction holds at this participant.
 	Locked(transaction uint64) int
-	// Balance returns the sum of all committed values that are integers.
+	// Balance returns the sum of this participant's committed values that are integers. Checkers
+	// treat them as account balances, whose total a transfer must preserve.
 	Balance() int64
 	// Pending returns the amount by which the sum of this participant's integer values will change
 	// if the transaction commits. It returns 0 if the transaction is not in progress at this
@@ -25,8 +26,9 @@ type Resource interface {
 	Pending(transaction uint64) int64
 }
 
-// BalancePreserving is implemented by commands that can say whether they preserve the sum of all
-// balances. The invariant "conservation" applies only while all commands do.
+// BalancePreserving is implemented by client commands that can say whether they preserve the sum of
+// all integer values (account balances). The invariant that this sum stays constant is checked only
+// while all commands do.
 type BalancePreserving interface {
 	// PreservesBalance reports whether the command only reads, or only moves an amount between keys.
 	PreservesBalance() bool

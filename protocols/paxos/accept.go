@@ -39,8 +39,8 @@ func (n *Node) propose(out *protocols.Effects) (sent bool) {
 }
 
 // lastProposableSlot returns the last slot that the leader may propose now to the members of
-// configuration c. The limit is set by the window of Alpha slots beyond the applied ones, by the
-// start of the next configuration, and by any maximum length of the log.
+// configuration c. Three things limit it: the leader may run at most Options.Alpha slots ahead of
+// the applied ones, the next configuration may begin, and the log may have a maximum length.
 func (n *Node) lastProposableSlot(c *Configuration) uint64 {
 	last := n.Chosen + n.Options.Alpha
 	if later := n.configurationsFrom(c.From)[1:]; len(later) > 0 {
@@ -52,9 +52,10 @@ func (n *Node) lastProposableSlot(c *Configuration) uint64 {
 	return last
 }
 
-// takeBatch returns the values for the leader's next Accept message, from its next free slot up to
-// at most the slot last. It takes the values that phase 1 reported first, with no-ops for the holes
-// between them, and then queued client commands. The returned values are removed from both lists.
+// takeBatch removes and returns the values for the leader's next Accept message, which begins at
+// its next free slot. The argument last is the highest slot that the batch may fill. Values that
+// phase 1 reported come first, with no-ops for the holes between them. Queued client commands
+// follow.
 func (n *Node) takeBatch(last uint64) []protocols.Record {
 	proposer := &n.Proposer
 	var values []protocols.Record
@@ -96,8 +97,9 @@ func sizeOf(value protocols.Record) int {
 	return 0
 }
 
-// proposalReason returns the text that explains in the trace why value is proposed: it is a no-op,
-// or an earlier leader left its slot open. The text is empty for a client's new command.
+// proposalReason returns the text that explains in the trace why the given value is proposed: it is
+// a no-op, or an earlier leader left its slot undecided. The text is empty for a client's new
+// command.
 func (proposer *Proposer) proposalReason(value protocols.Record) string {
 	switch _, noop := value.(Noop); {
 	case noop:
@@ -108,8 +110,9 @@ func (proposer *Proposer) proposalReason(value protocols.Record) string {
 	return ""
 }
 
-// sendAccept proposes values for the slots from Proposer.Next on. The leader also writes them to
-// its own log, which counts as a vote only if the leader is an acceptor of those slots.
+// sendAccept proposes the given values, for the leader's next free slots, to the acceptors of
+// configuration c. The leader also writes them to its own log, which counts as a vote only if the
+// leader is an acceptor of those slots.
 func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *protocols.Effects) {
 	proposer := &n.Proposer
 	first := proposer.Next
@@ -133,7 +136,8 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 	}
 }
 
-// newAccept returns the Accept message that proposes values for the slots from first on.
+// newAccept returns the Accept message that proposes the given values for consecutive slots. The
+// argument first is the slot of values[0].
 func (n *Node) newAccept(first uint64, values []protocols.Record) Accept {
 	return Accept{
 		Ballot: n.Proposer.Ballot, First: first, Values: values, Chosen: n.Chosen, Lineage: n.Lineage,
@@ -166,8 +170,8 @@ func (m Accept) handle(n *Node, _ time.Duration, from int, out *protocols.Effect
 	}
 }
 
-// rejectIfStale sends Reject if ballot is lower than the promised ballot, and reports whether it
-// did.
+// rejectIfStale reports whether the given ballot is lower than the one that this node has promised.
+// If so, it sends Reject to n.Nodes[from].
 func (n *Node) rejectIfStale(from int, ballot Ballot, out *protocols.Effects) bool {
 	n.observeBallot(ballot)
 	if ballot >= n.Promised {
@@ -177,8 +181,8 @@ func (n *Node) rejectIfStale(from int, ballot Ballot, out *protocols.Effects) bo
 	return true
 }
 
-// raisePromise promises ballot if it is higher than the promised ballot, and queues the promise for
-// the disk. Accepting a value in a ballot also promises that ballot.
+// raisePromise promises the given ballot if it is higher than the current promise, and queues the
+// new promise for the disk. Accepting a value in a ballot also promises that ballot.
 func (n *Node) raisePromise(ballot Ballot) {
 	n.observeBallot(ballot)
 	if ballot > n.Promised {
@@ -187,11 +191,13 @@ func (n *Node) raisePromise(ballot Ballot) {
 	}
 }
 
-// observeBallot raises HighestSeen to ballot, so that the node's next own ballot is higher.
+// observeBallot records that the node has seen the given ballot, so that the next ballot it starts
+// is higher.
 func (n *Node) observeBallot(ballot Ballot) { n.HighestSeen = max(n.HighestSeen, ballot) }
 
-// sendWhenDurable sends a promise or an Accepted to n.Nodes[to] as soon as all writes queued so far
-// are on disk. For an Accepted, values holds the accepted values, for the trace.
+// sendWhenDurable sends a promise or an Accepted message to n.Nodes[to] as soon as all writes
+// queued so far are on disk. The argument values holds the accepted values, if any, so that they
+// can be reported in the trace.
 func (n *Node) sendWhenDurable(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	if n.Storage.Durable < n.Storage.Queued {
 		n.deferMessage(to, message, values)
@@ -219,8 +225,8 @@ func (n *Node) noteDurable(message protocols.Message, values []protocols.Record,
 	}
 }
 
-// onPersisted handles the completion of the disk write with the sequence number mark, and sends the
-// messages that were waiting for it.
+// onPersisted handles the completion of a disk write, and sends the messages that were waiting for
+// it. The argument mark is the write's sequence number.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
 	if !s.Done(mark) {
@@ -243,9 +249,9 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	}
 }
 
-// coalesceAccepted returns the message to send for held, a message whose disk write has completed.
-// If that is an Accepted, it is merged with the other Accepted messages that are ready for the same
-// node and cover the following slots.
+// coalesceAccepted returns what to send for a message that was held back until its disk write
+// completed. An Accepted message is merged with the other Accepted messages that are ready for the
+// same node and cover the following slots. Any other message is returned unchanged.
 func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
 	accepted, ok := held.Message.(Accepted)
 	if !ok {
@@ -336,8 +342,8 @@ func (n *Node) broadcastCommit(out *protocols.Effects) {
 // allNodes is the bit set that contains every node. Bit i stands for Node.Nodes[i].
 const allNodes = ^uint64(0)
 
-// broadcast sends a message to every node in the bit set receivers, except this node. Bit i stands
-// for n.Nodes[i].
+// broadcast sends a message to each of the receivers except this node. The receivers are given as a
+// bit set in which bit i stands for n.Nodes[i].
 func (n *Node) broadcast(receivers uint64, message protocols.Message, out *protocols.Effects) {
 	for p, id := range n.Nodes {
 		if p != n.Position && receivers&bit(p) != 0 {
@@ -347,7 +353,7 @@ func (n *Node) broadcast(receivers uint64, message protocols.Message, out *proto
 }
 
 // resendAccepts proposes the undecided slots again to the acceptors that have not voted for them
-// within a half tick.
+// within a heartbeat interval (half a tick).
 func (n *Node) resendAccepts(out *protocols.Effects) {
 	proposer := &n.Proposer
 	for i := range proposer.Open {
@@ -387,22 +393,24 @@ func (n *Node) needsResend(position int, open *OpenSlot, slot uint64) bool {
 // flight at a time, or the heartbeats behind them would be late; and an attempt to lead is
 // given the time it needs.
 
+// These constants limit how much data a leader has in flight, and scale its timeouts to that
+// amount.
 const (
 	// maxOpenBytes limits the total size of the values that are proposed but not yet applied. At
 	// this size the leader stops proposing.
 	maxOpenBytes = 16 << 20
-	// minBytesPerHalfTick is the throughput that disks and links are assumed to reach in the worst
-	// case.
+	// minBytesPerHalfTick is the throughput, in bytes per heartbeat interval, that disks and links
+	// are assumed to reach in the worst case.
 	minBytesPerHalfTick = 64 << 10
 )
 
-// resendInterval returns the number of half ticks between retransmissions of a value of the given
-// size.
+// resendInterval returns the number of half ticks (heartbeat intervals) between retransmissions of
+// a value of the given size.
 func resendInterval(bytes int) uint64 { return 1 + uint64(bytes/maxBatchBytes) }
 
-// shouldForward reports whether a pending write should be forwarded now, for the first time or as a
-// retransmission. A command without a session is never retransmitted, because every copy would be
-// executed.
+// shouldForward reports whether a client's pending write should be forwarded to the leader now, for
+// the first time or as a retransmission. A command without a session is never retransmitted,
+// because every copy would be executed.
 func (n *Node) shouldForward(w *PendingWrite) bool {
 	if !w.Submitted {
 		return true
@@ -424,9 +432,9 @@ func (n *Node) openBytes() (bytes int) {
 	return bytes
 }
 
-// stageTimeout returns how many half ticks a candidate may spend on one stage of becoming the
-// leader (pre-vote, phase 1, or finishing earlier leaders' slots). It grows with the size of the
-// values that are accepted but not yet applied.
+// stageTimeout returns how many half ticks (heartbeat intervals) a candidate may spend on one stage
+// of becoming the leader (pre-vote, phase 1, or finishing earlier leaders' slots). It grows with
+// the size of the values that are accepted but not yet applied.
 func (n *Node) stageTimeout() uint64 {
 	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }

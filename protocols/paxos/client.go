@@ -19,18 +19,18 @@ import (
 type PendingWrite struct {
 	// Client is the client that sent the command.
 	Client protocols.ClientID
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command
 	// Submitted is true once the command was queued or forwarded, so that it may take effect.
 	Submitted bool
-	// Age counts the half ticks since the client last sent the request.
+	// Age counts the half ticks (heartbeat intervals) since the client last sent the request.
 	Age uint64
 	// ForwardedTo is the leader to which a large command was last forwarded. It is 0 for a small one.
 	ForwardedTo protocols.NodeID
-	// ReplyAfter is nonzero for an applied membership change. It is the first slot of the new
-	// configuration, which must be chosen before the client gets its reply.
+	// ReplyAfter is 0 unless the write is a membership change that has been applied. It is then the
+	// first slot of the new configuration, which must be chosen before the client gets its reply.
 	ReplyAfter uint64
 }
 
@@ -38,8 +38,8 @@ type PendingWrite struct {
 // forwarded commands, and their senders retransmit them.
 const maxQueueLength = 4096
 
-// requestTimeout returns the number of half ticks for which a node keeps a request that it cannot
-// pass to a leader.
+// requestTimeout returns the number of half ticks (heartbeat intervals) for which a node keeps a
+// request that it cannot pass to a leader.
 func (n *Node) requestTimeout() uint64 { return n.Options.ElectionTimeout }
 
 // onRequested handles a client's request. It answers a retry from the session's cached result, and
@@ -148,10 +148,10 @@ func (m Forward) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects)
 	}
 }
 
-// enqueue queues a command unless it is already queued or in flight. It replaces an earlier
-// command of the same client, which has abandoned that one: otherwise, after a period of
-// trouble, a leader would be busy with commands that nobody waits for, while the waiting
-// clients give up in turn (Bronson, Aghayev, Charapko, Zhu, "Metastable failures in
+// enqueue adds a command to the leader's queue of values to propose, unless it is already queued or
+// in flight. It replaces any earlier command of the same client, which the client has abandoned.
+// Otherwise, after an outage, the leader would be busy with commands that nobody waits for, while
+// the waiting clients give up in turn (Bronson, Aghayev, Charapko, Zhu, "Metastable failures in
 // distributed systems", HotOS 2021).
 func (n *Node) enqueue(c Command) {
 	proposer := &n.Proposer

@@ -26,9 +26,10 @@ func (n *Node) lineageAt(slot uint64) protocols.Nonce {
 	return 0
 }
 
-// detectDivergence reports whether this node's log up to slot differs from that of n.Nodes[from],
-// whose checksum for those slots is lineage. That can happen only after a disk was rolled back. If
-// the logs differ, it requests the other node's snapshot.
+// detectDivergence reports whether this node's log differs from that of the peer n.Nodes[from], up
+// to the given slot. The argument lineage is the peer's checksum of those slots. The logs can
+// differ only after a disk was restored from an older copy. If they do, the node requests the
+// peer's snapshot.
 func (n *Node) detectDivergence(from int, slot uint64, lineage protocols.Nonce, out *protocols.Effects) bool {
 	if own := n.lineageAt(slot); own == lineage || own == 0 || lineage == 0 {
 		return false
@@ -48,7 +49,7 @@ func (n *Node) shouldHandle(e protocols.Received) bool {
 	return n.DivergedFrom == 0 || part && e.From == n.DivergedFrom
 }
 
-// divergedOnTick runs every half tick on a node whose log was found to conflict with a peer's. It
+// divergedOnTick runs periodically on a node whose log was found to conflict with a peer's. It
 // repeats the request for that peer's snapshot. After an election timeout without progress the node
 // resumes with its old log, and will detect the conflict again.
 func (n *Node) divergedOnTick(out *protocols.Effects) {

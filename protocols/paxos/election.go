@@ -15,14 +15,14 @@ import (
 // with each failed attempt: otherwise two nodes that keep deposing each other would never
 // finish (the duel of Lamport's "Paxos Made Simple", section 2.4).
 
-// maxBackoffDoublings bounds how often the range of the election timer is doubled after rejected
-// attempts.
+// maxBackoffDoublings is the maximum number of times that a node doubles the upper limit of its
+// random election delay after its ballots are rejected.
 const maxBackoffDoublings = 6
 
-// attemptTimeout returns the number of half ticks that the next attempt to lead may wait for a
-// quorum. It doubles after several failures, because a round trip may be longer than the election
-// timeout (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM
-// 1988).
+// attemptTimeout returns the number of half ticks (heartbeat intervals) that the next attempt to
+// lead may wait for a quorum. It doubles after several failures, because a round trip may be longer
+// than the election timeout (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial
+// synchrony", JACM 1988).
 func (n *Node) attemptTimeout() uint64 {
 	const enough = 3
 	return n.Options.ElectionTimeout << (max(min(n.FailedAttempts, maxBackoffDoublings), enough) - enough)
@@ -108,8 +108,8 @@ func (n *Node) handOver(to protocols.NodeID, out *protocols.Effects) bool {
 	return true
 }
 
-// handle starts phase 1 at once, without a pre-vote, if the receiver is an acceptor and has
-// promised no higher ballot.
+// handle makes the receiver take over from a leader that is stepping down. It starts phase 1 at
+// once, without a pre-vote, if it is an acceptor and has promised no higher ballot.
 func (m Handover) handle(n *Node, now time.Duration, _ int, out *protocols.Effects) {
 	if m.Ballot >= n.Promised && n.Proposer.Stage < Preparing && n.isAcceptor(n.Chosen+1) {
 		n.resetElectionTimer(out)
@@ -166,9 +166,9 @@ func (n *Node) electionOnTick(out *protocols.Effects) {
 	}
 }
 
-// requestChosenFromAll asks all other nodes for chosen slots. Without a leader, the nodes that
-// could elect one may not know that they are members, because only other nodes have learned the
-// membership change.
+// requestChosenFromAll asks all other nodes for the chosen values that this node lacks. It is
+// needed when there is no leader: the nodes that could elect one may not know that they are
+// members, if only other nodes have learned the membership change.
 func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 	for p := range n.Nodes {
 		if p != n.Position {
@@ -178,8 +178,9 @@ func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 	}
 }
 
-// maxLeaderlessDoublings bounds how often a node that hears no leader doubles the range of its
-// election timer. The bound is low so that a leader is elected soon after a long outage ends.
+// maxLeaderlessDoublings is the maximum number of times that a node that hears no leader doubles
+// the upper limit of its random election delay. It is low so that a leader is elected soon after a
+// long outage ends.
 const maxLeaderlessDoublings = 3
 
 // scheduleElection sets the election timer to a random delay, after which the node tries to lead.
@@ -192,8 +193,9 @@ func (n *Node) scheduleElection(out *protocols.Effects) {
 	n.setElectionTimer(longest, out)
 }
 
-// repeatAttempt sends PreVote or Prepare again to the nodes that have not replied, and requests
-// again the chosen slots that the candidate still lacks.
+// repeatAttempt retransmits a candidate's unanswered messages. It sends PreVote or Prepare again to
+// the nodes that have not replied, and requests again the chosen slots that the candidate still
+// lacks.
 func (n *Node) repeatAttempt(out *protocols.Effects) {
 	proposer := &n.Proposer
 	if n.Chosen < proposer.MaxPromiseChosen && n.CatchUp.From == 0 {

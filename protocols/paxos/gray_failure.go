@@ -34,11 +34,12 @@ func (o *Options) commitTimeout() time.Duration {
 	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
 }
 
-// initialBackoff returns how long a failed leader first stays out of elections. By then the
-// election timers of the other nodes have fired.
+// initialBackoff returns the extra election delay for a node that has just failed as a leader for
+// the first time, for example by getting no value chosen. It is long enough for the other nodes'
+// election timers to fire first.
 func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
 
-// setElectionTimer sets the election timer to a random delay between 0 and the argument longest. A
+// setElectionTimer sets the election timer to a random delay between 0 and the given maximum. A
 // node that has recently failed as a leader waits an extra time, so that other candidates go first.
 func (n *Node) setElectionTimer(longest time.Duration, out *protocols.Effects) {
 	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
@@ -63,9 +64,9 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// stepDownWithoutQuorum ends an attempt to lead, or a leadership, that has timed out. The node
-// delays its later candidacies only if it was waiting for promises, for votes, or for replies to
-// the oversized heartbeats that test its links.
+// stepDownWithoutQuorum makes a candidate or leader give up because no quorum has answered in time.
+// If it was waiting for promises, for votes, or for replies to the oversized heartbeats that test
+// its links, this counts as its own failure. It then waits longer before it tries to lead again.
 func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	proposer := &n.Proposer
 	switch {
@@ -85,19 +86,21 @@ func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	n.stepDown(reason, out)
 }
 
-// ignoresPromise reports whether a candidate should disregard the promise of n.Nodes[from], which
-// says that the slots up to chosen are decided. It should if it lacks some of those slots and the
-// same node failed to deliver them in an earlier attempt, because it would wait in vain again.
+// ignoresPromise reports whether a candidate should disregard the promise of n.Nodes[from]. The
+// argument chosen is the slot up to which that promise says the log is decided. The promise is
+// disregarded if the candidate lacks some of those slots and the same node failed to deliver them
+// in an earlier attempt. The candidate would only wait in vain again.
 func (n *Node) ignoresPromise(from int, chosen uint64) bool {
 	return n.IgnoredPromisers&bit(from) != 0 && chosen > n.Chosen
 }
 
-// ForwardedWrites returns the detector that notices when the writes that this node forwards to the
-// leader keep getting lost.
+// ForwardedWrites returns this node's detector of lost writes. It notices when client writes that
+// the node forwards to the leader keep going unanswered.
 func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
-// watchForwardedWrites passes the size of the largest write that this follower has forwarded and
-// not yet applied to the detector of lost writes. It runs every half tick.
+// watchForwardedWrites helps this follower notice that writes it forwards to the leader are getting
+// lost. It runs periodically, and records the size of the largest forwarded write that is not yet
+// applied.
 func (n *Node) watchForwardedWrites() {
 	if n.Leader == 0 || n.Leader == n.Self {
 		return
@@ -111,15 +114,15 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Leader, largest)
 }
 
-// starvedBytes returns the size from which writes forwarded to the leader are lost, or 0 if none
-// are lost.
+// starvedBytes returns a size in bytes such that writes at least that large, forwarded by this
+// follower to the leader, seem to get lost. It returns 0 if none are lost.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout)
 }
 
 // probeLargeMessages lets the leader test whether large messages get through. If the follower's
-// reply m reports lost writes, the leader begins to pad its heartbeats to their size. It stops once
-// a quorum has echoed the padding.
+// reply m says that writes it forwarded were lost, the leader begins to pad its heartbeats to the
+// size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
 	switch proposer := &n.Proposer; {
 	case proposer.Padding == "" && m.StarvedBytes > 0:

@@ -16,7 +16,8 @@ import (
 type CatchUp struct {
 	// From is the first requested slot, or 0 if no request is outstanding.
 	From uint64
-	// Age counts the half ticks since the request was sent.
+	// Age counts the half ticks (heartbeat intervals) since the request for missing chosen values
+	// was sent.
 	Age uint64
 }
 
@@ -28,8 +29,9 @@ func (m Commit) handle(n *Node, _ time.Duration, from int, out *protocols.Effect
 	}
 }
 
-// learnCommit applies the slots that the leader reports as chosen, as far as this node voted for
-// them in the leader's ballot. It requests the remaining slots from the leader.
+// learnCommit applies the slots that the leader reports as chosen. It can do so only for those in
+// which this node accepted a value in the leader's ballot. It requests the values of the remaining
+// slots from the leader.
 func (n *Node) learnCommit(from int, m Commit, out *protocols.Effects) {
 	if n.Proposer.Stage >= Recovering || n.detectDivergence(from, m.Chosen, m.Lineage, out) || n.Chosen >= m.Chosen {
 		return
@@ -62,8 +64,8 @@ func (n *Node) requestChosen(from int, out *protocols.Effects) {
 // sent.
 func (n *Node) resetCatchUp() { n.CatchUp = CatchUp{} }
 
-// learnerOnTick times out requests for chosen slots and for snapshot parts. It runs every half
-// tick.
+// learnerOnTick times out this node's unanswered requests for chosen values and for parts of a
+// snapshot. It runs once per heartbeat interval.
 func (n *Node) learnerOnTick(out *protocols.Effects) {
 	if c := &n.CatchUp; c.From != 0 {
 		if c.Age++; c.Age > 1 {
@@ -90,8 +92,9 @@ func (m LearnRequest) handle(n *Node, _ time.Duration, from int, out *protocols.
 	}
 }
 
-// minLearnBatch is the number of slots that a Learn may carry even if the batch size is smaller. A
-// lagging node must receive slots faster than new ones are chosen, or it never catches up.
+// minLearnBatch is the number of chosen values that one catch-up message may carry, even if the
+// configured batch size is smaller. A lagging node must receive values faster than new ones are
+// chosen, or it never catches up.
 const minLearnBatch = 64
 
 // newLearn returns a message that carries one batch of chosen values to a lagging node. The

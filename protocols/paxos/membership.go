@@ -33,9 +33,10 @@ type Member struct {
 // bit returns the bit set that contains only the node with the given index in Node.Nodes.
 func bit(position int) uint64 { return 1 << uint(position) }
 
-// newConfiguration returns a configuration of the given members, each with the disk that was last
-// admitted for it. The argument from is the first slot on which it votes, and decided is the slot
-// of the command that created it.
+// newConfiguration returns a set of acceptors made of the given members. Each is listed with the
+// disk that the cluster last accepted for it, because a replaced disk may not vote. The argument
+// from is the first slot on which these acceptors vote. The argument decided is the slot of the
+// command that changed the membership.
 func (n *Node) newConfiguration(from, decided uint64, members []protocols.NodeID) Configuration {
 	c := Configuration{From: from, DecidedIn: decided}
 	for _, id := range members {
@@ -61,9 +62,9 @@ func (c *Configuration) hasAcceptor(id protocols.NodeID, disk uint64) bool {
 	return slices.Contains(c.Members, Member{id, disk})
 }
 
-// configurationsFrom returns the configuration that votes on a slot, followed by the later ones.
-// The result is certain only for slots at most Alpha beyond the last applied one, because a
-// membership change takes effect Alpha slots after its own.
+// configurationsFrom returns the configuration that votes on a slot, followed by the later ones. A
+// membership change takes effect a fixed number of slots (Options.Alpha) after it is chosen. The
+// result is therefore certain only up to that many slots beyond the last applied one.
 func (n *Node) configurationsFrom(slot uint64) []Configuration {
 	i := len(n.Configurations) - 1
 	for i > 0 && n.Configurations[i].From > slot {
@@ -89,7 +90,8 @@ func (n *Node) openSlotVoters() uint64 {
 	return voters
 }
 
-// quorumSize returns wanted, or a majority of members if wanted is 0.
+// quorumSize returns the configured quorum size, given as the first argument. If that is 0, it
+// returns a majority of the given number of members.
 func quorumSize(wanted, members int) int {
 	if wanted == 0 {
 		return members/2 + 1
@@ -122,8 +124,8 @@ func (n *Node) isMember(position int, slot uint64) bool {
 	return n.configurationAt(slot).Voters&bit(position) != 0
 }
 
-// isValidMembership reports whether members is a valid set of known nodes for which the configured
-// quorums intersect.
+// isValidMembership reports whether the given members form a valid set of known nodes, in which
+// every phase 1 quorum intersects every phase 2 quorum.
 func (n *Node) isValidMembership(members []protocols.NodeID) bool {
 	return protocols.ValidMembers(members, n.Nodes) && n.Options.quorumProblem(len(members)) == ""
 }
@@ -149,16 +151,17 @@ func (o *Options) quorumProblem(members int) string {
 // any other: each slot is decided by one configuration, and a leader moves on to the next
 // only when a quorum of that one has also promised its ballot.
 
-// Readmission is the value of a slot that gives a node its vote back after its disk was replaced.
+// Readmission is a command in the replicated log that gives a node its vote back after its disk was
+// replaced.
 type Readmission struct {
-	// Node is the readmitted node.
+	// Node is the node that gets its vote back after a disk replacement.
 	Node protocols.NodeID
 	// Disk is the serial number of the node's new disk.
 	Disk uint64
 }
 
-// reconfigure executes a chosen membership change. The new members vote from Alpha slots after the
-// slot just applied.
+// reconfigure executes a chosen membership change. The new members begin to vote a fixed number of
+// slots (Options.Alpha) after the slot of that change.
 func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
 	if n.votersOrHalt(members, out) == 0 || !n.isValidMembership(members) {
 		return // A leader never proposes an invalid membership.
@@ -171,9 +174,9 @@ func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// votersOrHalt returns members as a bit set in which bit i stands for n.Nodes[i]. If a member is
-// not in n.Nodes, it halts this node and returns 0, because this node could neither reach that
-// member nor count its votes.
+// votersOrHalt returns the given members as a bit set in which bit i stands for n.Nodes[i]. If a
+// member is not in n.Nodes, it halts this node and returns 0, because this node could neither reach
+// that member nor count its votes.
 func (n *Node) votersOrHalt(members []protocols.NodeID, out *protocols.Effects) (voters uint64) {
 	for _, id := range members {
 		position, known := n.positionOf(id)
@@ -198,7 +201,7 @@ func (n *Node) noteConfiguration(c *Configuration, out *protocols.Effects) {
 }
 
 // readmit executes a chosen command that gives a node whose disk was replaced its vote back. Like
-// any membership change, it takes effect Alpha slots later.
+// any membership change, it takes effect a fixed number of slots (Options.Alpha) later.
 func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 	position, known := n.positionOf(r.Node)
 	if !known || n.Disks[position] == r.Disk {

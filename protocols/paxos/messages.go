@@ -31,13 +31,13 @@ type Vote struct {
 type Command struct {
 	// Client is the client that sent the command, or 0 if the command has no session.
 	Client protocols.ClientID
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command
-	// Nonce is the clock reading at which the leader that first proposed the command began its
-	// ballot. Checksums of these values reveal logs that differ after a disk rollback; see
-	// divergence.go.
+	// Nonce is the leader's clock reading at the start of the ballot in which the command was first
+	// proposed. Nodes compare checksums of these values to detect logs that conflict because a disk
+	// was restored from an older copy; see divergence.go.
 	Nonce protocols.Nonce
 }
 
@@ -48,7 +48,8 @@ func (c Command) Origin() (protocols.ClientID, uint64) { return c.Client, c.Requ
 // ClientCommand returns the command to apply to the state machine.
 func (c Command) ClientCommand() protocols.Command { return c.Command }
 
-// Noop is a value that does nothing: it fills a slot that would stay a hole.
+// Noop is a log value that does nothing. A leader proposes it for a slot that would otherwise stay
+// empty.
 type Noop struct{}
 
 // Handover tells a member to start phase 1 at once, because the leader is stepping down.
@@ -102,7 +103,8 @@ type PromisePart struct {
 	Accepted []Vote
 }
 
-// ContinuePrepare (phase 1a) requests the PromisePart that begins at the slot From.
+// ContinuePrepare (phase 1a) requests the next part of a promise that is too large for one message.
+// Its From field is the slot at which that part begins.
 type ContinuePrepare Prepare
 
 // Reject is an acceptor's reply to a message whose ballot is lower than the promised ballot.
@@ -123,8 +125,8 @@ type Accept struct {
 	Values []protocols.Record
 	// Chosen is the slot up to which the leader knows all slots to be chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen. It reveals logs that differ after a
-	// disk rollback; see divergence.go.
+	// Lineage is the checksum of the leader's log up to Chosen. Nodes compare it to detect logs
+	// that conflict because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
 }
 
@@ -148,8 +150,8 @@ type Commit struct {
 	Ballot Ballot
 	// Chosen is the slot up to which all slots are chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen. It reveals logs that differ after a
-	// disk rollback; see divergence.go.
+	// Lineage is the checksum of the leader's log up to Chosen. Nodes compare it to detect logs
+	// that conflict because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
 }
 
@@ -161,15 +163,16 @@ type Heartbeat struct {
 	Round uint64
 	// Chosen is the slot up to which all slots are chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen. It reveals logs that differ after a
-	// disk rollback; see divergence.go.
+	// Lineage is the checksum of the leader's log up to Chosen. Nodes compare it to detect logs
+	// that conflict because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
-	// Padding is empty unless the leader tests whether large messages arrive (gray_failure.go).
+	// Padding is filler that makes the heartbeat large, so that the leader can test whether large
+	// messages get through (gray_failure.go). It is usually empty.
 	Padding grayfailure.Padding
 }
 
 // HeartbeatReply reports that the sender received a Heartbeat while it had promised no higher
-// ballot. With reads=lease it also grants the leader a lease.
+// ballot. If read leases are on, it also grants the leader a lease.
 type HeartbeatReply struct {
 	// Ballot is the ballot of the Heartbeat.
 	Ballot Ballot
@@ -181,8 +184,8 @@ type HeartbeatReply struct {
 	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
 	// disk was replaced counts as a different acceptor.
 	Disk uint64
-	// StarvedBytes is the size from which on the writes that the sender forwards to this leader
-	// are lost, or 0 if it has no such loss to report.
+	// StarvedBytes tells the leader that client writes forwarded by the sender are getting lost if
+	// they are at least this many bytes long. It is 0 if none are lost.
 	StarvedBytes int
 	// Padding echoes the filler in the Heartbeat, with which the leader tests whether large
 	// messages get through. It is usually empty.
@@ -220,8 +223,8 @@ type LearnRequest struct {
 type Learn struct {
 	// First is the slot of Values[0].
 	First uint64
-	// Lineage is the checksum of the sender's log before First. It reveals logs that differ after a
-	// disk rollback; see divergence.go.
+	// Lineage is the checksum of the sender's log before First. Nodes compare it to detect logs
+	// that conflict because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
 	// Ballots holds the ballot of each value.
 	Ballots []Ballot
@@ -243,8 +246,8 @@ type SnapshotRequest struct {
 type SnapshotPart struct {
 	// Slot is the last slot that the snapshot covers.
 	Slot uint64
-	// Lineage is the checksum of the log up to Slot. It reveals logs that differ after a disk
-	// rollback; see divergence.go.
+	// Lineage is the checksum of the log up to Slot. Nodes compare it to detect logs that conflict
+	// because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
 	// Chunk is a piece of the encoded state machine and sessions.
 	Chunk kv.Chunk
@@ -264,10 +267,11 @@ type Forward Command
 
 // ReadIndex asks the leader which slot the sender must apply before it answers its pending reads.
 type ReadIndex struct {
-	// Incarnation identifies the sender's current run since a restart. It is needed because read
-	// numbers start again at 1 after a restart.
+	// Incarnation identifies the sender's current process lifetime, from one restart to the next.
+	// It is needed because the sender numbers its reads from 1 again after each restart.
 	Incarnation Incarnation
-	// Number is the number of the last read that the request covers.
+	// Number is the sender's sequence number for the latest of its waiting reads. The request
+	// covers the earlier ones too.
 	Number uint64
 }
 
@@ -287,13 +291,14 @@ type ReadIndexReply struct {
 type Meta struct {
 	// Promised is the highest ballot that the acceptor has promised.
 	Promised Ballot
-	// Disk is the serial number of the disk when the record was written. If it differs from the
-	// current serial number, the disk is an older copy.
+	// Disk is the serial number that the disk had when this record was written. If the disk now has
+	// a different one, it was restored from an older copy.
 	Disk uint64
 	// Boots is the number of times that the node has started with this disk.
 	Boots uint32
 	// VoteLimit is an upper bound on the slots and ballots of all votes on the disk, and on the
-	// slot of the snapshot. It tells what a damaged last record may have held.
+	// slot of the snapshot. If the last log record is damaged, this tells the node which votes it
+	// may have lost.
 	VoteLimit VoteBound
 	// LostVotes is an upper bound on the slots and ballots of the votes that may be missing because
 	// records were damaged.
@@ -304,9 +309,9 @@ type Meta struct {
 
 // VoteBound is an upper limit on the slots and ballots of a set of votes.
 type VoteBound struct {
-	// Slot is at least the slot of every vote.
+	// Slot is an upper bound on the slots of a set of votes.
 	Slot uint64
-	// Ballot is at least the ballot of every vote.
+	// Ballot is an upper bound on the ballots of a set of votes.
 	Ballot Ballot
 }
 
@@ -316,31 +321,34 @@ func (b VoteBound) union(other VoteBound) VoteBound {
 }
 
 // CheckDurable verifies that the candidate had its own promise of the ballot on disk before it sent
-// this message. It describes what is missing, or returns the zero message.
+// this message. The result is a text that describes what is missing, and is empty if nothing is.
 func (m Prepare) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkPromiseDurable(durable, m.Ballot)
 }
 
 // CheckDurable verifies that the sender had the promise and the reported votes on disk before it
-// sent this message. It describes what is missing, or returns the zero message.
+// sent this message. The result is a text that describes what is missing, and is empty if nothing
+// is.
 func (m Promise) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
 // CheckDurable verifies that the sender had the promise and the reported votes on disk before it
-// sent this message. It describes what is missing, or returns the zero message.
+// sent this message. The result is a text that describes what is missing, and is empty if nothing
+// is.
 func (m PromisePart) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
 // CheckDurable verifies that the candidate had its own promise of the ballot on disk before it sent
-// this message. It describes what is missing, or returns the zero message.
+// this message. The result is a text that describes what is missing, and is empty if nothing is.
 func (m ContinuePrepare) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkPromiseDurable(durable, m.Ballot)
 }
 
 // CheckDurable verifies that the sender had its votes for all the acknowledged slots on disk before
-// it sent this message. It describes what is missing, or returns the zero message.
+// it sent this message. The result is a text that describes what is missing, and is empty if
+// nothing is.
 func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	for slot := m.First; slot <= m.Last; slot++ {
 		if missing := checkVoteDurable(durable, slot, m.Ballot); !missing.IsZero() {
@@ -350,8 +358,8 @@ func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkPromiseDurable returns a violation unless the disk holds a promise of ballot or of a higher
-// ballot.
+// checkPromiseDurable verifies that the disk holds a promise of the given ballot or a higher one.
+// The result describes the problem, and is empty if there is none.
 func checkPromiseDurable(durable protocols.Disk, ballot Ballot) i18n.Message {
 	if meta, _ := durable.Meta.(Meta); meta.Promised < ballot {
 		return i18n.New("paxos.not-durable.promise", "Ballot", ballot.String())
@@ -359,7 +367,8 @@ func checkPromiseDurable(durable protocols.Disk, ballot Ballot) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkVotesDurable returns a violation for the first vote that is not on the disk, if any.
+// checkVotesDurable verifies that all the given votes are on the disk. The result describes the
+// first missing one, and is empty if none is missing.
 func checkVotesDurable(durable protocols.Disk, votes []Vote) i18n.Message {
 	for _, v := range votes {
 		if missing := checkVoteDurable(durable, v.Slot, v.Ballot); !missing.IsZero() {
@@ -369,8 +378,9 @@ func checkVotesDurable(durable protocols.Disk, votes []Vote) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkVoteDurable returns a violation unless the disk holds a vote for slot in ballot or in a
-// higher ballot, or holds the slot's chosen value in its log or snapshot.
+// checkVoteDurable verifies that the disk holds a vote for the given slot in the given ballot or a
+// higher one. The slot's chosen value, in the log or the snapshot, suffices too. The result
+// describes the problem, and is empty if there is none.
 func checkVoteDurable(durable protocols.Disk, slot uint64, ballot Ballot) i18n.Message {
 	if s, ok := durable.Snapshot.(Snapshot); ok && slot <= s.Slot {
 		return i18n.Message{}

@@ -32,8 +32,8 @@ const (
 )
 
 // Step handles one event, such as a message, a timer or a completed disk write, and appends the
-// node's reactions to out. Timeouts are counted in timer ticks; now is used only for leases, to
-// give each ballot a unique nonce, and to detect a stalled disk or leader.
+// node's reactions to out. Timeouts are counted in timer ticks. The current time is used only for
+// leases, to give each ballot a unique nonce, and to detect a stalled disk or leader.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
@@ -69,8 +69,8 @@ type message interface {
 	handle(n *Node, now time.Duration, from int, out *protocols.Effects)
 }
 
-// onTick runs the periodic work of the learner, the clients, the leader and the election. It is
-// called every half tick.
+// onTick runs once per heartbeat interval (half a tick). It drives the node's periodic work:
+// catching up, retrying client requests, sending heartbeats and timing out the leader.
 func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	n.setTickTimer(out)
 	if n.DivergedFrom != 0 {
@@ -87,7 +87,8 @@ func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	n.electionOnTick(out)
 }
 
-// setTickTimer schedules the next half tick.
+// setTickTimer sets the timer for the node's periodic work to fire in half a tick, which is the
+// heartbeat interval.
 func (n *Node) setTickTimer(out *protocols.Effects) {
 	half := n.Options.Tick / 2
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)

@@ -111,8 +111,9 @@ func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 }
 
 // countPromise counts the promise of n.Nodes[from] once all the votes that it reports have been
-// received, and continues the attempt to lead. The arguments disk and lostVotes give the acceptor's
-// disk serial number and a bound on any votes that it lost to disk damage.
+// received, and continues the attempt to lead. The argument disk is the serial number of that
+// acceptor's disk. The argument lostVotes bounds the slots and ballots of any votes that it lost to
+// disk damage.
 func (n *Node) countPromise(now time.Duration, from int, disk uint64, lostVotes VoteBound, out *protocols.Effects) {
 	proposer := &n.Proposer
 	proposer.Responders |= bit(from)
@@ -120,8 +121,9 @@ func (n *Node) countPromise(now time.Duration, from int, disk uint64, lostVotes 
 	n.continueAttempt(now, out)
 }
 
-// openLostVotes returns the bound on the votes that the node may have lost to disk damage. It
-// returns the zero bound if all affected slots are chosen.
+// openLostVotes returns an upper bound on the slots and ballots of the votes that the node may have
+// lost to disk damage. It returns the zero value if all affected slots are already chosen, so that
+// the loss no longer matters.
 func (n *Node) openLostVotes() VoteBound {
 	if n.LostVotes.Slot <= n.Chosen {
 		return VoteBound{}
@@ -148,9 +150,10 @@ func (n *Node) dismissLostVotes() {
 }
 
 // stepDownIfBehind makes an established leader step down, and returns true, if a late promise
-// reports more chosen slots than the leader has. That happens only if the leader's quorum included
-// an undetected older copy of a disk. As a follower the node learns those slots or detects that its
-// log diverges; as the leader it would wait forever.
+// reports more chosen slots than the leader has. The argument chosen is the last chosen slot
+// according to that promise. This happens only if a disk in the leader's quorum had been restored,
+// unnoticed, from an older copy. As a follower the node learns those slots or detects that its log
+// diverges; as the leader it would wait forever.
 func (n *Node) stepDownIfBehind(chosen uint64, out *protocols.Effects) bool {
 	if n.Proposer.Stage != Established || chosen <= n.Chosen {
 		return false
@@ -160,8 +163,8 @@ func (n *Node) stepDownIfBehind(chosen uint64, out *protocols.Effects) bool {
 }
 
 // mergeVotes adds the votes reported in the promise of n.Nodes[from] to those that the candidate
-// must propose again. If the promise says that more slots are chosen than the candidate has, it
-// also requests those slots.
+// must propose again. The argument chosen is the last chosen slot according to that promise. If the
+// candidate lacks slots up to there, it requests them.
 func (n *Node) mergeVotes(from int, chosen uint64, votes []Vote, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if chosen > max(proposer.MaxPromiseChosen, n.Chosen) {
@@ -201,9 +204,9 @@ func (n *Node) hasPhase1Quorum(c *Configuration) bool {
 	return count >= n.phase1Quorum(c)
 }
 
-// countResponders counts the members of c whose promise or pre-vote is valid for a quorum. It also
-// returns, as lost, the members that replied but do not count, because their disk was replaced or
-// they lost a vote for an undecided slot.
+// countResponders counts the members of configuration c whose promise or pre-vote is valid for a
+// quorum. The result lost lists the members that replied but do not count, because their disk was
+// replaced or they lost a vote for an undecided slot.
 func (n *Node) countResponders(c *Configuration) (count int, lost []protocols.NodeID) {
 	proposer := &n.Proposer
 	for _, m := range c.Members {
@@ -228,8 +231,9 @@ func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	}
 }
 
-// continueAttempt advances the attempt to lead after a promise or chosen slots have arrived. With a
-// phase 1 quorum it starts to propose again the values that the promises reported.
+// continueAttempt advances a candidate's attempt to lead, after it has received a promise or some
+// chosen values that it lacked. With a phase 1 quorum it starts to propose again the values that
+// the promises reported.
 func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || n.Chosen < proposer.MaxPromiseChosen {
@@ -305,9 +309,9 @@ func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
 	return p
 }
 
-// votesFrom returns the node's votes for the slots numbered from or higher, except the votes whose
-// ballot equals skip. It stops once they reach maxBytes, and returns the first omitted slot as
-// next, or 0 if it omitted none.
+// votesFrom returns the node's votes, beginning at the given slot. The argument skip is a ballot
+// whose votes are left out. The list ends once its size reaches maxBytes. The result next is then
+// the first slot that did not fit, and is 0 if all did.
 func (n *Node) votesFrom(from uint64, maxBytes int, skip Ballot) (votes []Vote, next uint64) {
 	bytes := 0
 	settled := n.DurableChosen
@@ -326,8 +330,9 @@ func (n *Node) votesFrom(from uint64, maxBytes int, skip Ballot) (votes []Vote, 
 	return votes, 0
 }
 
-// handle replies with the requested part of the promise. It sends a PromisePart even if all votes
-// would fit in a Promise, because only a part states its first slot.
+// handle replies with the requested part of a promise that is too large for one message. It sends a
+// PromisePart even if the remaining votes would fit in a Promise, because only a part states its
+// first slot.
 func (m ContinuePrepare) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.tryPromise(now, from, m.Ballot, out) {
 		n.sendWhenDurable(from, n.newPromisePart(m), nil, out)
@@ -364,8 +369,9 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 	}
 }
 
-// requestNextPart reports whether n.Nodes[position] is in the middle of a multipart promise. If so,
-// it requests the next part again, but only every second half tick because parts are large.
+// requestNextPart reports whether the acceptor n.Nodes[position] has sent only some parts of a
+// promise that is too large for one message. If so, it requests the next part again. It does that
+// only every second heartbeat interval, because parts are large.
 func (n *Node) requestNextPart(position int, out *protocols.Effects) bool {
 	proposer := &n.Proposer
 	if proposer.PartialPromises == nil || proposer.PartialPromises[position].Next == 0 {

@@ -130,10 +130,11 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 	return parameters["slots"] == "0" && len(healthy) >= max(quorumSize(readQuorumSize(r, "q1"), n), quorumSize(readQuorumSize(r, "q2"), n))
 }
 
-// latencies returns, for each timeout parameter, how many commit latencies (a round trip plus two
-// fsyncs) it must exceed for a healthy cluster to keep its leader and its sessions. A ballot is
-// written to the candidate's disk and then to the acceptors'. The result is nil if all nodes
-// propose or candidates do not back off, because they then depose each other by design.
+// latencies returns the lower limit for each timeout parameter. The unit is one commit latency (a
+// round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may fail to keep its
+// leader and its sessions. A ballot is written to the candidate's disk and then to the acceptors'.
+// The result is nil if all nodes propose or candidates do not back off, because they then depose
+// each other by design.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["proposers"] == "all" || parameters["backoff"] == "off" {
 		return nil
@@ -171,7 +172,8 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	return n, nil
 }
 
-// readQuorumSize parses the parameter q1 or q2. It returns 0 for "majority".
+// readQuorumSize parses the named parameter, which sets the quorum size of phase 1 ("q1") or phase
+// 2 ("q2"). It returns 0 for the value "majority".
 func readQuorumSize(r *protocols.ParameterReader, name string) int {
 	if r.Parameters[name] == "majority" {
 		return 0

@@ -27,15 +27,16 @@ type PendingRead struct {
 	Number uint64
 	// Client is the client that sent the read.
 	Client protocols.ClientID
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is the read-only command.
 	Command protocols.Command
 	// Index is the slot that must be applied before the reply.
 	Index uint64
-	// HasIndex is true once the leader has supplied Index.
+	// HasIndex is true once the leader has said up to which slot the log must be applied before the
+	// read is answered.
 	HasIndex bool
-	// Age counts the half ticks since the read arrived.
+	// Age counts the half ticks (heartbeat intervals) since the read arrived.
 	Age uint64
 }
 
@@ -43,15 +44,16 @@ type PendingRead struct {
 type UnconfirmedRead struct {
 	// From is the index of the requesting node in Node.Nodes.
 	From int
-	// Incarnation identifies the requesting node's current run since a restart. The reply echoes
-	// it.
+	// Incarnation identifies the requesting node's current process lifetime, from one restart to
+	// the next. The reply echoes it, so that a reply from before a restart can be ignored.
 	Incarnation Incarnation
 	// Number is the requesting node's sequence number for the last read that the request covers.
 	// The reply echoes it.
 	Number uint64
 	// Index is the leader's last applied slot when the request arrived.
 	Index uint64
-	// Round is the first round of heartbeats that can confirm Index.
+	// Round is the first round of heartbeats that began after the read arrived. Only answers to
+	// that round or a later one confirm that this node still leads.
 	Round uint64
 }
 
@@ -127,8 +129,9 @@ func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// isConfirmed reports whether enough members have answered r's round of heartbeats to intersect
-// every phase 1 quorum of the slot after r.Index.
+// isConfirmed reports whether the leader has confirmed, for the read r, that it still leads. That
+// takes answers to the read's round of heartbeats from enough members to intersect every phase 1
+// quorum. The members are those that vote on the slot after the read index.
 func (n *Node) isConfirmed(r *UnconfirmedRead) bool {
 	proposer := &n.Proposer
 	if r.Index+1 < n.Configurations[0].From {
@@ -313,12 +316,12 @@ type LeaseGrant struct {
 const maxTrackedRounds = 8
 
 // leaseForbids reports whether a lease that this node has granted forbids it to promise a ballot to
-// candidate.
+// the given candidate.
 func (n *Node) leaseForbids(now time.Duration, candidate protocols.NodeID) bool {
 	return n.Options.Reads == ReadLease && n.Lease.To != candidate && now < n.Lease.Until
 }
 
-// grantLease grants leader a lease that starts now, if leases are on.
+// grantLease grants the given leader a read lease that starts now, if leases are on.
 func (n *Node) grantLease(now time.Duration, leader protocols.NodeID) {
 	if n.Options.Reads == ReadLease {
 		n.Lease = LeaseGrant{To: leader, Until: now + n.Options.GranterLease}

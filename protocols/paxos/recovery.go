@@ -90,8 +90,9 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.setTickTimer(out)
 }
 
-// loadVotes reads the log from disk and computes the bound on the votes in damaged records. It
-// returns the slot up to which no damaged record can hide a chosen value.
+// loadVotes reads the log from disk. It also works out which slots and ballots the votes in any
+// damaged records may have had. It returns the slot up to which no damaged record can hide a chosen
+// value.
 func (n *Node) loadVotes(disk protocols.Disk) (lastIntact uint64) {
 	lastIntact = math.MaxUint64
 	damaged, lostVotes := disk.SnapshotDamaged, VoteBound{} // A damaged snapshot has lost the votes before the log.
@@ -123,8 +124,8 @@ func (n *Node) loadVotes(disk protocols.Disk) (lastIntact uint64) {
 	return lastIntact
 }
 
-// applyUpTo applies the slots in the log that are numbered at most last, and stops at the first
-// hole. The caller knows that those slots are chosen.
+// applyUpTo applies the log up to the given slot, but stops at the first slot that has no value.
+// The caller knows that those slots are chosen.
 func (n *Node) applyUpTo(last uint64, out *protocols.Effects) {
 	for n.Chosen < last && n.Log.entryAt(n.Chosen+1) != nil {
 		n.applyNext(out)

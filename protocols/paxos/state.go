@@ -34,8 +34,8 @@ type Node struct {
 	LostVotes VoteBound
 	// DiskDamaged is true until a snapshot has replaced the damaged data found at startup.
 	DiskDamaged bool
-	// Incarnation holds the serial number of the node's disk and its restart count. With a
-	// different disk, the node counts as a different acceptor.
+	// Incarnation holds the serial number of the node's disk and the number of times that the node
+	// has started. With a different disk, the node counts as a different acceptor.
 	Incarnation Incarnation
 	// Storage tracks the writes in flight and the messages that wait for them.
 	Storage Storage
@@ -44,11 +44,11 @@ type Node struct {
 	Log Log
 	// Chosen is the slot up to which all slots are chosen and applied.
 	Chosen uint64
-	// Lineage is the checksum of the log up to Chosen. It reveals logs that differ after a disk
-	// rollback; see divergence.go.
+	// Lineage is the checksum of the log up to Chosen. Nodes compare it to detect logs that
+	// conflict because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
-	// DivergedFrom is 0 unless this node's log was found to conflict with a peer's after a disk
-	// rollback. It is then that peer, whose snapshot will replace the log.
+	// DivergedFrom is 0 unless this node's log was found to conflict with a peer's after a disk was
+	// restored from an older copy. It is then that peer, whose snapshot will replace the log.
 	DivergedFrom protocols.NodeID
 	// CatchUp is the outstanding request for chosen slots.
 	CatchUp CatchUp
@@ -61,8 +61,9 @@ type Node struct {
 	// Configurations lists the successive sets of acceptors, in slot order. The first is in force
 	// at the log's first slot or earlier.
 	Configurations []Configuration
-	// Disks holds, for each node in Nodes, the serial number of the disk that was last admitted for
-	// it. Future configurations let the node vote only with that disk.
+	// Disks holds, for each node in Nodes, the serial number of the disk that the cluster last
+	// accepted for it. A replaced disk has forgotten its promises, so future configurations let the
+	// node vote only with this one.
 	Disks []uint64
 	// Sessions is the state machine with its client sessions.
 	kv.Sessions
@@ -75,13 +76,15 @@ type Node struct {
 
 	// Leader is the current leader, which may be this node, or 0 if the node knows of none.
 	Leader protocols.NodeID
-	// Silence counts the half ticks since a leader or candidate was heard, up to the election timeout.
+	// Silence counts the half ticks (heartbeat intervals) since a leader or candidate was heard, up
+	// to the election timeout.
 	Silence uint64
 	// ElectionTimerSet is true while the election timer runs.
 	ElectionTimerSet bool
 	// FailedAttempts counts this node's attempts to lead since there last was a leader.
 	FailedAttempts uint64
-	// QuorumLossReported is true once the node has reported that most voting disks are lost.
+	// QuorumLossReported is true once the node has reported in the trace that too many acceptors
+	// have lost their disks for a quorum to form.
 	QuorumLossReported bool
 	// Proposer is the state of this node's attempt to lead, or the zero value if it makes none.
 	Proposer Proposer
@@ -133,15 +136,18 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 
 // Options holds the parsed parameters of a Node.
 type Options struct {
-	// Tick is the unit of the timeouts. The node's periodic timer fires every half tick.
+	// Tick is the unit in which timeouts are configured. The node's periodic timer fires, and a
+	// leader sends heartbeats, every half tick.
 	Tick time.Duration
-	// ElectionTimeout is the number of half ticks of silence after which a leader is presumed dead.
+	// ElectionTimeout is the number of half ticks (heartbeat intervals) of silence after which a
+	// leader is presumed dead.
 	ElectionTimeout uint64
 	// PreVote is true if a node runs a pre-vote before it prepares a ballot.
 	PreVote bool
 	// Backoff is true if a node waits longer after each failed attempt to lead.
 	Backoff bool
-	// AllPropose is true if every node that receives a command tries to lead.
+	// AllPropose is true if every node that receives a client's command starts a ballot of its own,
+	// instead of forwarding the command to the leader.
 	AllPropose bool
 	// MaxSlot is the last slot of the log, or 0 if the log is unbounded.
 	MaxSlot uint64
@@ -167,11 +173,12 @@ type Options struct {
 	RetainedSlots uint64
 	// SnapshotPartBytes is the size of one part of a snapshot.
 	SnapshotPartBytes int
-	// SessionTimeout is the number of half ticks after which an idle session expires; 0 means never.
+	// SessionTimeout is the number of half ticks (heartbeat intervals) after which an idle session
+	// expires; 0 means never.
 	SessionTimeout uint64
 }
 
-// Incarnation identifies one run of a node, from a start to the next crash.
+// Incarnation identifies one process lifetime of a node, from a start to the next crash.
 type Incarnation struct {
 	// Disk is the serial number of the node's disk (protocols.Disk.Serial).
 	Disk uint64
@@ -182,7 +189,7 @@ type Incarnation struct {
 // ReadMode selects how read-only commands are answered.
 type ReadMode uint8
 
-// The values of the parameter "reads".
+// These are the ways to answer a read-only command, as selected by the parameter "reads".
 const (
 	ReadLog     ReadMode = iota + 1 // as a command in the log
 	ReadByIndex                     // confirmed by a round of heartbeats
@@ -219,19 +226,23 @@ type Proposer struct {
 	// Ballot is the ballot of the attempt.
 	Ballot Ballot
 	// Nonce is the clock reading at the start of the ballot. Each new command carries it, so that
-	// logs that differ after a disk rollback can be told apart; see divergence.go.
+	// logs that differ after a disk was restored from an older copy can be told apart; see
+	// divergence.go.
 	Nonce protocols.Nonce
-	// Age counts the half ticks of the current stage, until the leader is established.
+	// Age counts the half ticks (heartbeat intervals) of the current stage, until the leader is
+	// established.
 	Age uint64
-	// Timeout is the number of half ticks that a stage may last, and that a leader waits for
-	// replies from a quorum.
+	// Timeout is the number of half ticks (heartbeat intervals) that a candidate may spend on one
+	// stage of becoming the leader, such as phase 1. A leader waits equally long for replies from a
+	// quorum.
 	Timeout uint64
 	// Responders is the bit set of nodes that granted the pre-vote or, later, promised the ballot.
 	Responders uint64
-	// Disks holds the serial number of the disk with which each of the Responders replied.
+	// Disks holds, for each node that has granted the pre-vote or promised the ballot, the serial
+	// number of the disk with which it did so.
 	Disks []uint64
-	// LostVotes holds, for each node, the bound that its promise gave on the votes that it may have
-	// lost to disk damage.
+	// LostVotes holds, for each node, an upper bound on the slots and ballots of the votes that it
+	// may have lost to disk damage, as reported in its promise.
 	LostVotes []VoteBound
 	// FillUpTo is the slot up to which the leader proposes no-ops if it has no commands. Some
 	// acceptor lost votes for those slots to disk damage, and counts in quorums again once they are
@@ -240,13 +251,15 @@ type Proposer struct {
 	// MaxVoteChosen is the highest slot that any vote in a promise marks as already chosen. No hole
 	// up to this slot may be filled with a no-op.
 	MaxVoteChosen uint64
-	// PartialPromises tracks each node's multipart promise. It is nil if no part has arrived.
+	// PartialPromises tracks, for each node, how much has arrived of a promise that is too large
+	// for one message. It is nil if no such promise has begun to arrive.
 	PartialPromises []PartialPromise
 	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The
 	// candidate must learn the slots up to it before it proposes.
 	MaxPromiseChosen uint64
-	// Ahead is a bit set with at most one node: the first whose promise reported the most chosen
-	// slots, if those are more than this node has.
+	// Ahead marks the node from which this candidate expects the chosen slots that it lacks: the
+	// first whose promise reported the most of them. It is a bit set with at most one node, and is
+	// empty if no promise reported more than the candidate has.
 	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
 	Progress grayfailure.Watchdog
@@ -258,7 +271,7 @@ type Proposer struct {
 	PaddingEchoes uint64
 	// Inherited holds the highest-ballot vote that promises reported for each slot, in slot order.
 	Inherited []Vote
-	// Next is the first slot that is not proposed in this ballot.
+	// Next is the first slot for which the leader has not yet proposed a value in this ballot.
 	Next uint64
 	// Open tracks the votes for each slot that is proposed but not yet applied, from Node.Chosen+1
 	// to Next-1.
@@ -270,7 +283,8 @@ type Proposer struct {
 	Batches []uint64
 	// Queue holds the values that wait to be proposed.
 	Queue []protocols.Record
-	// Pending is the last request of each client that is queued or proposed, and not yet executed.
+	// Pending maps each client to the sequence number of its last request that is queued or
+	// proposed, and not yet executed.
 	Pending map[protocols.ClientID]uint64
 	// Activity finds the client sessions that have been idle for too long.
 	Activity kv.IdleTracker
@@ -284,7 +298,8 @@ type Proposer struct {
 	// AckedDisk holds the serial number of the disk that each node reported in its last reply to a
 	// heartbeat.
 	AckedDisk []uint64
-	// Silence holds the number of half ticks since each node last answered a heartbeat.
+	// Silence holds the number of half ticks (heartbeat intervals) since each node last answered a
+	// heartbeat.
 	Silence []uint64
 	// GrantExpiry holds the local time up to which the leader relies on each node's lease grant.
 	GrantExpiry []time.Duration
@@ -301,7 +316,8 @@ type PartialPromise struct {
 	Disk uint64
 	// Next is the first slot whose votes have not arrived, or 0 if no part has arrived.
 	Next uint64
-	// Age counts the half ticks since the next part was requested.
+	// Age counts the half ticks (heartbeat intervals) since the candidate requested the next part
+	// of the promise.
 	Age uint64
 }
 
@@ -311,7 +327,7 @@ type OpenSlot struct {
 	Votes uint64
 	// Chosen is true once Votes is a phase 2 quorum.
 	Chosen bool
-	// Age counts the half ticks since the value was proposed.
+	// Age counts the half ticks (heartbeat intervals) since the value was proposed.
 	Age uint64
 }
 

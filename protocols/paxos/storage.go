@@ -32,7 +32,7 @@ type Entry struct {
 	Ballot Ballot
 	// Value is a Command, a Noop or a Readmission.
 	Value protocols.Record
-	// Index is the index of the entry's Vote in the log on disk.
+	// Index is the number of the record, in the log on disk, that holds this entry.
 	Index uint64
 	// Lineage is the checksum of the log up to this slot. It is set when the slot is applied.
 	Lineage protocols.Nonce
@@ -136,8 +136,8 @@ func (n *Node) flush(out *protocols.Effects) {
 type Snapshot struct {
 	// Slot is the last slot that the snapshot covers.
 	Slot uint64
-	// Lineage is the checksum of the log up to Slot. It reveals logs that differ after a disk
-	// rollback; see divergence.go.
+	// Lineage is the checksum of the log up to Slot. Nodes compare it to detect logs that conflict
+	// because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
 	// Sessions is the snapshot of the state machine and the client sessions.
 	Sessions protocols.Record
@@ -155,7 +155,8 @@ type OutgoingSnapshot struct {
 	Snapshot
 	// Chunks holds the encoded state machine and sessions, one chunk for each part.
 	Chunks []kv.Chunk
-	// Idle counts the half ticks since a part was last requested.
+	// Idle counts the half ticks (heartbeat intervals) since another node last requested a part of
+	// this snapshot.
 	Idle uint64
 }
 
@@ -167,7 +168,7 @@ type IncomingSnapshot struct {
 	From int
 	// Assembly collects the parts that have arrived.
 	Assembly kv.Assembly
-	// Age counts the half ticks since the last part arrived.
+	// Age counts the half ticks (heartbeat intervals) since the last part of the snapshot arrived.
 	Age uint64
 }
 
@@ -213,9 +214,9 @@ func (n *Node) takeSnapshot() Snapshot {
 	return s
 }
 
-// saveSnapshot queues a snapshot for the disk, and drops from the log the slots numbered below
-// first. The argument redundant is true if the log on disk already holds the chosen values that the
-// snapshot covers, so that it may be written in the background.
+// saveSnapshot queues a snapshot for the disk and compacts the log. The argument first is the first
+// slot that the log keeps. The argument redundant is true if the log on disk already holds the
+// chosen values that the snapshot covers, so that the snapshot may be written in the background.
 func (n *Node) saveSnapshot(s Snapshot, first uint64, redundant bool) {
 	n.Snapshot = s
 	n.Log.Compaction.Reset(s.Sessions)
@@ -274,8 +275,8 @@ func (n *Node) sendPart(from int, part uint32, out *protocols.Effects) {
 	out.Send(n.Nodes[from], m)
 }
 
-// handle sends the requested part, or the first part of the current snapshot if the requested
-// snapshot is no longer offered.
+// handle sends the requested part of a snapshot. If that snapshot is no longer offered, it sends
+// the first part of the current one.
 func (m SnapshotRequest) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	switch {
 	case m.Slot == n.Outgoing.Slot && m.Part > 0:

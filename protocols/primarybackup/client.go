@@ -11,8 +11,9 @@ import (
 // node they ask, and no answer while it is unknown. Each has one request in flight; a newer
 // one replaces the older.
 
-// onRequested handles a client's request. It answers retries and local reads at once, and passes
-// other requests to the primary.
+// onRequested handles a client's request. It answers at once a retry of an executed write, and a
+// read if the node is configured to read from its own, possibly stale, state. It passes other
+// requests to the primary.
 func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 	result, answered, obsolete := n.Sessions.CachedResult(r.Client, r.Request)
 	switch {
@@ -115,14 +116,15 @@ func (n *Node) handleDeferred(out *protocols.Effects) {
 	}
 }
 
-// dropDeferred discards the deferred messages of a backup whose link broke. The backup will send
-// them again.
+// dropDeferred discards the messages from one backup that this new primary had put aside until it
+// was ready to serve. It is called when the link to that backup breaks; the backup will send them
+// again.
 func (n *Node) dropDeferred(from protocols.NodeID) {
 	n.Deferred = slices.DeleteFunc(n.Deferred, func(h protocols.Received) bool { return h.From == from })
 }
 
-// propose appends a client's command to the primary's log and ships it, unless the command is
-// already in the log or was executed.
+// propose appends a client's command to the primary's log and sends it to the backups, unless the
+// command is already in the log or was executed.
 func (n *Node) propose(client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects) {
 	if _, answered, obsolete := n.Sessions.CachedResult(client, request); answered || obsolete {
 		return
@@ -143,7 +145,8 @@ func (n *Node) propose(client protocols.ClientID, request uint64, command protoc
 }
 
 // replyToWrite sends the result of an applied entry to its client, if the client waits at this
-// node. It sends nothing for a duplicate whose first result is no longer cached.
+// node. The argument fresh is false if the entry repeats a request that was executed before. Such a
+// duplicate is answered only if its original result is still cached.
 func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
 	write, open := n.Writes[entry.Client]
 	if !open || write.Request > entry.Request {

@@ -32,8 +32,8 @@ func (n *Node) entryIDAt(index uint64) EntryID {
 // offsetOf returns the position in n.Log of the entry with the given index.
 func (n *Node) offsetOf(index uint64) int { return int(index - n.Snapshot.Last.Index - 1) }
 
-// entriesBetween returns the log entries with after < index <= to. The slice may go into a message,
-// because those elements are never overwritten.
+// entriesBetween returns the log entries with after < index <= to. The slice shares memory with the
+// log. It is still safe to put in a message, because those elements are never overwritten.
 func (n *Node) entriesBetween(after, to uint64) []Entry {
 	from, end := n.offsetOf(after+1), n.offsetOf(to+1)
 	return n.Log[from:end:end]
@@ -53,8 +53,8 @@ func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	out.Persist(n.Mark, writes...)
 }
 
-// markDurable updates the log index and the term that are known to be on disk. It is called when
-// all disk writes up to the sequence number mark have completed.
+// markDurable updates the log index and the term that are known to be on disk. The argument mark is
+// the sequence number of the last disk write that has completed.
 func (n *Node) markDurable(mark uint64) {
 	done := 0
 	for done < len(n.DiskWrites) && n.DiskWrites[done].Mark <= mark {
@@ -109,8 +109,9 @@ func (n *Node) truncate(after uint64, out *protocols.Effects) {
 // the primary of a later term does not have it.
 const Discarded protocols.NoteKind = "discarded"
 
-// lowerDurable is called when the log is cut back to the index given by after. It caps at that
-// index the last entry counted as on disk, both now and for each disk write in flight.
+// lowerDurable keeps entries that were truncated from the log from counting as durable. The
+// argument after is the last index that the log keeps. Both the current durable index and the index
+// that each pending disk write will make durable are capped at it.
 func (n *Node) lowerDurable(after uint64) {
 	n.Durable = min(n.Durable, after)
 	for i := range n.DiskWrites {
@@ -118,7 +119,8 @@ func (n *Node) lowerDurable(after uint64) {
 	}
 }
 
-// rollBack rebuilds the state machine from the snapshot and the entries up to index.
+// rollBack resets the state machine to its state at the given log index, by loading the snapshot
+// and applying the entries up to that index again.
 func (n *Node) rollBack(index uint64, out *protocols.Effects) {
 	n.Sessions.Restore(n.Snapshot.Machine)
 	for _, entry := range n.entriesBetween(n.Snapshot.Last.Index, index) {
@@ -146,7 +148,7 @@ func (n *Node) installSnapshot(snapshot Snapshot, out *protocols.Effects) {
 }
 
 // compact replaces the applied entries with a snapshot once there are SnapshotEvery of them. It
-// runs last when an event is handled, after the entries that backups need have been shipped.
+// runs at the end of each event, after the entries that backups need have been sent to them.
 func (n *Node) compact(out *protocols.Effects) {
 	every := n.Settings.SnapshotEvery
 	if every == 0 || n.Applied-n.Snapshot.Last.Index < every {
@@ -174,10 +176,10 @@ func (n *Node) termEnds() []EntryID {
 	return ends
 }
 
-// lastCommonEntry returns the last entry that this node's log shares with a backup's log, which the
-// backup's request follow describes. It returns false if either node has compacted that entry, or
-// there is none. In their highest common term, both logs hold the entries up to the lower of the
-// two last indexes.
+// lastCommonEntry returns the last entry that this node's log shares with a backup's log. The
+// argument follow is the backup's request for replication, which describes its log. In their
+// highest common term, both logs hold the entries up to the lower of the two last indexes. The
+// result is false if either node has compacted that entry, or there is none.
 func (n *Node) lastCommonEntry(follow Follow) (EntryID, bool) {
 	own := n.termEnds()
 	for i := len(own) - 1; i >= 0; i-- {

@@ -31,8 +31,8 @@ type Sync struct {
 	Term uint64
 	// Match is the last entry that both logs have. The backup discards all later entries.
 	Match EntryID
-	// Replace is true if the backup must replace its whole log with Snapshot. Such a Sync is sent
-	// as a series of SnapshotPart messages.
+	// Replace is true if the backup must replace its whole log with the primary's snapshot. The
+	// message is then sent in pieces, as a series of SnapshotPart messages.
 	Replace bool
 	// Snapshot is the primary's snapshot, if Replace is true.
 	Snapshot Snapshot
@@ -44,8 +44,8 @@ type Sync struct {
 
 // SnapshotPart carries one piece of the snapshot with which a primary replaces a backup's log.
 type SnapshotPart struct {
-	// Sync is the primary's reply to the backup's request to follow. It is complete except for the
-	// snapshot's state, which travels in the chunks.
+	// Sync is the primary's instruction to the backup to replace its log with a snapshot. The
+	// snapshot's state is left out here, because it travels in the chunks.
 	Sync Sync
 	// Chunk is a piece of the encoded state machine.
 	Chunk kv.Chunk
@@ -96,7 +96,7 @@ type Forward struct {
 	Term uint64
 	// Client is the client that sent the write.
 	Client protocols.ClientID
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command
@@ -108,7 +108,7 @@ type ReadIndexRequest struct {
 	Term uint64
 	// Client is the client that sent the read.
 	Client protocols.ClientID
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 }
 
@@ -130,13 +130,14 @@ type IncompleteLog struct {
 	Term uint64
 	// Last is the last entry that the sender still has.
 	Last EntryID
-	// WantsReply is true if the receiver, should its own log be incomplete too, is asked to say so
-	// and to report its last entry.
+	// WantsReply is true if the sender wants to know whether the receiver has lost log entries too.
+	// If it has, the receiver replies with its own last entry.
 	WantsReply bool
 }
 
 // CheckDurable verifies that the backup had the term and the acknowledged entry on disk before it
-// sent this message. It describes what is missing, or returns the zero message.
+// sent this message. The result is a text that describes what is missing, and is empty if nothing
+// is.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	if missing := checkTermDurable(durable, m.Term); !missing.IsZero() || diskHasEntry(durable, m.Last) {
 		return missing
@@ -144,37 +145,41 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.New("primarybackup.not-durable.entry", "Index", m.Last.Index, "Term", m.Last.Term)
 }
 
-// CheckDurable verifies that the primary had its term on disk before it sent this message. It
-// describes what is missing, or returns the zero message.
+// CheckDurable verifies that the primary had its term on disk before it sent this message. The
+// result is a text that describes what is missing, and is empty if nothing is.
 func (m Sync) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkTermDurable(durable, m.Term)
 }
 
-// CheckDurable verifies that the primary had its term on disk before it sent this message. It
-// describes what is missing, or returns the zero message.
+// CheckDurable verifies that the primary had its term on disk before it sent this message. The
+// result is a text that describes what is missing, and is empty if nothing is.
 func (m SnapshotPart) CheckDurable(durable protocols.Disk) i18n.Message {
 	return m.Sync.CheckDurable(durable)
 }
 
 // CheckDurable verifies that the primary had its term and the committed entries on disk before it
-// sent this message. It describes what is missing, or returns the zero message.
+// sent this message. The result is a text that describes what is missing, and is empty if nothing
+// is.
 func (m Append) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
 // CheckDurable verifies that the primary had its term and the committed entries on disk before it
-// sent this message. It describes what is missing, or returns the zero message.
+// sent this message. The result is a text that describes what is missing, and is empty if nothing
+// is.
 func (m Heartbeat) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
 // CheckDurable verifies that the primary had its term and the entries up to the read index on disk
-// before it sent this message. It describes what is missing, or returns the zero message.
+// before it sent this message. The result is a text that describes what is missing, and is empty if
+// nothing is.
 func (m ReadIndexReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Index)
 }
 
-// checkTermDurable returns a violation unless the disk holds term or a higher term.
+// checkTermDurable verifies that the disk holds the given term or a higher one. The result
+// describes the problem, and is empty if there is none.
 func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
 	if durable := metaOf(disk).Term; durable < term {
 		return i18n.New("primarybackup.not-durable.term", "Term", term, "Durable", durable)
@@ -182,8 +187,8 @@ func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkCommitDurable returns a violation unless the disk holds term and the log up to the index
-// commit.
+// checkCommitDurable verifies that the disk holds the given term and the log up to the given commit
+// index. The result describes the problem, and is empty if there is none.
 func checkCommitDurable(disk protocols.Disk, term, commit uint64) i18n.Message {
 	last := snapshotOf(disk).Last.Index
 	if len(disk.Log) > 0 {

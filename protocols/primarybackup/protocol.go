@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// These are the allowed values of the parameters replication, wait, reads, takeover and empty_disk,
-// in that order.
+// These are the allowed values of the parameters "replication", "wait", "reads", "takeover" and
+// "empty_disk", in that order.
 const (
 	replicationAsync = "async" // Acknowledge a write before the backups have it.
 	replicationSync  = "sync"  // Acknowledge a write once the backups have it on disk.
@@ -95,10 +95,11 @@ func milestones() []protocols.Milestone {
 	)
 }
 
-// latencies returns how many commit latencies (a round trip plus two fsyncs) the takeover timeout
-// must exceed for a healthy cluster to keep its primary. A term is written to the primary's disk
-// before the backups hear of it. The result is nil without replication, because the backups then
-// follow nobody.
+// latencies returns the lower limit for the takeover timeout, keyed by the name of that parameter.
+// The unit is one commit latency (a round trip plus two fsyncs). With a shorter timeout, even a
+// healthy cluster may fail to keep its primary. A term is written to the primary's disk before the
+// backups hear of it. The result is nil without replication, because the backups then follow
+// nobody.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["replication"] == replicationNone {
 		return nil

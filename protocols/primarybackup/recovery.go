@@ -12,8 +12,9 @@ import (
 // Recovery must find the longest chain of entries on the disk, and deliver only those that
 // are surely committed.
 
-// onRecovered restores the node's state from its disk at startup, applies the entries that are
-// known to be committed, and resumes the role that its term implies.
+// onRecovered restores the node's state from its disk at startup, and applies the entries that are
+// known to be committed. The term on disk then decides whether the node becomes the primary or a
+// backup.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	if n.Settings.IgnoreDiskLoss {
 		disk.Serial = 0
@@ -49,8 +50,8 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	n.resumeRole(out)
 }
 
-// recoverLog reads the chain of entries that continues the snapshot. It truncates the disk at the
-// first record that is damaged or does not continue the chain.
+// recoverLog loads the log entries that follow the snapshot on disk. It truncates the log on disk
+// at the first record that is damaged or is not the successor of the previous entry.
 func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 	for i, record := range disk.Log {
 		entry, readable := record.(Entry)
@@ -69,8 +70,8 @@ func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 }
 
 // recoveredCommit returns the commit index of the log after a restart. With asynchronous
-// replication every entry on a disk is committed. With synchronous replication only Entry.Commit of
-// the last entry is certain, because other nodes may lack the later entries.
+// replication every entry on a disk is committed. With synchronous replication only the commit
+// index recorded in the last entry is certain, because other nodes may lack the later entries.
 func (n *Node) recoveredCommit() uint64 {
 	if n.Settings.Replication != replicationSync {
 		return n.lastEntry().Index
@@ -119,7 +120,8 @@ func (n *Node) finishRepair(out *protocols.Effects) {
 // If all logs are incomplete, no node can repair the others. The node with the most recent
 // remaining log then becomes the primary, and reports the loss.
 
-// unknownIndex is the value of Node.LostUpTo when the node does not know how long its lost log was.
+// unknownIndex stands for the last index of a log that was lost with its disk, when the node cannot
+// tell how long that log was.
 const unknownIndex = math.MaxUint64
 
 // skippedTerms is the number of terms that a node skips after losing its disk, so that it does not
@@ -142,9 +144,9 @@ func (n *Node) pollIncompleteLogs(out *protocols.Effects) {
 	out.SendOthers(n.Settings.Self, n.Settings.Nodes, IncompleteLog{Term: n.Term, Last: n.lastEntry(), WantsReply: true})
 }
 
-// handle reacts to a node that has lost log entries with its disk. If that node is the primary, an
-// intact backup takes over sooner. If all logs are incomplete, the node with the most recent log
-// leads, and the lowest ID wins a tie.
+// handle processes a peer's report that it has lost log entries with its disk. If that peer is the
+// primary, a backup with a complete log takes over sooner than it otherwise would. If all nodes
+// have lost entries, the one with the most recent log leads, and the lowest ID wins a tie.
 func (m IncompleteLog) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != RoleBackup:

@@ -40,9 +40,9 @@ func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out
 	m.handle(n, from, out)
 }
 
-// onOutdated answers a message from an earlier term by telling its sender the current term. A
-// primary still accepts an outdated request to follow it, because its normal reply carries the
-// current term too.
+// onOutdated answers a message from an earlier term by telling its sender the current term. As an
+// exception, a primary still accepts a backup's request for its log, because the normal reply to
+// that carries the current term too.
 func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effects) {
 	switch _, following := m.(Follow); {
 	case following && n.leads():
@@ -57,8 +57,9 @@ func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effec
 
 // The backup's side.
 
-// follow asks the primary of the current term to ship its log to this backup. A reply is certain
-// unless the link breaks or a higher term begins.
+// follow asks the primary of the current term to start replicating its log to this backup. The
+// request needs no retransmission, because the primary will reply unless the link breaks or a
+// higher term begins.
 func (n *Node) follow(out *protocols.Effects) {
 	n.AwaitingSync, n.Following, n.Incoming = false, false, kv.Assembly{}
 	primary := n.Settings.primaryOf(n.Term)
@@ -145,8 +146,8 @@ func (message Append) handle(n *Node, _ protocols.NodeID, out *protocols.Effects
 	n.learnCommit(message.Commit, out)
 }
 
-// learnCommit advances a synchronized backup's commit index to that of the primary, and applies the
-// committed entries.
+// learnCommit advances a backup's commit index to that of the primary, and applies the committed
+// entries. It applies only to a backup whose log is known to be a prefix of the primary's.
 func (n *Node) learnCommit(commit uint64, out *protocols.Effects) {
 	if !n.Synced || n.Role != RoleBackup {
 		return
@@ -287,8 +288,9 @@ func (n *Node) backup(node protocols.NodeID) *Backup {
 
 // Both sides.
 
-// onPersisted handles the completion of the disk writes up to the sequence number mark, which may
-// let the node start its term, commit entries or acknowledge them.
+// onPersisted handles the completion of disk writes, which may let the node start its term as the
+// primary, commit entries or acknowledge them. The argument mark is the sequence number of the last
+// completed write.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	n.markDurable(mark)
 	switch {
@@ -319,7 +321,8 @@ func (n *Node) applyCommitted(out *protocols.Effects) {
 	n.serveReads(out)
 }
 
-// onDisconnected stops log shipping on the broken link to peer, and schedules a retry.
+// onDisconnected stops log replication over the broken link to the given peer, and schedules a
+// retry.
 func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role == RoleClaiming:
@@ -334,8 +337,8 @@ func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// scheduleRetry sets the timer for retrying the broken link to peer. Both the primary and the
-// backup retry until the log is being shipped again.
+// scheduleRetry sets the timer for retrying the broken link to the given peer. Both the primary and
+// the backup retry until the log is being replicated again.
 func (n *Node) scheduleRetry(peer protocols.NodeID, out *protocols.Effects) {
 	out.SetTimer(retryTimer(peer), n.Settings.Tick, 2*n.Settings.Tick)
 }
@@ -345,8 +348,8 @@ func retryTimer(peer protocols.NodeID) protocols.Timer {
 	return protocols.Timer{Name: timerRetry, Key: uint64(peer)}
 }
 
-// onRetryTimer tries to resume log shipping over a link to peer that broke. A primary sends a
-// heartbeat, and a backup asks the primary for its log.
+// onRetryTimer tries to resume log replication after the link to the given peer broke. A primary
+// sends a heartbeat, and a backup asks the primary for its log.
 func (n *Node) onRetryTimer(peer protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.leads():

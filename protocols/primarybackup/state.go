@@ -11,7 +11,7 @@ import (
 type Node struct {
 	// Settings holds the node's configuration.
 	Settings Settings
-	// Role is the node's role in Term.
+	// Role is the node's role in its current term, such as primary or backup.
 	Role Role
 	// Term is the highest term that the node knows of.
 	Term uint64
@@ -19,7 +19,8 @@ type Node struct {
 	// no damage, and unknownIndex if the extent is unknown. The node must not lead until it has
 	// recovered the log up to this index.
 	LostUpTo uint64
-	// TermsLost is true if the node has lost, with its disk, the record of which terms it has led.
+	// TermsLost is true if the node no longer knows in which terms it has been the primary, because
+	// it lost its disk.
 	TermsLost bool
 	// Disk is the serial number of the disk (protocols.Disk.Serial).
 	Disk uint64
@@ -63,7 +64,8 @@ type Node struct {
 	// ClaimMark is the sequence number of the disk write that records this node's new term as the
 	// primary. The node starts to lead when that write completes.
 	ClaimMark uint64
-	// LastInherited is the last index that this primary inherited from earlier terms.
+	// LastInherited is the index of the last log entry that this primary already had when its term
+	// began.
 	LastInherited uint64
 	// Backups is the primary's record of each backup, in increasing order of node ID.
 	Backups []Backup
@@ -90,7 +92,8 @@ type Settings struct {
 	// Replication says when a write is acknowledged: before the backups have it ("async"), once
 	// they have it on disk ("sync"), or without ever shipping it ("none").
 	Replication string
-	// Wait is "all" or "alive", and selects the backups that synchronous replication waits for.
+	// Wait says which backups synchronous replication waits for: every one ("all"), or only those
+	// that have not timed out ("alive").
 	Wait string
 	// Reads says how a backup answers reads: at once from its own state ("local"), or after
 	// catching up with the primary's commit index ("confirmed").
@@ -100,7 +103,8 @@ type Settings struct {
 	Takeover string
 	// TakeoverAfter is the length of silence after which a node is presumed dead.
 	TakeoverAfter time.Duration
-	// IgnoreDiskLoss is true if a replacement disk is treated as the original (empty_disk=new).
+	// IgnoreDiskLoss is true if a node that starts with an empty replacement disk acts as if the
+	// cluster were new, instead of first recovering its log from a primary.
 	IgnoreDiskLoss bool
 	// SnapshotEvery is the number of applied entries between two snapshots; 0 means no snapshots.
 	SnapshotEvery uint64
@@ -111,7 +115,7 @@ type Role string
 
 // These are the roles that a node can have in its term.
 const (
-	// RoleBackup follows the primary of its term.
+	// RoleBackup is the role of a node that replicates the log of its term's primary.
 	RoleBackup Role = "backup"
 	// RoleClaiming is the role of a node that is about to become the primary. It waits until its
 	// new term is on disk before it announces the term.
@@ -119,7 +123,7 @@ const (
 	// RoleRecovering is the role of a new primary that has not yet applied all entries of earlier
 	// terms. It ships its log to backups, and makes clients wait.
 	RoleRecovering Role = "recovering"
-	// RolePrimary leads its term.
+	// RolePrimary is the role of the node that orders writes and serves clients in its term.
 	RolePrimary Role = "primary"
 	// RoleHalted is the role of a former primary that has stopped, because it lost part of its log
 	// and, with takeover=off, no other node can lead.
@@ -148,7 +152,7 @@ type Entry struct {
 	Commit uint64
 	// Client is the client that sent the command.
 	Client protocols.ClientID
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command
@@ -175,11 +179,11 @@ type Meta struct {
 	Term uint64
 	// LostUpTo is the highest index that disk damage may have removed from the log, or 0.
 	LostUpTo uint64
-	// TermsLost is true if the node has lost, with an earlier disk, the record of which terms it
-	// has led.
+	// TermsLost is true if the node no longer knows in which terms it has been the primary, because
+	// it lost an earlier disk.
 	TermsLost bool
-	// Disk is the serial number of the disk when the record was written. If it differs from the
-	// current serial number, the disk is an older copy.
+	// Disk is the serial number that the disk had when this record was written. If the disk now has
+	// a different one, it was restored from an older copy.
 	Disk uint64
 }
 
@@ -210,7 +214,7 @@ type Backup struct {
 
 // PendingWrite is a client's command that waits to be applied.
 type PendingWrite struct {
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command
@@ -218,11 +222,12 @@ type PendingWrite struct {
 
 // PendingRead is a client's read that waits for its read index to be known and applied.
 type PendingRead struct {
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is the read-only command.
 	Command protocols.Command
-	// HasIndex is true once the primary has supplied Index.
+	// HasIndex is true once the primary has said up to which index the log must be applied before
+	// the read is answered.
 	HasIndex bool
 	// Index is the log index that must be applied before the reply.
 	Index uint64

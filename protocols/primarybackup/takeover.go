@@ -19,9 +19,9 @@ func (n *Node) watchPrimary(out *protocols.Effects) {
 	n.scheduleTakeover(n.Settings.nextOwnTerm(n.Term)-n.Term, out)
 }
 
-// scheduleTakeover sets the timer after which this backup takes over as the primary. The delay is
-// the failure timeout (takeover_after) multiplied by the argument times, plus a random part. It
-// does nothing if takeover is off.
+// scheduleTakeover sets the timer after which this backup takes over as the primary. The delay is a
+// multiple of the failure timeout, plus a random part; the argument times is the multiplier. It
+// does nothing if automatic takeover is turned off.
 func (n *Node) scheduleTakeover(times uint64, out *protocols.Effects) {
 	if s := n.Settings; s.Takeover == takeoverTimeout {
 		delay := time.Duration(times) * s.TakeoverAfter
@@ -44,9 +44,9 @@ func (n *Node) onPrimarySilent(out *protocols.Effects) {
 	n.claimTerm(n.nextUnusedTerm(n.Term), out)
 }
 
-// claimTerm writes to disk that this node leads term. The node must not announce the term before
-// the write completes, or after a crash it could claim the term again and fill it with different
-// entries.
+// claimTerm writes to disk that this node is the primary of the given term. The node must not
+// announce the term before the write completes, or after a crash it could claim the term again and
+// fill it with different entries.
 func (n *Node) claimTerm(term uint64, out *protocols.Effects) {
 	out.CancelTimer(protocols.Timer{Name: timerTakeover})
 	out.CancelTimer(retryTimer(n.Settings.primaryOf(n.Term)))
@@ -86,8 +86,9 @@ func (n *Node) establish(out *protocols.Effects) {
 	n.handleDeferred(out)
 }
 
-// sendHeartbeats sends a Heartbeat to every backup. It schedules the next round if the mode detects
-// failures by timeout.
+// sendHeartbeats sends a heartbeat to every backup. It schedules the next round only if some node
+// acts on timeouts: backups that take over from a silent primary, or a primary that stops waiting
+// for silent backups.
 func (n *Node) sendHeartbeats(out *protocols.Effects) {
 	for _, backup := range n.Backups {
 		n.sendHeartbeat(backup, out)
@@ -146,7 +147,8 @@ func (n *Node) adoptTerm(term uint64, out *protocols.Effects) {
 	n.watchPrimary(out)
 }
 
-// cancelPrimaryTimers cancels the heartbeat, silence and retry timers, if this node leads.
+// cancelPrimaryTimers cancels the timers that only a primary needs: for sending heartbeats,
+// noticing silent backups and retrying broken links. It does nothing on a backup.
 func (n *Node) cancelPrimaryTimers(out *protocols.Effects) {
 	if !n.leads() {
 		return

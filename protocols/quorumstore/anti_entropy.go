@@ -35,8 +35,8 @@ type merkleTree [treeLeaves]uint64
 // leafOf returns the index of the Merkle tree leaf that covers a key.
 func leafOf(key string) int { return int(ringPosition(key) >> (64 - treeBits)) }
 
-// buildTree returns the Merkle tree over the keys that this node and peer both replicate. Expired
-// tombstones are left out, so it does not matter when each node removes them.
+// buildTree returns the Merkle tree over the keys that both this node and the given peer replicate.
+// Expired tombstones are left out, so it does not matter when each node removes them.
 func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
 	var t merkleTree
 	for _, key := range sortedKeys(n.Cells) {
@@ -48,13 +48,15 @@ func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
 	return &t
 }
 
-// isSharedWith reports whether anti-entropy compares a key with peer. That is so if peer is also a
-// replica of the key, and the key's stored state, cell, is not an expired tombstone.
+// isSharedWith reports whether anti-entropy should compare a key with the given peer. It should if
+// that peer also replicates the key and the key is not an expired tombstone. The argument cell
+// holds this node's versions of the key.
 func (n *Node) isSharedWith(now time.Duration, peer protocols.NodeID, key string, cell Cell) bool {
 	return n.Settings.owns(peer, key) && !isExpired(cell.Versions, now, n.Settings.TombstoneAge)
 }
 
-// hashVersions extends hash with the write IDs and version vectors of a key's versions.
+// hashVersions mixes the write IDs and version vectors of a key's versions into the given hash, and
+// returns the new hash.
 func hashVersions(hash uint64, versions []Version) uint64 {
 	for i := range versions {
 		s := versions[i].Stamp
@@ -80,8 +82,9 @@ func (t *merkleTree) rangeHash(level, index int) uint64 {
 	return mixBits(hash)
 }
 
-// scheduleAntiEntropy sets the timer for the next comparison of Merkle trees. A node with a damaged
-// disk compares about every tick.
+// scheduleAntiEntropy sets the timer for the next comparison of Merkle trees with a peer. A node
+// whose disk has lost data compares about once per tick (the retransmission interval), to get the
+// data back soon.
 func (n *Node) scheduleAntiEntropy(out *protocols.Effects) {
 	every := n.Settings.SyncEvery
 	if n.Damaged {
@@ -93,8 +96,8 @@ func (n *Node) scheduleAntiEntropy(out *protocols.Effects) {
 }
 
 // onAntiEntropyTimer starts a comparison of Merkle trees with the next peer in rotation. A node
-// that is repairing a damaged disk compares with every peer that has not yet confirmed an intact,
-// equal tree.
+// that is recovering lost data instead compares with every peer, except those that have an intact
+// disk and have already reported an equal tree.
 func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 	n.scheduleAntiEntropy(out)
 	var peers []protocols.NodeID
@@ -134,8 +137,9 @@ func (s *Settings) sharesKeysWith(node protocols.NodeID) bool {
 	return false
 }
 
-// handle compares the received hashes with the receiver's own tree. It replies with TreesEqual,
-// with the children of the ranges that differ, or with the contents of the leaves that differ.
+// handle compares the received Merkle tree hashes with the receiver's own. If the trees are equal,
+// it replies that they are. Otherwise it replies with the child hashes of the tree nodes that
+// differ or, at the bottom level, with the keys and versions in the differing leaves.
 func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	if digest.Level < 0 || digest.Level > treeDepth {
 		return
@@ -178,8 +182,8 @@ func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, o
 const maxShippedEntries = 128
 
 // newLeafContents returns an anti-entropy message with the keys and versions in the given leaves of
-// the Merkle tree. It includes only keys that peer also replicates, and up to maxShippedEntries of
-// them.
+// the Merkle tree. It includes only keys that the given peer also replicates, and up to
+// maxShippedEntries of them.
 func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves []int) LeafContents {
 	found := make([][]Entry, treeLeaves)
 	for _, key := range sortedKeys(n.Cells) {
@@ -198,8 +202,8 @@ func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves 
 	return contents
 }
 
-// handle stores the shipped versions that the receiver lacks and, if requested, ships back those
-// that the sender lacks.
+// handle stores the key versions from an anti-entropy message that the receiver lacks. If the
+// sender asks for it, the receiver also sends back the versions that the sender lacks.
 func (contents LeafContents) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	theirs := map[string][]Version{}
 	lacked := false
@@ -237,8 +241,9 @@ func (contents LeafContents) handle(n *Node, now time.Duration, from protocols.N
 // that had completed by then (compare Michael, Ports, Sharma and Szekeres, "Recovering shared
 // objects without stable storage", DISC 2017).
 
-// handle records, at a node with a damaged disk, that the sender has the same data. This may
-// complete the repair.
+// handle processes a peer's report that its Merkle tree equals the receiver's. A receiver that is
+// recovering data lost from its disk records that it has caught up with that peer, which may
+// complete the recovery.
 func (agreed TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	if !n.Damaged || agreed.Round != n.Round || agreed.Hash != n.buildTree(now, from).rangeHash(0, 0) {
 		return

@@ -12,7 +12,7 @@ import (
 // not. It replies with success only when the quorums confirm it, refuses only requests that
 // certainly had no effect, and otherwise does not reply.
 
-// Phase is the current step of an operation at its coordinator.
+// Phase says how far the coordinator has got with a client's read or write.
 type Phase string
 
 // These are the phases of an operation at its coordinator. A read goes through PhaseFetch,
@@ -31,11 +31,12 @@ type Operation struct {
 	Number uint64
 	// Client is the client that sent the request.
 	Client protocols.ClientID
-	// Request is the client's number for the request.
+	// Request is the sequence number that the client gave to its request.
 	Request uint64
 	// Command is a get, a put or a delete.
 	Command kv.Command
-	// Phase is the current step of the operation.
+	// Phase says whether the coordinator is reading from replicas, writing to them, or repairing
+	// outdated ones.
 	Phase Phase
 	// Replied is true once the client has been sent its reply.
 	Replied bool
@@ -47,11 +48,13 @@ type Operation struct {
 	PreferenceList []protocols.NodeID
 	// Ticks is the age of the operation in ticks, counted by the timer that resends its messages.
 	Ticks uint64
-	// Responses are the replies to Fetch, one per node.
+	// Responses holds each replica's reply to the request for its versions of the key, at most one
+	// per node.
 	Responses []Response
 	// Versions are the versions to store, or the result of a read.
 	Versions []Version
-	// Sent is true once Versions were sent to all of the key's replicas that may lack them.
+	// Sent is true once the versions to store have been sent to all of the key's replicas that may
+	// lack them.
 	Sent bool
 	// Stored lists the key's replicas that are known to have Versions on disk.
 	Stored []protocols.NodeID
@@ -117,13 +120,14 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 	n.fetchAll(now, o, o.PreferenceList[:n.Settings.N], out)
 }
 
-// scheduleResend sets the timer at which an operation retransmits its unanswered messages.
+// scheduleResend sets the timer at which a client's read or write retransmits its unanswered
+// messages to the replicas. The argument number identifies that operation.
 func (n *Node) scheduleResend(number uint64, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerResend, Key: number}, n.Settings.Tick, n.Settings.Tick*5/4)
 }
 
-// fetchAll sends Fetch to each of the nodes that has not replied yet. This node's own versions are
-// read last, because that may end the operation.
+// fetchAll asks each of the given nodes for its versions of the operation's key, unless it has
+// already replied. This node's own versions are read last, because that may end the operation.
 func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeID, out *protocols.Effects) {
 	self := false
 	for _, node := range nodes {
@@ -140,13 +144,14 @@ func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeI
 	}
 }
 
-// hasResponseFrom reports whether a node has replied to the operation's Fetch.
+// hasResponseFrom reports whether the given node has already sent its versions of the operation's
+// key.
 func (o *Operation) hasResponseFrom(node protocols.NodeID) bool {
 	return slices.ContainsFunc(o.Responses, func(a Response) bool { return a.Node == node })
 }
 
-// onFetchReply records a replica's versions for the operation with the given number. With the Rth
-// reply the read or write continues.
+// onFetchReply records a replica's versions of a key for the client operation with the given
+// number. Once R replicas (a read quorum) have replied, the read or write continues.
 func (n *Node) onFetchReply(
 	now time.Duration, from protocols.NodeID, number uint64, versions []Version, out *protocols.Effects,
 ) {
@@ -209,7 +214,8 @@ func (n *Node) replyRead(o *Operation, out *protocols.Effects) {
 }
 
 // startWrite creates the new version for a put or delete, and sends it to the key's replicas. The
-// version supersedes those in merged, which were read from R replicas.
+// argument merged holds the versions that were read from R replicas. The new version supersedes
+// them.
 func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out *protocols.Effects) {
 	o.Phase = PhaseStore
 	version := Version{
@@ -270,8 +276,8 @@ func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 }
 
 // sendStore asks a node, which may be this one, to store versions of a key for the operation with
-// the given number. If owner is not 0, the node stores them as a hint, to be delivered later to the
-// replica owner.
+// the given number. The argument owner is normally 0. For hinted handoff it names the unreachable
+// replica to which that node must later deliver the versions.
 func (n *Node) sendStore(
 	node protocols.NodeID, number uint64, key string, versions []Version, owner protocols.NodeID, out *protocols.Effects,
 ) {
@@ -283,9 +289,9 @@ func (n *Node) sendStore(
 	}
 }
 
-// onStoreReply records that a node has stored an operation's versions, and replies to the client
-// once W nodes have. If owner is not 0, the sender is a fallback node that stored them as a hint
-// for the replica owner.
+// onStoreReply records that a node has stored the versions of the operation with the given number,
+// and replies to the client once W nodes have. The argument owner is normally 0. For hinted handoff
+// it names the unreachable replica on whose behalf the sender stored the versions.
 func (n *Node) onStoreReply(from protocols.NodeID, number uint64, owner protocols.NodeID, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil || o.Phase == PhaseFetch {
@@ -357,8 +363,9 @@ func (n *Node) endOperation(o *Operation, out *protocols.Effects) {
 	n.Operations = slices.DeleteFunc(n.Operations, func(o Operation) bool { return o.Number == number })
 }
 
-// onResendTimer retransmits the unanswered messages of the operation with the given number. After
-// HandoffAfter ticks it also turns to fallback nodes, and after Timeout ticks it gives up.
+// onResendTimer retransmits the unanswered messages of the client operation with the given number.
+// After HandoffAfter ticks it also contacts fallback nodes in place of the silent replicas. After
+// Timeout ticks it gives up.
 func (n *Node) onResendTimer(now time.Duration, number uint64, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil {

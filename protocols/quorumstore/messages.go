@@ -32,7 +32,8 @@ func (m FetchReply) handle(n *Node, now time.Duration, from protocols.NodeID, ou
 // Store asks a node to write versions of a key to its disk, either as one of the key's replicas or
 // as a hint for an unreachable replica.
 type Store struct {
-	// Number identifies the sender's operation, or the hint that it is delivering.
+	// Number identifies the client operation that the sender coordinates, or the hinted write that
+	// it is delivering (hinted handoff).
 	Number uint64
 	// Key is the key to write.
 	Key string
@@ -46,7 +47,8 @@ type Store struct {
 // StoreReply acknowledges a Store. The versions, or versions that supersede them, are on the
 // sender's disk.
 type StoreReply struct {
-	// Number is copied from the request. It identifies the operation, or the hint being delivered.
+	// Number is copied from the request. It identifies a client operation, or a hinted write that
+	// is being delivered (hinted handoff).
 	Number uint64
 	// Key is the key that was written.
 	Key string
@@ -63,15 +65,18 @@ type StoreReply struct {
 // Digest carries hashes from one level of the Merkle tree over the keys that sender and receiver
 // both replicate.
 type Digest struct {
-	// Round identifies the comparison. The node that started the comparison chose it.
+	// Round identifies one comparison of Merkle trees between two nodes. The node that starts the
+	// comparison chooses the number.
 	Round uint64
-	// ToInitiator is true if the receiver is the node that started the comparison.
+	// ToInitiator is true if the receiver is the node that started this comparison of Merkle trees.
 	ToInitiator bool
-	// Damaged is true if the sender started the comparison because its disk has lost data.
+	// Damaged is true if the sender started this comparison of Merkle trees because its disk has
+	// lost data.
 	Damaged bool
-	// Level is the depth in the tree. The root is at level 0.
+	// Level is the depth in the Merkle tree of the hashes that the message carries. The root is at
+	// level 0.
 	Level int
-	// Ranges are the tree nodes to compare.
+	// Ranges holds the index and hash of each Merkle tree node to compare.
 	Ranges []Range
 }
 
@@ -83,11 +88,12 @@ type Range struct {
 	Hash uint64
 }
 
-// TreesEqual is the reply to a root Digest that matches the receiver's Merkle tree.
+// TreesEqual tells the node that started an anti-entropy comparison that the root hashes of the two
+// Merkle trees match.
 type TreesEqual struct {
 	// Round identifies the comparison of Merkle trees. It is copied from the request.
 	Round uint64
-	// Hash is the root hash of both trees.
+	// Hash is the root hash that the sender's and the receiver's Merkle trees have in common.
 	Hash uint64
 	// Damaged is true if the sender's own disk has lost data that is not yet repaired.
 	Damaged bool
@@ -95,9 +101,9 @@ type TreesEqual struct {
 
 // LeafContents ships the sender's keys in the leaves where two Merkle trees differ.
 type LeafContents struct {
-	// Leaves are the indexes of the leaves that the message covers.
+	// Leaves holds the indexes of the Merkle tree leaves whose keys the message carries.
 	Leaves []int
-	// Entries are the keys in those leaves, with their versions.
+	// Entries holds the sender's keys in the differing Merkle tree leaves, with their versions.
 	Entries []Entry
 	// WantsReply is true if the receiver should ship back the versions that the sender lacks.
 	WantsReply bool
@@ -112,7 +118,7 @@ type Entry struct {
 }
 
 // CheckDurable verifies that the sender had the acknowledged versions on disk before it sent this
-// message. It describes what is missing, or returns the zero message.
+// message. The result is a text that describes what is missing, and is empty if nothing is.
 func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	held := versionsOnDisk(durable, m.RecordIndex, m.Key, m.HintFor)
 	for i := range m.Versions {
@@ -124,9 +130,10 @@ func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// versionsOnDisk returns the versions of key in the log record with the given index, or in the
-// snapshot if that record was compacted. If owner is not 0, it returns the versions that are kept
-// as a hint for that replica instead of the node's own.
+// versionsOnDisk returns a key's versions from the log record with the given index, or from the
+// snapshot if that record was compacted. The argument owner is 0 for the node's own copy of the
+// key. Otherwise it names another replica, and selects the versions that are kept for delivery to
+// it (hinted handoff).
 func versionsOnDisk(disk protocols.Disk, index uint64, key string, owner protocols.NodeID) []Version {
 	if index >= disk.First && index < disk.NextIndex() {
 		record, is := disk.Log[index-disk.First].(KeyRecord)

@@ -11,8 +11,9 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// These are the allowed values of the parameter conflicts, which says how concurrent writes are
-// resolved, and of the on/off parameters.
+// These are the allowed values of the quorum store's parameters. The first three belong to the
+// parameter "conflicts", which says how concurrent writes are resolved. The last two belong to the
+// on/off parameters.
 const (
 	conflictsLogical  = "logical"  // The higher logical timestamp wins.
 	conflictsLWW      = "lww"      // The later wall-clock time wins (last writer wins).
@@ -76,8 +77,9 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// latencies returns how many commit latencies (a round trip plus two fsyncs) the operation timeout
-// must exceed for a healthy cluster to complete every request. An operation has two phases, and the
+// latencies returns the lower limit for the operation timeout, keyed by the name of that parameter.
+// The unit is one commit latency (a round trip plus two fsyncs). With a shorter timeout, even a
+// healthy cluster may fail to complete every request. An operation has two phases, and the
 // coordinator may write to its own disk between them.
 func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 3} }
 
@@ -150,8 +152,8 @@ func readSettings(r *protocols.ParameterReader, members []protocols.NodeID) Sett
 }
 
 // canProgress reports whether a cluster with these parameters is expected to keep completing
-// requests. That is so if every key has R and W healthy replicas or, with sloppy quorums, if that
-// many nodes are healthy.
+// requests. That is so if every key has enough healthy replicas for both a read quorum and a write
+// quorum. With sloppy quorums, any healthy nodes count.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	number := func(name string) int {
 		value, _ := strconv.Atoi(parameters[name]) // readSettings has checked it

@@ -60,9 +60,9 @@ func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effect
 	}, out)
 }
 
-// storedVersions returns the durable versions of a key and the index of their log record. If owner
-// is not 0, it returns the versions that are kept as a hint for that replica instead of the node's
-// own.
+// storedVersions returns the durable versions of a key and the index of their log record. The
+// argument owner is 0 for the node's own copy of the key. Otherwise it names another replica, and
+// selects the versions that are kept for delivery to it (hinted handoff).
 func (n *Node) storedVersions(owner protocols.NodeID, key string) ([]Version, uint64) {
 	if owner == 0 {
 		cell := n.Cells[key]
@@ -76,7 +76,8 @@ func (n *Node) storedVersions(owner protocols.NodeID, key string) ([]Version, ui
 	return nil, 0
 }
 
-// dropHint removes from memory the hinted write of key that this node keeps for the replica owner.
+// dropHint removes from memory a write of the given key that this node was keeping for another
+// replica (hinted handoff). The argument owner names that replica.
 func (n *Node) dropHint(owner protocols.NodeID, key string) {
 	n.Hints = slices.DeleteFunc(n.Hints, func(h Hint) bool { return h.Owner == owner && h.Key == key })
 }
@@ -94,8 +95,9 @@ func (n *Node) writeVersions(w DiskWrite, out *protocols.Effects) {
 	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.HintFor, Versions: w.Versions}})
 }
 
-// persist starts the given disk writes as one batch. The argument w describes what to apply and
-// acknowledge once the batch is durable; it is zero if there is nothing.
+// persist starts the given disk writes as one batch. The argument w describes the key versions to
+// make visible and acknowledge once the batch is durable. It is zero if the batch stores no
+// versions.
 func (n *Node) persist(w DiskWrite, out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
 	w.Mark = n.Mark
@@ -108,8 +110,9 @@ func (n *Node) persist(w DiskWrite, out *protocols.Effects, writes ...protocols.
 	out.Persist(n.Mark, writes...)
 }
 
-// onPersisted applies and acknowledges the completed disk writes up to the sequence number mark.
-// The first completed write after a start also lets the node begin to serve clients.
+// onPersisted makes the key versions of completed disk writes visible, and acknowledges them. The
+// argument mark is the sequence number of the last completed write. The first write to complete
+// after startup also lets the node begin to serve clients.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	for len(n.DiskWrites) > 0 && n.DiskWrites[0].Mark <= mark {
 		w := n.DiskWrites[0]
@@ -140,8 +143,9 @@ func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
 	}
 }
 
-// acknowledge answers the request store by telling its sender that the versions are on disk, in the
-// log record with the given index. The argument to is that sender, which may be this node.
+// acknowledge answers a request to store versions of a key, by confirming that they are on disk in
+// the log record with the given index. The argument to is the requesting node, which may be this
+// one.
 func (n *Node) acknowledge(to protocols.NodeID, store Store, index uint64, out *protocols.Effects) {
 	if to == n.Settings.Self {
 		n.onStoreReply(to, store.Number, store.HintFor, out)
@@ -157,8 +161,8 @@ func (message StoreReply) handle(n *Node, _ time.Duration, from protocols.NodeID
 	n.onStoreReply(from, message.Number, message.HintFor, out)
 }
 
-// compact replaces the applied records with a snapshot once there are SnapshotEvery of them. The
-// snapshot omits expired tombstones.
+// compact replaces the log records that are already reflected in memory with a snapshot, once there
+// are SnapshotEvery of them. The snapshot omits expired tombstones.
 func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	if every := n.Settings.SnapshotEvery; every == 0 || n.DiskApplied-n.DiskFirst < every {
 		return
@@ -230,8 +234,9 @@ func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	}
 }
 
-// addHint records that a write meant for the unreachable replica owner has reached this node's
-// disk, in the log record with the index record. It also schedules the delivery of that hint.
+// addHint records that this node has durably stored a write on behalf of an unreachable replica,
+// and schedules its delivery (hinted handoff). The argument owner names that replica, and record is
+// the index of the log record that holds the write.
 func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: HintStored, Slot: uint64(owner), Text: "a write is stored for an unreachable owner"})
 	n.dropHint(owner, key) // An acknowledgement of the older hint no longer counts.
@@ -241,12 +246,14 @@ func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, r
 	}
 }
 
-// scheduleHandoff sets the timer for the next attempt to deliver hints.
+// scheduleHandoff sets the timer for the next attempt to deliver the writes that this node keeps
+// for unreachable replicas (hinted handoff).
 func (n *Node) scheduleHandoff(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerHandoff}, n.Settings.HandoffEvery, n.Settings.HandoffEvery*3/2)
 }
 
-// maxHandoffBatch is the maximum number of hints that one attempt delivers.
+// maxHandoffBatch is the maximum number of hinted writes that a node sends to their intended
+// replicas in one attempt at hinted handoff.
 const maxHandoffBatch = 64
 
 // onHandoffTimer sends up to maxHandoffBatch hinted writes to the replicas for which they were
@@ -266,7 +273,7 @@ func (n *Node) onHandoffTimer(out *protocols.Effects) {
 }
 
 // onHintDelivered deletes a hinted write once the replica for which it was kept has acknowledged
-// it. It does nothing if message acknowledges something else.
+// it. It does nothing if the given acknowledgement is for some other write.
 func (n *Node) onHintDelivered(from protocols.NodeID, message StoreReply, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Hints, func(h Hint) bool { return h.Number == message.Number && h.Owner == from })
 	if at < 0 || message.HintFor != 0 {
@@ -282,7 +289,8 @@ func (n *Node) onHintDelivered(from protocols.NodeID, message StoreReply, out *p
 	n.persist(DiskWrite{}, out, protocols.Append{Record: HintDeletion{Owner: hint.Owner, Key: hint.Key}})
 }
 
-// resumeHandoff numbers the hints that were recovered from disk, and schedules their delivery.
+// resumeHandoff runs after a restart. It assigns IDs to the undelivered hinted writes that were
+// found on disk, and schedules their delivery to the intended replicas.
 func (n *Node) resumeHandoff(out *protocols.Effects) {
 	for i := range n.Hints {
 		n.Hints[i].Number = n.nextNumber()

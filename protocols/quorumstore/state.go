@@ -63,8 +63,8 @@ type Node struct {
 	// EarlyRequests are the client requests that arrived just after a start, before the node could
 	// serve them.
 	EarlyRequests []protocols.Requested
-	// Clients holds the reply to each client's last request; it has neither result nor refusal
-	// until it is sent.
+	// Clients holds the reply to each client's last request, for answering retries. While a request
+	// is in progress, its entry has neither a result nor a refusal.
 	Clients map[protocols.ClientID]protocols.Reply
 }
 
@@ -76,7 +76,7 @@ type Settings struct {
 	Members []protocols.NodeID
 	// Ring is the consistent hashing ring: all positions of all members, sorted by position.
 	Ring []Token
-	// Tick is the interval between retransmissions.
+	// Tick is the interval between retransmissions, and the unit in which timeouts are counted.
 	Tick time.Duration
 	// N is the number of replicas of each key, which are called its owners.
 	N int
@@ -120,7 +120,8 @@ type Cell struct {
 // Hint holds versions of a key that a fallback node stores until it can deliver them to one of the
 // key's replicas (hinted handoff).
 type Hint struct {
-	// Number identifies the hint in the Store that delivers it.
+	// Number identifies the hinted write in the message that delivers it, so that the
+	// acknowledgement can be matched to it.
 	Number uint64
 	// Owner is the replica to which the hint must be delivered.
 	Owner protocols.NodeID
@@ -143,8 +144,8 @@ type DiskWrite struct {
 	HintFor protocols.NodeID
 	// Versions are all versions of the key once the write completes.
 	Versions []Version
-	// Requested are the versions that the requesting node asked to store. The acknowledgement
-	// echoes them.
+	// Requested holds the key versions that the coordinator, or another node, asked this node to
+	// store. The acknowledgement echoes them.
 	Requested []Version
 	// RecordIndex is the index of the log record that holds the versions, or 0 if the write stores
 	// no versions of a key.
@@ -179,8 +180,8 @@ type HintDeletion struct {
 
 // Meta is the metadata record on a node's disk.
 type Meta struct {
-	// Disk is the serial number of the disk when the record was written. If it differs from the
-	// current serial number, the disk is an older copy.
+	// Disk is the serial number that the disk had when this record was written. If the disk now has
+	// a different one, it was restored from an older copy.
 	Disk uint64
 	// Incarnation is the number of times that the node has started with this disk.
 	Incarnation uint64
@@ -266,12 +267,12 @@ func (n *Node) operation(number uint64) *Operation {
 	return &n.Operations[at]
 }
 
-// OwnsKey reports whether this node is one of the N replicas of key.
+// OwnsKey reports whether this node is one of the N replicas of the given key.
 func (n *Node) OwnsKey(key string) bool { return n.Settings.owns(n.Settings.Self, key) }
 
-// StateMachine returns the keys and values that this node alone holds, with concurrent versions
-// joined into one value. If the node has no value of its own for a key, a hint that it keeps for
-// another replica supplies one.
+// StateMachine returns the keys and values as stored on this node, without consulting other
+// replicas. Concurrent versions are joined into one value. If the node has no value of its own for
+// a key, it uses any hinted write of that key that it keeps for another replica.
 func (n *Node) StateMachine() protocols.StateMachine {
 	kv := kv.NewKV()
 	for i := range n.Hints {

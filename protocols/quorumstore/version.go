@@ -34,8 +34,9 @@ type Version struct {
 // versions are ordered by Stamp, field by field, and only the highest is kept. If concurrent
 // versions are all kept, Time and Node are 0.
 type Stamp struct {
-	// Time is a counter above all that the coordinator has read for the key (conflicts=logical), or
-	// the coordinator's clock in nanoseconds (conflicts=lww).
+	// Time is the timestamp that orders writes to a key. With logical timestamps, it is one more
+	// than the highest that the coordinator read for the key. With last-writer-wins, it is the
+	// coordinator's clock in nanoseconds.
 	Time int64
 	// Node is the coordinator of the write.
 	Node protocols.NodeID
@@ -50,7 +51,8 @@ type Stamp struct {
 type VectorEntry struct {
 	// Client is the client whose writes the entry covers.
 	Client protocols.ClientID
-	// Request is the number of the last covered request.
+	// Request is the sequence number of the client's last write that this version vector entry
+	// covers.
 	Request uint64
 }
 
@@ -73,7 +75,8 @@ func vectorCovers(context []VectorEntry, stamp Stamp) bool {
 	return found && context[at].Request >= stamp.Request
 }
 
-// supersedes reports whether v makes the version other, from a different write, obsolete.
+// supersedes reports whether v makes another version of the same key obsolete. The two must come
+// from different writes.
 func (v *Version) supersedes(other *Version) bool {
 	switch {
 	case other.Stamp.isInitial():
@@ -84,8 +87,9 @@ func (v *Version) supersedes(other *Version) bool {
 	return vectorCovers(v.Context, other.Stamp)
 }
 
-// covers reports whether merging version into the versions in held would change nothing. That is so
-// if version is present or superseded there, and its version vector is included too.
+// covers reports whether a set of versions, held, already accounts for the given version, so that
+// merging it would change nothing. That is so if the set contains or supersedes the version, and
+// also includes its version vector.
 func covers(held []Version, version *Version) bool {
 	covered := false
 	for i := range held {
@@ -105,7 +109,7 @@ func vectorIncludes(a, b []VectorEntry) bool {
 	return !slices.ContainsFunc(b, func(s VectorEntry) bool { return !vectorCovers(a, Stamp{Client: s.Client, Request: s.Request}) })
 }
 
-// coversAll reports whether merging the versions in others into those in held would change nothing.
+// coversAll reports whether merging the second set of versions into the first would change nothing.
 func coversAll(held, others []Version) bool {
 	return !slices.ContainsFunc(others, func(v Version) bool { return !covers(held, &v) })
 }
@@ -187,7 +191,7 @@ func maxTimestamp(held []Version) int64 {
 	return top
 }
 
-// readResult returns the result of reading a key that has the versions in held, and the number of
+// readResult returns the result of reading a key that has the given versions, and the number of
 // values in that result. Concurrent values are joined with kv.SiblingSeparator, because picking one
 // would hide that the others were accepted.
 func readResult(held []Version) (kv.Result, int) {
@@ -200,7 +204,7 @@ func readResult(held []Version) (kv.Result, int) {
 	return kv.Result{Value: strings.Join(values, kv.SiblingSeparator), Found: len(values) > 0}, len(values)
 }
 
-// isExpired reports whether all versions are tombstones that are at least age old at the time now.
+// isExpired reports whether all of a key's versions are tombstones that have reached the given age.
 func isExpired(held []Version, now, age time.Duration) bool {
 	return !slices.ContainsFunc(held, func(v Version) bool { return !v.Deleted || now-v.DeletedAt < age })
 }

@@ -75,9 +75,10 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	}
 }
 
-// answerFromSession reports whether the client's session shows that the write w needs no more work:
-// it was executed, a later request replaced it, or the session has ended. It sends the cached
-// result if there is one, and a refusal if the session ended before w was passed on.
+// answerFromSession tries to settle the write w from its client's session, and reports whether it
+// did. That is possible if the write was already executed, a later request replaced it, or the
+// session has ended. The client gets the cached result if there is one. It gets a refusal if the
+// session ended before the write was proposed or forwarded.
 func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 	client, request := w.Command.Origin()
 	result, answered, superseded := n.Sessions.CachedResult(client, request)

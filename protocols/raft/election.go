@@ -14,8 +14,8 @@ import (
 // Pre-vote (section 9.6) adds nothing to safety. It keeps a server that was cut off from
 // raising its term and deposing a healthy leader when it returns.
 
-// becomeRole switches the node to role, forgets the leader, and drops the state of the previous
-// role.
+// becomeRole switches the node to the given role, forgets the leader, and drops the state of the
+// previous role.
 func (n *Node) becomeRole(role Role, out *protocols.Effects) {
 	if n.Role == Leader {
 		if n.Leadership.Lease != 0 {
@@ -34,8 +34,8 @@ func (n *Node) becomeRole(role Role, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: protocols.Role, Term: n.Meta.Term, Text: role.String()})
 }
 
-// followLeader makes the node a follower of leader and restarts the election timer. It is called
-// for each message from the leader of the current term.
+// followLeader makes the node a follower of the given leader and restarts the election timer. It is
+// called for each message from the leader of the current term.
 func (n *Node) followLeader(now time.Duration, leader protocols.NodeID, out *protocols.Effects) {
 	if n.Role != Follower {
 		n.becomeRole(Follower, out)
@@ -49,8 +49,8 @@ func (n *Node) followLeader(now time.Duration, leader protocols.NodeID, out *pro
 	}
 }
 
-// resetElectionTimer restarts the election timer. It gives only a range; the simulator or server
-// picks the random duration that breaks ties between candidates.
+// resetElectionTimer restarts the election timer. The node specifies only a range of durations. The
+// simulator or server picks a random one from it, which breaks ties between candidates.
 func (n *Node) resetElectionTimer(out *protocols.Effects) {
 	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
 	out.SetTimer(electionTimer, backoff+n.Options.electionTimeout(), backoff+2*n.Options.electionTimeout())
@@ -128,8 +128,9 @@ func (n *Node) onRequestVote(from protocols.NodeID, m RequestVote, out *protocol
 	}
 }
 
-// tallyVote counts a vote or pre-vote, if the node is still in the role that asked for it. With a
-// quorum, a pre-candidate starts an election and a candidate becomes the leader.
+// tallyVote counts a vote or pre-vote. The argument role is Candidate for a vote and PreCandidate
+// for a pre-vote; the reply is ignored if the node no longer has that role. With a quorum, a
+// pre-candidate starts an election and a candidate becomes the leader.
 func (n *Node) tallyVote(now time.Duration, role Role, voter Server, granted bool, out *protocols.Effects) {
 	p := n.progressOf(voter.Node)
 	if n.Role != role || p == nil {

@@ -24,8 +24,9 @@ func (o *Options) commitTimeout() time.Duration {
 	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
 }
 
-// initialBackoff returns how much longer a node waits for an election after it first failed as a
-// leader. By then the other nodes' election timers have fired.
+// initialBackoff returns the extra election delay for a node that has just failed as a leader for
+// the first time, for example by being unable to commit. It is long enough for the other nodes'
+// election timers to fire first.
 func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
 
 // checkHealth makes the node a follower if its disk has stalled, or if it leads and cannot commit.
@@ -53,12 +54,13 @@ func (n *Node) resetCommitWatchdog(p *Progress) {
 	}
 }
 
-// ForwardedWrites returns the detector that notices when the writes that this node forwards to the
-// leader keep getting lost.
+// ForwardedWrites returns this node's detector of lost writes. It notices when client writes that
+// the node forwards to the leader keep going unanswered.
 func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
-// watchForwardedWrites passes the size of the largest forwarded write that is still unanswered to
-// the detector of lost writes. It runs at every tick while clients wait.
+// watchForwardedWrites helps this follower notice that writes it forwards to the leader are getting
+// lost. At every tick while clients wait, it records the size of the largest forwarded write that
+// is still unanswered.
 func (n *Node) watchForwardedWrites() {
 	if n.Role != Follower || n.Leader == 0 {
 		return
@@ -72,15 +74,15 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Leader, largest)
 }
 
-// starvedBytes returns the size from which the writes that this follower forwards to the leader
-// seem to get lost, or 0 if none are lost.
+// starvedBytes returns a size in bytes such that writes at least that large, forwarded by this
+// follower to the leader, seem to get lost. It returns 0 if none are lost.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks)
 }
 
 // probeLargeMessages lets the leader test whether large messages get through. If the follower's
-// reply m reports lost writes, the leader begins to pad its heartbeats to their size. It stops once
-// a quorum has echoed the padding.
+// reply m says that writes it forwarded were lost, the leader begins to pad its heartbeats to the
+// size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 	switch l := &n.Leadership; {
 	case l.Padding == "" && m.StarvedBytes > 0:
@@ -96,9 +98,10 @@ func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 	}
 }
 
-// recordLostQuorum counts the loss of the quorum as a failure of this leader, which delays its next
-// candidacy. It does so only if the leader was waiting to commit or testing whether large messages
-// get through. An idle leader is not to blame.
+// recordLostQuorum is called when the leader has lost contact with a quorum. It counts that as this
+// node's failure, which makes the node wait longer before it runs for election again. It does so
+// only if the leader was waiting to commit, or was testing whether large messages get through. An
+// idle leader is not to blame.
 func (n *Node) recordLostQuorum(out *protocols.Effects) {
 	switch l := &n.Leadership; {
 	case l.Padding != "":

@@ -61,8 +61,8 @@ func invariants() []protocols.Invariant {
 	}
 }
 
-// loadOrStore returns the value of key in m, and whether it was already there. If it was not, value
-// is stored and returned.
+// loadOrStore returns the value that the map holds for the given key, and true. If the key is
+// absent, it stores the given value and returns that, and false.
 func loadOrStore[K comparable, V any](m map[K]V, key K, value V) (first V, earlier bool) {
 	if _, earlier = m[key]; !earlier {
 		m[key] = value
@@ -77,7 +77,8 @@ type ElectionSafety struct {
 }
 
 // Observe records that a node has won an election, and reports a violation if that term already had
-// a leader. Every such event tests the property, so tested is always true.
+// a leader. The result tested says whether the event put the invariant to the test; here it is
+// always true.
 func (w *ElectionSafety) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	first, earlier := loadOrStore(w.Leaders, event.Term, event.Name)
 	if earlier {
@@ -109,7 +110,8 @@ func (w *LogMatching) Observe(event protocols.NoteEvent) (tested bool, violation
 
 // LeaderCompleteness checks that a committed entry is in the log of every later leader.
 type LeaderCompleteness struct {
-	// Elected maps a term to the end of its leader's log at the election.
+	// Elected maps each term to the term and index of the last entry that its leader had when it
+	// was elected.
 	Elected map[uint64]Position
 	// Committed maps a term to the last entry that its leader has committed.
 	Committed map[uint64]Position
@@ -138,9 +140,9 @@ func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, vi
 	return tested, i18n.Message{}
 }
 
-// leaderLacks reports whether the leader of term was elected without entry. It traces that leader's
-// log back term by term: the entries of a term follow the log with which that term's leader was
-// elected.
+// leaderLacks reports whether the given entry was missing from the log of the given term's leader
+// when that leader was elected. It reconstructs that log backwards, term by term: the entries of a
+// term follow the log with which that term's leader was elected.
 func (w *LeaderCompleteness) leaderLacks(term uint64, entry Position) bool {
 	end := Position{Term: term}
 	for end.Term > entry.Term {

@@ -88,8 +88,8 @@ type Log struct {
 // last returns the term and index of the last entry, or l.Base if there are no entries in memory.
 func (l *Log) last() Position { return l.positionAt(l.Base.Index + uint64(len(l.Entries))) }
 
-// positionAt returns the term and index of the entry at index, or the zero Position if the log does
-// not have it.
+// positionAt returns the term and index of the entry at the given index, or the zero Position if
+// the log does not have it.
 func (l *Log) positionAt(index uint64) Position {
 	switch {
 	case index == l.Base.Index:
@@ -108,9 +108,9 @@ func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.posi
 // entriesAfter returns the entries after index, which must be at least Base.Index.
 func (l *Log) entriesAfter(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
 
-// findConflictByTerm returns the last entry's Position at which this log may match another log that
-// contains p: the last whose index and term do not exceed those of p. The second result is false if
-// that entry has been replaced by a snapshot.
+// findConflictByTerm finds where this log may last agree with another log that contains the entry
+// p. It returns the last entry whose index and term do not exceed those of p. The second result is
+// false if that entry has been replaced by a snapshot.
 func (l *Log) findConflictByTerm(p Position) (Position, bool) {
 	count := sort.Search(len(l.Entries), func(i int) bool {
 		return l.Entries[i].At.Index > p.Index || l.Entries[i].At.Term > p.Term
@@ -150,8 +150,8 @@ func (n *Node) appendInMemory(e Entry) {
 	}
 }
 
-// commitTo advances the commit index to index, applies the newly committed entries, and takes a
-// snapshot if one is due.
+// commitTo advances the commit index to the given index, applies the newly committed entries, and
+// takes a snapshot if one is due.
 func (n *Node) commitTo(index uint64, out *protocols.Effects) {
 	for n.CommitIndex < index {
 		e := n.Log.entriesAfter(n.CommitIndex)[0]

@@ -29,7 +29,8 @@ type Configuration struct {
 	Voters []Server
 	// OldVoters holds the previous voters if the configuration is joint, and is empty otherwise.
 	OldVoters []Server
-	// Request is the client's protocols.Reconfigure that led to this configuration, if any.
+	// Request is the client's request for the membership change that led to this configuration, if
+	// there was one.
 	Request Command
 }
 
@@ -64,8 +65,9 @@ func (c Configuration) hasVoter(s Server) bool {
 	return slices.Contains(c.Voters, s) || slices.Contains(c.OldVoters, s)
 }
 
-// serverOf returns the voter, a node ID with a disk serial number, that c lists for node id. If c
-// lists none, it returns id with disk serial 0, the node's original disk.
+// serverOf returns the voter that configuration c lists for the given node. A voter is a node ID
+// together with the serial number of the node's disk. For a node that c does not list, the serial
+// number is 0, which stands for its original disk.
 func (c Configuration) serverOf(id protocols.NodeID) Server {
 	for _, s := range c.Voters {
 		if s.Node == id {
@@ -78,7 +80,7 @@ func (c Configuration) serverOf(id protocols.NodeID) Server {
 // configuration returns the configuration in effect, which is the last one in the log.
 func (n *Node) configuration() *Configuration { return &n.Configurations[len(n.Configurations)-1] }
 
-// hasQuorum reports whether the predicate holds is true for a quorum of the configuration c. A node
+// hasQuorum reports whether the given predicate is true for a quorum of the configuration c. A node
 // does not count if its disk has been replaced since c admitted it.
 func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 	majority := func(voters []Server) bool {
@@ -93,7 +95,8 @@ func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 	return majority(c.Voters) && (!c.isJoint() || majority(c.OldVoters))
 }
 
-// quorumValue returns the highest v such that value(p) >= v for a quorum of the servers.
+// quorumValue returns the highest value that a quorum of the servers has reached, for example the
+// highest index that a quorum has replicated. The given function extracts each server's value.
 func quorumValue[T cmp.Ordered](n *Node, value func(*Progress) T) (highest T) {
 	for i := range n.Peers {
 		if v := value(&n.Peers[i]); v > highest && n.hasQuorum(n.configuration(), func(p *Progress) bool { return value(p) >= v }) {
@@ -116,8 +119,9 @@ func (n *Node) isCaughtUp(p *Progress) bool {
 	return n.isResponsive(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.CommitIndex
 }
 
-// reconfigure starts to change the members to ids, on behalf of request. It returns false if the
-// change is not possible now, for example because a new member has not caught up.
+// reconfigure starts to change the cluster's members to the given nodes, as a client's request
+// asks. It returns false if the change is not possible now, for example because a new member has
+// not caught up.
 func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protocols.Effects) bool {
 	current := n.configuration()
 	if !n.canChangeMembers() || current.isJoint() || !protocols.ValidMembers(ids, n.Nodes) {
@@ -136,8 +140,9 @@ func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protoco
 	return n.proposeConfiguration(Configuration{Voters: voters, Request: request}, out)
 }
 
-// proposeConfiguration proposes the voters of next, in a joint configuration if necessary. It
-// returns false if too few of them respond to form a quorum.
+// proposeConfiguration makes the leader propose a change to the voters of the given configuration,
+// by way of joint consensus if necessary. It returns false if too few of those voters respond to
+// form a quorum.
 func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) bool {
 	current := n.configuration()
 	if !n.hasQuorum(&next, n.isResponsive) {
@@ -157,9 +162,9 @@ func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) 
 	return true
 }
 
-// advanceMembership takes the leader's next step once the latest configuration is committed. It
-// leaves a joint configuration, transfers leadership if the leader was removed, or gives the vote
-// back to a member whose disk was replaced.
+// advanceMembership continues a membership change at the leader, once the latest configuration is
+// committed. It moves from a joint configuration to the new one, transfers leadership if the leader
+// was removed, or gives the vote back to a member whose disk was replaced.
 func (n *Node) advanceMembership(out *protocols.Effects) {
 	if !n.canChangeMembers() || n.Leadership.Transferee != 0 {
 		return
@@ -199,8 +204,8 @@ func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.E
 	}
 }
 
-// noteMembers reports in the trace that voters are the members from the given log index on. It
-// halts the node if it does not know the address of one of them.
+// noteMembers reports in the trace that the given voters are the cluster's members from the given
+// log index on. It halts the node if it does not know the address of one of them.
 func (n *Node) noteMembers(index uint64, voters []Server, out *protocols.Effects) {
 	now := reconfigureCommand(voters)
 	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: index, Value: now})

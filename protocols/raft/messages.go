@@ -22,7 +22,7 @@ type PreVote struct {
 
 // PreVoteReply answers a PreVote. Unlike a vote, it is not binding and is not written to disk.
 type PreVoteReply struct {
-	// Term repeats PreVote.Term.
+	// Term is copied from the pre-vote request. It is the requester's current term.
 	Term uint64
 	// Disk is the serial number of the sender's disk. A node whose disk was replaced counts as a
 	// different server.
@@ -44,8 +44,9 @@ type RequestVote struct {
 	Transfer bool
 }
 
-// Vote is the reply to RequestVote, normally sent only to grant the vote. A node with a replaced
-// disk also answers the candidates that it rejects, so that they learn that a voter is lost.
+// Vote is the reply to RequestVote, normally sent only to grant the vote. A node whose disk was
+// replaced also answers the candidates that it rejects, so that they learn that the node's original
+// disk, and with it its vote, is gone.
 type Vote struct {
 	// Term is the term of the election.
 	Term uint64
@@ -74,13 +75,14 @@ type AppendEntries struct {
 	Entries []Entry
 	// Commit is the leader's commit index.
 	Commit uint64
-	// Round numbers the leader's rounds of heartbeats, which confirm reads (read.go).
+	// Round is the number of the leader's current round of heartbeats. When a quorum has echoed it,
+	// the leader knows that it still led when the round began, and may answer waiting reads.
 	Round uint64
 	// Lease is the time, by the leader's clock, until which the leader asks to hold a read lease.
 	// It is 0 if leases are off.
 	Lease time.Duration
-	// Padding is empty unless the leader tests whether large messages get through
-	// (gray_failure.go).
+	// Padding is filler that makes the message large, so that the leader can test whether large
+	// messages get through (gray_failure.go). It is usually empty.
 	Padding grayfailure.Padding
 }
 
@@ -102,8 +104,8 @@ type AppendReply struct {
 	Round uint64
 	// Lease echoes the end of the read lease that the leader requested, and so grants that lease.
 	Lease time.Duration
-	// StarvedBytes is 0 unless writes that the sender forwards to this leader are being lost. Then
-	// it is the size in bytes at which the losses begin.
+	// StarvedBytes tells the leader that client writes forwarded by the sender are getting lost if
+	// they are at least this many bytes long. It is 0 if none are lost.
 	StarvedBytes int
 	// Padding echoes the filler in the request, with which the leader tests whether large messages
 	// get through. It is usually empty.
@@ -200,7 +202,7 @@ func (PreVote) IsAdvisory() {}
 func (PreVoteReply) IsAdvisory() {}
 
 // CheckDurable verifies that the sender had this vote, or a later term, on disk before it sent the
-// message. It describes what is missing, or returns the zero message.
+// message. The result is a text that describes what is missing, and is empty if nothing is.
 func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	if meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For {
@@ -210,7 +212,8 @@ func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 }
 
 // CheckDurable verifies that the sender had the term and the acknowledged entry, or a later term,
-// on disk before it sent the message. It describes what is missing, or returns the zero message.
+// on disk before it sent the message. The result is a text that describes what is missing, and is
+// empty if nothing is.
 func (m AppendReply) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)

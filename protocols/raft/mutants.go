@@ -15,9 +15,9 @@ type mutantList struct{}
 // Mutants returns the known bugs that can be planted in Raft to test that the checkers find them.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
-// mutants lists well-known Raft bugs that can be planted to test the checkers. Each wraps a correct
-// node, so the protocol needs no switch for any of them. `sweep --mutants` and `check --mutant`
-// must find each.
+// mutants lists well-known Raft bugs that can be planted to test the checkers. Each bug is a
+// wrapper around a correct node, so the protocol's code contains none of them. The commands `sweep
+// --mutants` and `check --mutant` must find each.
 var mutants = []protocols.Mutant{
 	{
 		Name: "raft-commits-old-terms", Property: "leader-completeness",

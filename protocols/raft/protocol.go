@@ -97,9 +97,10 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies returns how many commit latencies (a round trip plus two fsyncs) the election timeout
-// must exceed for a healthy cluster to keep its leader. An election writes the vote to the
-// candidate's disk and then to the voters'.
+// latencies returns the lower limit for the election timeout, keyed by the name of that parameter.
+// The unit is one commit latency (a round trip plus two fsyncs). With a shorter timeout, even a
+// healthy cluster may fail to keep its leader. An election writes the vote to the candidate's disk
+// and then to the voters'.
 func latencies(map[string]string) map[string]int { return map[string]int{"electionTimeout": 2} }
 
 // Options holds the parsed protocol parameters of a Node.

@@ -34,8 +34,8 @@ type Read struct {
 	Age uint64
 }
 
-// ReadID identifies a read at one node. It is never reused, not even after a restart, so that a
-// late reply cannot give a read an index from before the read began.
+// ReadID identifies a client's read at one node. It is never reused, not even after a restart.
+// Otherwise a late reply from the leader could give a new read an outdated read index.
 type ReadID struct {
 	// Disk is the serial number of the node's disk, which changes when the disk is replaced.
 	Disk uint64
@@ -160,8 +160,8 @@ func (n *Node) answerReads(out *protocols.Effects) {
 	})
 }
 
-// retryReads refuses the reads that have waited for more than timeoutTicks, and requests a read
-// index again for the rest.
+// retryReads refuses the client reads that have waited for more than the given number of ticks. For
+// the others it asks the leader for a read index again.
 func (n *Node) retryReads(now time.Duration, timeoutTicks uint64, out *protocols.Effects) {
 	c := &n.Clients
 	for i := range c.Reads {
@@ -173,7 +173,8 @@ func (n *Node) retryReads(now time.Duration, timeoutTicks uint64, out *protocols
 	n.requestReadIndex(now, out)
 }
 
-// renewLease makes the leader's next heartbeats request a lease that starts at now.
+// renewLease makes the leader's next heartbeats ask the followers for a read lease that starts at
+// the given time.
 func (n *Node) renewLease(now time.Duration) {
 	if n.Options.Lease > 0 {
 		n.progressOf(n.Self.Node).Lease = now + n.Options.Lease

@@ -22,7 +22,7 @@ import (
 // on several disks does no harm as long as each entry is intact somewhere (Alagappan et al.,
 // "Protocol-aware recovery for consensus-based storage", FAST 2018).
 
-// onRecovered is the first step after a start. It restores the metadata, snapshot and log from
+// onRecovered initializes the node at startup. It restores the metadata, snapshot and log from
 // disk, and makes the node a follower.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	meta, known := disk.Meta.(Meta)
@@ -80,7 +80,8 @@ func (n *Node) loadLog(disk protocols.Disk) {
 	m.Term, m.LogTerm, m.LastSnapshot = max(m.Term, end.Term), max(m.LogTerm, end.Term), maxPosition(m.LastSnapshot, n.Log.Base)
 }
 
-// salvage keeps the intact entry e, which lies beyond a gap in the log, for a later repair.
+// salvage keeps the intact entry e, which follows a damaged record on disk, so that the log can be
+// rebuilt once the damaged entry has been fetched from a peer.
 func (s *Storage) salvage(e Entry) {
 	if s.Salvaged == nil {
 		s.Salvaged = map[Position]Entry{}
@@ -102,11 +103,12 @@ func (n *Node) discardDamage(out *protocols.Effects) {
 	n.Storage.Damaged, n.Storage.Salvaged = false, nil
 }
 
-// repairLog tries to rebuild a damaged log without a leader. It walks back from the log's former
-// end through the intact entries that it has kept or fetched, and asks all nodes for the first one
-// that is missing. Once these entries connect to the undamaged part of the log, they are appended.
-// A crash during that rewrite loses this node's copies but not the record of the log's former end,
-// so it cannot lead to a wrong vote.
+// repairLog tries to rebuild a log that has damaged records on disk, without the help of a leader.
+// Starting from the entry at which the log used to end, it walks back through the intact entries
+// that it has kept or fetched. It asks all nodes for the first entry that is missing. Once these
+// entries connect to the undamaged part of the log, they are appended. A crash during that rewrite
+// loses this node's copies. It cannot lead to a wrong vote, because the node still knows where its
+// log used to end.
 func (n *Node) repairLog(out *protocols.Effects) {
 	if !n.isDamaged() {
 		return
@@ -128,8 +130,8 @@ func (n *Node) repairLog(out *protocols.Effects) {
 	}
 }
 
-// onRepairRequest helps the sender to repair its damaged log. If this node has the entry whose term
-// and index are given by at, it replies with that entry.
+// onRepairRequest helps the sender to repair its damaged log. The argument at is the term and index
+// of the entry that the sender needs. If this node has that entry, it replies with it.
 func (n *Node) onRepairRequest(from protocols.NodeID, at Position, out *protocols.Effects) {
 	if e, ok := n.Storage.Salvaged[at]; ok {
 		out.Send(from, RepairReply{Entry: e})

@@ -33,8 +33,9 @@ func (n *Node) propose(value protocols.Record, out *protocols.Effects) {
 	}
 }
 
-// replicate sends each follower as much as its pipeline has room for. A new commit index
-// travels with the next batch or heartbeat, unless the follower is waiting for it.
+// replicate sends each follower the entries that it lacks, up to the limit on unacknowledged
+// batches. A new commit index normally travels with the next batch or heartbeat, but is sent at
+// once to a follower that is waiting for it.
 func (n *Node) replicate(out *protocols.Effects) {
 	last := n.Log.last().Index
 	for id := range n.otherNodes {
@@ -51,8 +52,8 @@ func (n *Node) replicate(out *protocols.Effects) {
 	}
 }
 
-// nextBatch returns the entries for one AppendEntries, starting at the index first. It returns at
-// least one entry.
+// nextBatch returns the entries for one AppendEntries message, at least one. The argument first is
+// the log index at which they begin.
 func (n *Node) nextBatch(first uint64) []Entry {
 	entries := n.Log.entriesAfter(first - 1)
 	count := 0
@@ -62,8 +63,8 @@ func (n *Node) nextBatch(first uint64) []Entry {
 	return entries[:count:count]
 }
 
-// sendAppend sends entries, which follow the index prev, to the server p. Without entries the
-// message is a heartbeat.
+// sendAppend sends the given entries to the server p. The argument prev is the log index just
+// before them. Without entries the message is a heartbeat.
 func (n *Node) sendAppend(p *Progress, prev uint64, entries []Entry, out *protocols.Effects) {
 	own := n.progressOf(n.Self.Node)
 	p.SentCommit = max(p.SentCommit, min(n.CommitIndex, p.Match))
@@ -103,8 +104,8 @@ func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 	n.sendWhenDurable(n.Leader, reply, out)
 }
 
-// onAppendReply updates the follower's Progress. After a rejection it probes an earlier index, or
-// sends a snapshot if the log no longer reaches back far enough.
+// onAppendReply records, at the leader, how far a follower's log matches. After a rejection the
+// leader tries an earlier index, or sends a snapshot if its log no longer reaches back far enough.
 func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocols.Effects) {
 	p := n.progressOf(from)
 	if n.Role != Leader || p == nil {
@@ -153,8 +154,8 @@ func (n *Node) quorumMatchIndex() uint64 {
 	return quorumValue(n, func(p *Progress) uint64 { return p.Match })
 }
 
-// commitAsLeader commits the leader's log up to index. The first commit of a term also establishes
-// the leader.
+// commitAsLeader commits the leader's log up to the given index. At the first commit of its term,
+// the node also reports in the trace that it now leads.
 func (n *Node) commitAsLeader(index uint64, out *protocols.Effects) {
 	established := n.CommitIndex < n.Leadership.NoopIndex && index >= n.Leadership.NoopIndex
 	out.Note(protocols.Note{Kind: Committed, Term: n.Meta.Term, Value: n.Log.positionAt(index)})

@@ -39,9 +39,9 @@ func (n *Node) takeSnapshot() Snapshot {
 	return Snapshot{Last: n.Log.positionAt(n.CommitIndex), Configuration: n.Configurations[0], Sessions: n.Sessions.Snapshot()}
 }
 
-// saveSnapshot writes s to disk and drops the log records whose number on disk is less than before.
-// The argument redundant is true if the disk already holds the same state in its log, so that the
-// snapshot may be written in the background.
+// saveSnapshot writes the snapshot s to disk and drops the old log records. The argument before is
+// the number on disk of the first record to keep. The argument redundant is true if the disk
+// already holds the same state in its log, so that the snapshot may be written in the background.
 func (n *Node) saveSnapshot(s Snapshot, before uint64, redundant bool, out *protocols.Effects) {
 	n.Meta.LastSnapshot = maxPosition(n.Meta.LastSnapshot, s.Last)
 	n.Compaction.Reset(s.Sessions)
@@ -88,15 +88,16 @@ func (n *Node) sendSnapshot(p *Progress, out *protocols.Effects) {
 	n.sendChunk(p, out)
 }
 
-// sendChunk sends the next chunk to the follower p, if p is receiving a snapshot.
+// sendChunk sends the next chunk of a snapshot to the follower p, if p is receiving one.
 func (n *Node) sendChunk(p *Progress, out *protocols.Effects) {
 	if s := &p.PendingSnapshot; s.Next > 0 && int(s.Next) <= len(s.Chunks) {
 		out.Send(p.Server.Node, InstallSnapshot{Term: n.Meta.Term, Last: s.Last, Configuration: s.Configuration, Chunk: s.Chunks[s.Next-1]})
 	}
 }
 
-// onSnapshotReply sends the chunk that a follower requests. It ignores duplicate replies, which
-// would otherwise multiply. A lost chunk is sent again with the next heartbeat.
+// onSnapshotReply sends the chunk of a snapshot that a follower requests. It ignores duplicate
+// requests, because each would start another stream of duplicate chunks. A lost chunk is sent again
+// with the next heartbeat.
 func (n *Node) onSnapshotReply(from protocols.NodeID, m SnapshotReply, out *protocols.Effects) {
 	if p := n.progressOf(from); p != nil && p.PendingSnapshot.Last == m.Last && p.PendingSnapshot.Next != m.Next {
 		p.PendingSnapshot.Next = m.Next

@@ -22,19 +22,22 @@ type Node struct {
 
 	// Meta is the persistent metadata. It is on disk, or is being written.
 	Meta Meta
-	// Log is the persistent log. All fields after it are lost in a crash.
+	// Log is the Raft log, which is also on disk. The fields declared after this one are lost in a
+	// crash.
 	Log Log
 
 	// Role is follower, pre-candidate, candidate or leader.
 	Role Role
 	// Leader is the leader of the current term, or 0 if it is unknown or has timed out.
 	Leader protocols.NodeID
-	// LeaderLeaseEnd is one election timeout after the last message from a leader, by this node's
-	// clock. Until then the node grants no pre-votes and, with leases, no votes.
+	// LeaderLeaseEnd is the time, by this node's clock, one election timeout after the last message
+	// from a leader. Until then the node grants no pre-votes. If read leases are on, it grants no
+	// votes either.
 	LeaderLeaseEnd time.Duration
-	// Peers has one element per node, this one included. It is nil on a follower.
+	// Peers holds the votes and replication progress of every node, this one included. It is nil on
+	// a follower.
 	Peers []Progress
-	// Leadership is the zero value unless the node leads.
+	// Leadership holds the state that only a leader needs. It is the zero value on other nodes.
 	Leadership Leadership
 
 	// CommitIndex is the last index known to be committed. Entries are applied as soon as they are
@@ -86,14 +89,14 @@ type Meta struct {
 	// Incarnation counts how often the node has started with this disk.
 	Incarnation uint64
 	// Disk is the serial number of this node's latest disk that the cluster is known to have
-	// accepted. While it differs from the current disk's, the node is still recovering from a disk
-	// replacement.
+	// accepted as a voter. If the node's current disk has a different number, the node is still
+	// recovering from a disk replacement.
 	Disk uint64
-	// LogTerm is the highest term of any entry written. It bounds the term of a damaged entry
-	// (recovery.go).
+	// LogTerm is the highest term of any log entry written to this disk. If an entry is later
+	// damaged, the node knows that its term was no higher (recovery.go).
 	LogTerm uint64
-	// LastSnapshot is the last entry in the latest snapshot written. It tells what a damaged
-	// snapshot contained.
+	// LastSnapshot is the term and index of the last entry in the latest snapshot written. If that
+	// snapshot is later damaged, the node still knows how much of the log it covered.
 	LastSnapshot Position
 	// LastBeforeDamage is the highest term and index that the log may have reached before it was
 	// damaged. Until the log is that long again, the node votes as if it still had those entries.
@@ -151,10 +154,10 @@ type Progress struct {
 	// the leader currently tests whether large messages get through.
 	EchoedPadding bool
 	// Round is the latest round of heartbeats that the server has answered (read.go). In the
-	// leader's own Progress it is the round being sent.
+	// leader's entry for itself, it is the round being sent.
 	Round uint64
-	// Lease is the latest end of a lease that the server has granted, by the leader's clock. In the
-	// leader's own Progress it is the end being requested.
+	// Lease is the time, by the leader's clock, until which this server has granted the leader a
+	// read lease. In the leader's entry for itself, it is the end of the lease being requested.
 	Lease time.Duration
 }
 
@@ -176,13 +179,13 @@ type Leadership struct {
 	Lease time.Duration
 	// Transferee is the server to which leadership is being transferred, or 0.
 	Transferee protocols.NodeID
-	// TransferTicksLeft is the number of heartbeats for which the leader still waits for Transferee
-	// to catch up.
+	// TransferTicksLeft is the number of heartbeats for which the leader still waits for the target
+	// of a leadership transfer to catch up.
 	TransferTicksLeft uint64
 }
 
-// progressOf returns the Progress of node id. It returns nil if there is no such node, or if this
-// node is a follower.
+// progressOf returns what this candidate or leader knows about the given node's vote and log. It
+// returns nil if there is no such node, or if this node is a follower.
 func (n *Node) progressOf(id protocols.NodeID) *Progress {
 	for i := range n.Peers {
 		if n.Peers[i].Server.Node == id {

@@ -19,8 +19,8 @@ type Storage struct {
 	DurableMark uint64
 	// Deferred lists, in order, the messages that wait for writes to be fsynced.
 	Deferred []DeferredMessage
-	// Offset is the number of an entry's record on disk minus its index. They differ once a
-	// snapshot has been installed.
+	// Offset converts a log index to the number of the entry's record on disk: record number =
+	// index + Offset. It becomes nonzero when a snapshot from a leader is installed.
 	Offset int64
 	// Damaged is true if the disk has damaged records, which lie beyond the log in memory.
 	Damaged bool
@@ -42,7 +42,8 @@ type DeferredMessage struct {
 // recordNumber returns the number of the record on disk that holds the entry at index.
 func (s *Storage) recordNumber(index uint64) uint64 { return index + uint64(s.Offset) }
 
-// persist starts writes as one batch with the next sequence number.
+// persist starts the given disk writes as one batch. The batch gets the next sequence number, by
+// which its completion is reported.
 func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	n.Storage.IssuedMark++
 	out.Persist(n.Storage.IssuedMark, writes...)
@@ -51,8 +52,8 @@ func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 // saveMeta starts a write of n.Meta.
 func (n *Node) saveMeta(out *protocols.Effects) { n.persist(out, protocols.SetMeta{Meta: n.Meta}) }
 
-// sendWhenDurable sends a message once everything written so far is on stable storage. Right
-// after a write, the receiver may be the node itself.
+// sendWhenDurable sends a message once everything written so far is on stable storage. The receiver
+// may be the node itself, but only if a write is still in flight.
 func (n *Node) sendWhenDurable(to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if s := &n.Storage; s.DurableMark < s.IssuedMark {
 		s.Deferred = append(s.Deferred, DeferredMessage{Mark: s.IssuedMark, To: to, Message: message})
@@ -61,8 +62,8 @@ func (n *Node) sendWhenDurable(to protocols.NodeID, message protocols.Message, o
 	}
 }
 
-// onPersisted records that the writes up to the sequence number mark are on disk, and sends the
-// messages that waited for them.
+// onPersisted records that disk writes have completed, and sends the messages that waited for them.
+// The argument mark is the sequence number of the last completed write.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
 	s.DurableMark = mark

@@ -45,9 +45,9 @@ func (n *Node) tickTransfer() {
 	}
 }
 
-// finishTransfer sends TimeoutNow and steps down, once the target of a transfer has the whole log.
-// The leader must step down at once, because that message lets the target override the lease
-// however late it arrives.
+// finishTransfer sends TimeoutNow and steps down, once the target of a leadership transfer has the
+// whole log. The leader must step down at once, because that message lets the target be elected
+// despite the leader's read lease, however late it arrives.
 func (n *Node) finishTransfer(out *protocols.Effects) {
 	if p := n.progressOf(n.Leadership.Transferee); p != nil && p.Match == n.Log.last().Index {
 		out.Send(p.Server.Node, TimeoutNow{Term: n.Meta.Term})

@@ -32,8 +32,8 @@ func (n *Node) broadcast(
 	return true
 }
 
-// sendToLearners sends message to all followers and observers that were sent NEWLEADER, or only to
-// the voters among them.
+// sendToLearners sends a message to all followers and observers that have been sent the leader's
+// history and NEWLEADER. If votersOnly is true, it leaves out the observers.
 func (n *Node) sendToLearners(votersOnly bool, message protocols.Message, out *protocols.Effects) {
 	for p := range n.Leading.Learners {
 		if n.Leading.Learners[p].Stage >= NewLeaderSent && (!votersOnly || n.isVoter(p)) {
@@ -56,8 +56,8 @@ func (m Propose) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.appendLog(&transaction, m.Transaction)
 }
 
-// followerOnDurable continues a learner's work after a disk write has completed. It acknowledges
-// proposals, or takes the next step toward joining the leader.
+// followerOnDurable continues the work of a follower or observer after a disk write has completed.
+// It acknowledges proposals, or takes the next step toward joining the leader.
 func (n *Node) followerOnDurable(out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage == NewLeaderAcked {
@@ -86,7 +86,8 @@ func (n *Node) leaderOnDurable(out *protocols.Effects) {
 	n.advanceLeaderSync(out)
 }
 
-// handleAtLeader records a follower's ACK and commits the transactions that now have a quorum.
+// handleAtLeader records a follower's ACK and commits the transactions that now have a quorum. The
+// argument position is the follower's index in n.Nodes.
 func (m Ack) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage != Serving || m.Zxid > n.History.Last() {
@@ -100,7 +101,8 @@ func (m Ack) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 }
 
 // commit commits and delivers the transactions that a quorum has on disk. Only transactions of this
-// epoch are counted, because the initial history was committed when the epoch was established.
+// epoch are counted, because those of earlier epochs were committed when this epoch was
+// established.
 func (n *Node) commit(out *protocols.Effects) {
 	leading := &n.Leading
 	if n.Phase != Broadcast {
@@ -139,7 +141,7 @@ func (n *Node) lastCommittable() Zxid {
 	return zxid
 }
 
-// hasAckQuorum reports whether a quorum has the transaction zxid on disk. If the transaction is or
+// hasAckQuorum reports whether a quorum has the given transaction on disk. If the transaction is or
 // follows an uncommitted membership change, that takes a quorum of the old members and a quorum of
 // the new.
 func (n *Node) hasAckQuorum(zxid Zxid) bool {

@@ -160,7 +160,8 @@ func (m LeaderInfo) handle(n *Node, position int, out *protocols.Effects) {
 	n.sendAckEpoch(out)
 }
 
-// sendAckEpoch sends ACKEPOCH once acceptedEpoch is on disk.
+// sendAckEpoch tells the leader that this node has accepted its epoch (ACKEPOCH), once that epoch
+// is on disk.
 func (n *Node) sendAckEpoch(out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != PersistingAcceptedEpoch || n.Storage.Durable < f.AwaitedWrite {

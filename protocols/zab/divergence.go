@@ -16,9 +16,10 @@ import "quorumlab/protocols"
 // was certain before the two met. (ZooKeeper has compared the replicas' digests since
 // version 3.6, and leaves the remedy to operators.)
 
-// checkCommonPrefix reports whether the node's log matches the leader's up to kept.Zxid, and
-// nothing after that zxid has been delivered. If not, the node marks its history as diverged and
-// starts an election, so that it can rejoin and request a snapshot.
+// checkCommonPrefix checks the part of the log that the leader has told this follower to keep,
+// which ends at kept.Zxid. It reports whether that part matches the leader's log and the follower
+// has delivered nothing beyond it. If not, the node records that its history conflicts with the
+// leader's and starts an election, so that it can rejoin and request a snapshot.
 func (n *Node) checkCommonPrefix(kept Diff, out *protocols.Effects) bool {
 	nonce, found := n.History.findNonce(kept.Zxid)
 	same := nonce == kept.Nonce || nonce == 0 || kept.Nonce == 0 // The nonce of a damaged record is unknown (0).

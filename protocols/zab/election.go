@@ -55,7 +55,7 @@ func (m Notification) agreesWith(other Notification) bool {
 }
 
 // startElectionRound begins a new round of election and sends this node's vote. A node whose disk
-// has stalled stays silent instead.
+// is stuck in an fsync stays silent instead.
 func (n *Node) startElectionRound(out *protocols.Effects) {
 	e := &n.Election
 	if n.DiskHealth.Stalled {
@@ -88,8 +88,8 @@ func (n *Node) initialVote() Vote {
 	return vote
 }
 
-// canSupport reports whether this node, which is not a candidate itself, may adopt vote. The vote
-// must name another node that has every transaction this node may have acknowledged.
+// canSupport reports whether this node, which is not a candidate itself, may adopt the given vote.
+// The vote must name another node that has every transaction this node may have acknowledged.
 func (n *Node) canSupport(vote Vote) bool {
 	required := n.initialVote()
 	if n.isEligible() {
@@ -98,7 +98,8 @@ func (n *Node) canSupport(vote Vote) bool {
 	return vote.Leader != n.Self && vote.isBetterThan(required)
 }
 
-// updateVote adopts vote in the current round and sends it to all members.
+// updateVote makes the given vote this node's own in the current round of election, and sends it to
+// all members.
 func (n *Node) updateVote(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round
@@ -197,9 +198,9 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 }
 
 // onLookingVote handles the vote of another node that is also looking for a leader, and adopts it
-// if it is better than this node's. Even a non-voting node does so, since other nodes' logs may
-// list it as a voter. Such a node replies only to votes that change its own, so that two nodes do
-// not answer each other forever.
+// if it is better than this node's. The argument position is the sender's index in n.Nodes. Even a
+// non-voting node takes part, since other nodes' logs may list it as a voter. It replies only when
+// its own vote changes, so that two nodes do not answer each other forever.
 func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	switch {
@@ -292,9 +293,9 @@ func (n *Node) onOutOfElectionVote(position int, m Notification, out *protocols.
 	}
 }
 
-// leaderConfirms reports whether the leader named in vote itself claims to lead (ZooKeeper's
-// checkLeader). Without this check, nodes would keep electing a dead leader that others still
-// follow.
+// leaderConfirms reports whether the node that the given vote names as leader itself claims to lead
+// (ZooKeeper's checkLeader). The slice holds the latest vote of each node. Without this check,
+// nodes would keep electing a dead leader that others still follow.
 func (n *Node) leaderConfirms(vote Vote, votes []Notification) bool {
 	if vote.Leader == n.Self {
 		return vote.Round == n.Election.Round && n.isCandidate()
@@ -313,7 +314,8 @@ func (n *Node) voteHasQuorum() bool {
 	return n.hasQuorum(votesLike(n.Election.Votes, n.Election.Votes[n.Position]))
 }
 
-// finishElection ends the election, and makes the node follow vote.Leader or lead.
+// finishElection ends the election with the given winning vote. The node starts to lead if the vote
+// names it, and otherwise follows the named leader.
 func (n *Node) finishElection(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round

@@ -25,9 +25,9 @@ import (
 // SyncLimit ticks, as a duration.
 func (o *Options) syncTimeout() time.Duration { return time.Duration(o.SyncLimit) * o.Tick }
 
-// commitTimeout returns how long an established leader with open proposals may go without a commit
-// before it steps down. The time allows for a needed follower to join first, or to finish an
-// earlier fsync.
+// commitTimeout returns how long an established leader with uncommitted proposals may go without a
+// commit before it steps down. It is long enough for a follower that the quorum needs to join the
+// leader first, or to finish an earlier fsync.
 func (o *Options) commitTimeout() time.Duration {
 	return max(time.Duration(o.InitLimit)*o.Tick, grayfailure.StallTimeout(o.syncTimeout())+o.syncTimeout())
 }
@@ -43,8 +43,9 @@ func (n *Node) awaitsSnapshot() bool {
 	return false
 }
 
-// stepDownAndBackOff makes the leader start an election in which it does not vote for itself at
-// first.
+// stepDownAndBackOff makes a leader that has failed to do its job start an election. For a while it
+// does not vote for itself, so that another node can win. The argument why gives the reason, for
+// the trace.
 func (n *Node) stepDownAndBackOff(why string, out *protocols.Effects) {
 	n.Candidacy.GiveWay(why, n.Options.syncTimeout(), out)
 	n.startLooking(why, out)
@@ -132,12 +133,13 @@ func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	return true
 }
 
-// ForwardedWrites returns the detector that notices when the writes that this node forwards to the
-// leader keep getting lost.
+// ForwardedWrites returns this node's detector of lost writes. It notices when client writes that
+// the node forwards to the leader keep going unanswered.
 func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
-// watchForwardedWrites runs at every tick of a follower or observer. It passes the size of the
-// largest forwarded write that is still unanswered to the detector of lost writes.
+// watchForwardedWrites helps a follower or observer notice that writes it forwards to the leader
+// are getting lost. At every tick it records the size of the largest forwarded write that is still
+// unanswered.
 func (n *Node) watchForwardedWrites() {
 	largest := 0
 	for i := range n.Writes {
@@ -148,10 +150,10 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Following.Leader, largest)
 }
 
-// starvedBytes returns the size from which the writes that this node forwarded to the leader seem
-// to get lost, or 0 if none were lost. A lost write blocks the connection, which then times out
-// after about syncLimit ticks. A write counts as lost, rather than in flight, after half of that
-// time.
+// starvedBytes returns a size in bytes such that writes at least that large, forwarded by this node
+// to the leader, seem to get lost. It returns 0 if none were lost. A lost write blocks the
+// connection, which then times out after about syncLimit ticks. A write counts as lost, rather than
+// in flight, after half of that time.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Following.Leader, n.Options.SyncLimit/2)
 }
@@ -168,16 +170,16 @@ type Probe struct {
 }
 
 // startProbe makes the leader test whether large messages reach a quorum, by padding its pings to
-// the given size. It does nothing if such a test is already running or bytes is 0.
+// the given size. It does nothing if such a test is already running or the size is 0.
 func (n *Node) startProbe(bytes int) {
 	if probe := &n.Leading.Probe; probe.Padding == "" {
 		probe.Padding = grayfailure.NewPadding(bytes)
 	}
 }
 
-// probeIfSyncAborted is called when the connection of the follower or observer l has ended. If l
-// had been synchronizing for more than half of syncLimit, lost large messages may be the cause, so
-// the leader starts to test for that with oversized pings.
+// probeIfSyncAborted is called when the leader's connection to a follower or observer has ended. If
+// that node had been synchronizing for more than half of the syncLimit timeout, lost large messages
+// may be the cause. The leader then starts to test for that with oversized pings.
 func (n *Node) probeIfSyncAborted(l *Learner) {
 	if (l.Stage == SendingSnapshot || l.Stage == NewLeaderSent) && n.Phase == Broadcast && n.Leading.HalfTicks/2 > l.JoinTick+n.Options.SyncLimit/2 {
 		n.startProbe(grayfailure.MaxPadding)

@@ -19,7 +19,8 @@ type Transaction struct {
 	// Zxid is the transaction's position in the total order.
 	Zxid Zxid
 	// Nonce is the leader's clock reading when it chose the transaction's epoch. It tells apart two
-	// epochs that got the same number because disks were rolled back; see divergence.go.
+	// epochs that got the same number because disks were restored from older copies; see
+	// divergence.go.
 	Nonce protocols.Nonce
 	// Client is the client that sent the command, or 0 if the command has no session.
 	Client protocols.ClientID
@@ -54,18 +55,19 @@ type Meta struct {
 // History is the tail of the log: the undelivered transactions and, for lagging nodes, the latest delivered
 // ones (ZooKeeper's ring of committed proposals). The disk has everything since the snapshot.
 type History struct {
-	// Base is the zxid of the discarded transaction before Entries[0], or 0 if there is
-	// none.
+	// Base is the zxid of the transaction just before Entries[0], which is no longer in memory. It
+	// is 0 if there is none.
 	Base Zxid
-	// BaseNonce is the epoch nonce of the transaction Base: a number that tells apart two epochs
-	// that got the same epoch number after a disk rollback.
+	// BaseNonce is the clock reading of the leader that began the epoch of the transaction at zxid
+	// Base. It tells apart two epochs that got the same number after a disk was restored from an
+	// older copy.
 	BaseNonce protocols.Nonce
 	// First is the index of Entries[0] in the log on disk.
 	First uint64
 	// Entries holds the transactions in zxid order.
 	Entries []Entry
-	// Applied is the disk index of the last delivered transaction. It is First-1 if that
-	// transaction is Base.
+	// Applied is the index, in the log on disk, of the last delivered transaction. It is First-1 if
+	// no transaction in memory has been delivered.
 	Applied uint64
 	// SnapshotIndex is the disk index of the last transaction in the saved snapshot.
 	SnapshotIndex uint64
@@ -114,7 +116,8 @@ func (h *History) Committed() Zxid { return h.zxidAt(h.Applied) }
 // nextIndex returns the disk index that the next appended transaction will have.
 func (h *History) nextIndex() uint64 { return h.First + uint64(len(h.Entries)) }
 
-// zxidAt returns the zxid of the transaction at a disk index, or 0 if that index is before Base.
+// zxidAt returns the zxid of the transaction at the given index of the log on disk. It returns 0 if
+// that zxid has been discarded from memory.
 func (h *History) zxidAt(index uint64) Zxid {
 	switch {
 	case index >= h.First:
@@ -157,8 +160,9 @@ func (n *Node) appendLog(transaction *Transaction, record protocols.Record) {
 	n.Storage.LogWrite = n.Storage.Queue(protocols.Append{Record: record})
 }
 
-// truncateLog keeps the first count entries of the log, in memory and on disk. It panics if that
-// would remove a delivered transaction, which no correct leader requests.
+// truncateLog cuts off the end of the log, in memory and on disk. The argument count is the number
+// of entries in memory to keep. It panics if that would remove a delivered transaction, which no
+// correct leader requests.
 func (n *Node) truncateLog(count int) {
 	from := n.History.First + uint64(count)
 	if n.History.Applied >= from {
@@ -170,7 +174,8 @@ func (n *Node) truncateLog(count int) {
 	n.truncateDisk(from)
 }
 
-// truncateDisk queues the removal of the records on disk from index from on.
+// truncateDisk queues a write that removes the log record with the given index, and all later ones,
+// from the disk.
 func (n *Node) truncateDisk(from uint64) {
 	n.Storage.LogWrite = n.Storage.Queue(protocols.Truncate{From: from})
 	n.Storage.SubmittedIndex = min(n.Storage.SubmittedIndex, from-1)
@@ -227,8 +232,9 @@ type Snapshot struct {
 	// Base is the zxid after which the log continues. It is at most Zxid; the transactions in
 	// between are kept for lagging nodes.
 	Base Zxid
-	// BaseNonce is the epoch nonce of the transaction Base: a number that tells apart two epochs
-	// that got the same epoch number after a disk rollback.
+	// BaseNonce is the clock reading of the leader that began the epoch of the transaction at zxid
+	// Base. It tells apart two epochs that got the same number after a disk was restored from an
+	// older copy.
 	BaseNonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
@@ -272,9 +278,10 @@ func (n *Node) takeSnapshot() Snapshot {
 }
 
 // trimHistory discards old delivered transactions from memory; the disk still has them. It normally
-// keeps the last commitLogCount. A follower that needs a discarded transaction must be sent a whole
-// snapshot, so more are kept as long as together they are smaller than a snapshot. What is kept
-// never exceeds 4 MiB or an eighth of the state's size, whichever is more.
+// keeps as many as the parameter commitLogCount says. A follower that needs a discarded transaction
+// must be sent a whole snapshot, so more are kept as long as together they are smaller than a
+// snapshot. What is kept never exceeds 4 MiB or an eighth of the state machine's size, whichever is
+// more.
 func (n *Node) trimHistory() {
 	h := &n.History
 	count, maxBytes := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
@@ -295,13 +302,15 @@ func (n *Node) trimHistory() {
 // entryOverheadBytes estimates the memory that a log entry takes in addition to its command.
 const entryOverheadBytes = 256
 
+// These constants make a leader keep more of its log while it sends a snapshot to a follower.
 const (
 	// snapshotDelayFactor multiplies the interval between log compactions while a leader is sending
 	// a snapshot to a follower. The follower will need all of the log after that snapshot.
 	snapshotDelayFactor = 8
-	// minSnapshotDelay is the minimum number of transactions that a leader keeps while it sends a
-	// snapshot. With a small snapCount, a busy leader would otherwise outrun every snapshot that
-	// it sends, and the receiver would never join.
+	// minSnapshotDelay is the minimum number of transactions that a leader keeps in its log while
+	// it sends a snapshot. If snapshots are frequent, a busy leader would otherwise discard the
+	// transactions that follow the snapshot before the transfer ends, and the receiver would never
+	// catch up.
 	minSnapshotDelay = 1000
 )
 

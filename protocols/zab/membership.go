@@ -29,7 +29,7 @@ type Configuration struct {
 }
 
 // configurationOf returns the configuration that a membership change sets. The argument version is
-// the zxid of the transaction that carries command.
+// the zxid of the transaction that carries the change.
 func configurationOf(version Zxid, command protocols.Reconfigure) Configuration {
 	return Configuration{Version: version, Members: command.Members, Disks: command.Disks}
 }
@@ -50,6 +50,7 @@ type QuorumVerifier struct {
 // It is the disk's serial number, or one of the special values noDisk, damagedDisk and unknownDisk.
 type DiskID uint64
 
+// These are the special disk IDs, which are not the serial number of any disk.
 const (
 	// noDisk marks a non-member in a table that gives the disk with which each node may vote.
 	noDisk DiskID = math.MaxUint64
@@ -95,15 +96,15 @@ func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
 }
 
 // isVoter reports whether a node is a member and still has the disk with which it was admitted; a
-// replaced disk has no vote. The argument position is the node's index in Node.Nodes, and disks
-// holds each node's current disk in the same order.
+// replaced disk has no vote. The argument position is the node's index in Node.Nodes. The argument
+// disks holds each node's current disk, in the same order.
 func (e *QuorumVerifier) isVoter(disks []DiskID, position int) bool {
 	return e.Voters[position] == disks[position]
 }
 
-// containsQuorum reports whether supports is true for a majority of the members, each given by its
-// index in Node.Nodes. A member counts only if its current disk, given in disks, is the one with
-// which it was admitted.
+// containsQuorum reports whether the given predicate is true for a majority of the members. The
+// predicate receives a member's index in Node.Nodes. The argument disks holds each node's current
+// disk; a member counts only if that is the disk with which it was admitted.
 func (e *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position int) bool) bool {
 	count := 0
 	for p := range e.Voters {
@@ -114,9 +115,9 @@ func (e *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position i
 	return count >= e.Quorum
 }
 
-// hasQuorum reports whether supports is true for a quorum of the members, each given by its index
-// in n.Nodes. While a membership change is uncommitted, that takes a quorum of both the old and the
-// new members.
+// hasQuorum reports whether the given predicate is true for a quorum of the members. The predicate
+// receives a member's index in n.Nodes. While a membership change is uncommitted, that takes a
+// quorum of both the old and the new members.
 func (n *Node) hasQuorum(supports func(position int) bool) bool {
 	return n.ActiveConfig.containsQuorum(n.Disks, supports) && (n.PendingConfig.Quorum == 0 || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
@@ -242,7 +243,7 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 // they can go on at once. From then on, commits need a quorum of both the old and the new
 // members. The leader announces its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
 
-// reconfigure makes the leader propose the membership change in command, which the client request w
+// reconfigure makes the leader propose the given membership change, which the client request w
 // asked for. It returns "" on success, and otherwise the reason for refusal to send to the client.
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	leading := &n.Leading
@@ -281,9 +282,10 @@ func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 	}
 }
 
-// votingDisks returns, for a new configuration, the serial number of the disk that each of members
-// must have for its vote to count. That is the member's current disk, except that an existing
-// member that has not synchronized with the leader keeps its former entry.
+// votingDisks returns, for the given members of a new configuration, the serial number of the disk
+// that each must have for its vote to count. That is normally the member's current disk. An
+// existing member that has not synchronized with the leader keeps the number from the old
+// configuration.
 func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))
 	for i, id := range members {
@@ -356,8 +358,8 @@ func (n *Node) updateLearnerRole(out *protocols.Effects) {
 	}
 }
 
-// handleAtLearner drops the write that the leader will not propose, and passes any refusal on to
-// the client.
+// handleAtLearner processes the leader's notice that it will not propose a write that this node
+// forwarded. The node drops the write, and passes any reason for refusal on to the client.
 func (m RequestRefused) handleAtLearner(n *Node, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Writes, func(w Write) bool {
 		return w.Client == m.Client && w.Request == m.Request

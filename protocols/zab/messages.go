@@ -38,8 +38,8 @@ type Vote struct {
 	Zxid Zxid
 	// Round is the number of the election (ZooKeeper's logical clock).
 	Round uint64
-	// PeerEpoch is the proposed leader's current epoch or, once an epoch is established,
-	// that epoch.
+	// PeerEpoch is the current epoch of the proposed leader. After the election, once that leader
+	// has established a new epoch, it is the new epoch.
 	PeerEpoch Epoch
 }
 
@@ -56,10 +56,11 @@ type FollowerInfo struct {
 	// Version is the zxid of the last membership change that the sender knows to be committed, or
 	// 0.
 	Version Zxid
-	// HandoverEpoch is the epoch whose leader named the receiver as its successor, or 0.
+	// HandoverEpoch is 0 if the receiver became the leader by an election. If the previous leader
+	// named the receiver as its successor instead, it is that previous leader's epoch.
 	HandoverEpoch Epoch
-	// StarvedBytes is 0 unless writes that the sender forwarded to this leader in earlier attempts
-	// were lost. Then it is the size in bytes at which the losses begin.
+	// StarvedBytes tells the leader that client writes of at least this many bytes were lost when
+	// the sender forwarded them over earlier connections. It is 0 if none were lost.
 	StarvedBytes int
 }
 
@@ -107,9 +108,9 @@ type Diff struct {
 	Epoch Epoch
 	// Zxid is the last transaction that the follower keeps.
 	Zxid Zxid
-	// Nonce is the epoch nonce that the transaction Zxid has in the leader's log. A follower with a
-	// different nonce there holds another transaction under the same zxid, and asks for a snapshot
-	// (divergence.go).
+	// Nonce is the clock reading with which the leader's log tags the epoch of the transaction at
+	// Zxid. If the follower's log has a different one there, it holds another transaction under the
+	// same zxid, and the follower asks for a snapshot (divergence.go).
 	Nonce protocols.Nonce
 }
 
@@ -126,8 +127,9 @@ type Snap struct {
 	Epoch Epoch
 	// Zxid is the last transaction that the snapshot includes.
 	Zxid Zxid
-	// Nonce is the epoch nonce of the transaction Zxid: a number that tells apart two epochs that
-	// got the same epoch number after a disk rollback.
+	// Nonce is the clock reading of the leader that began the epoch of the snapshot's last
+	// transaction. It tells apart two epochs that got the same number after a disk was restored
+	// from an older copy.
 	Nonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
@@ -167,15 +169,16 @@ type NewLeader struct {
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Zxid is the last transaction of that history.
+	// Zxid is the last transaction of the history that the follower must adopt from the leader.
 	Zxid Zxid
 }
 
 // AckNewLeader (ACK of NEWLEADER) reports that the sender has written the leader's history to disk,
-// and then Epoch as its current epoch.
+// and after that has stored the leader's epoch as its current epoch.
 type AckNewLeader struct {
-	// Disk identifies the sender's disk. It is sent again because a disk that was reported as
-	// damaged has now been repaired by the leader's history.
+	// Disk identifies the sender's disk, which decides whether its vote counts. It may differ from
+	// the ID sent earlier in the handshake, because adopting the leader's history repairs a disk
+	// that was reported as damaged.
 	Disk DiskID
 	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
 	// earlier attempts are dropped.
@@ -213,7 +216,7 @@ type Ack Commit
 type Commit struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Zxid is the last transaction that the message covers.
+	// Zxid is the last transaction that is committed or, in an Ack, acknowledged.
 	Zxid Zxid
 }
 
@@ -242,19 +245,20 @@ type HandOver struct {
 	Leader protocols.NodeID
 }
 
-// Ping (PING) is the leader's heartbeat. A learner answers it with Pong.
+// Ping (PING) is the leader's heartbeat. A follower or observer answers it with Pong.
 type Ping struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Round numbers the leader's rounds of pings, which also confirm reads (read.go).
+	// Round is the number of the leader's current round of pings. When a quorum has echoed it, the
+	// leader knows that it still led when the round began, and may answer waiting reads.
 	Round uint64
-	// Padding is empty unless the leader tests whether large messages get through
-	// (gray_failure.go).
+	// Padding is filler that makes the ping large, so that the leader can test whether large
+	// messages get through (gray_failure.go). It is usually empty.
 	Padding grayfailure.Padding
 }
 
-// Pong (the answer to PING) confirms that the sender got the ping of Round while following
-// in Epoch.
+// Pong is the answer to PING. It confirms that the sender was still following the leader of the
+// given epoch when it received the given round of pings.
 type Pong Ping
 
 // Touch keeps alive the sessions of clients that have contacted the sender but not the leader. In
@@ -321,112 +325,127 @@ type Close struct {
 	Attempt uint64
 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m Propose) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m Commit) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m Inform) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m CommitAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m InformAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m Ping) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m ReadIndexReply) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m HandOver) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the message's epoch, by which stale messages are dropped, and 0 because
-// the message belongs to no particular attempt to join the leader.
+// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
+// the message's epoch. The second would be the number of a follower's attempt to join the leader,
+// but is always 0 for this type of message.
 func (m RequestRefused) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
-// leader, by which stale messages are dropped.
+// leader. A message is dropped as stale if either is out of date.
 func (m Diff) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
-// leader, by which stale messages are dropped.
+// leader. A message is dropped as stale if either is out of date.
 func (m Trunc) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
-// leader, by which stale messages are dropped.
+// leader. A message is dropped as stale if either is out of date.
 func (m Snap) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
-// leader, by which stale messages are dropped.
+// leader. A message is dropped as stale if either is out of date.
 func (m SnapPart) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
-// leader, by which stale messages are dropped.
+// leader. A message is dropped as stale if either is out of date.
 func (m NewLeader) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
-// leader, by which stale messages are dropped.
+// leader. A message is dropped as stale if either is out of date.
 func (m UpToDate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
-// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
-// belongs to no particular attempt to join the leader.
+// of returns the values by which a receiver recognizes a stale message. The first is the message's
+// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
+// for this type of message.
 func (m Ack) of() (Epoch, uint64) { return m.Epoch, 0 }
 
-// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
-// belongs to no particular attempt to join the leader.
+// of returns the values by which a receiver recognizes a stale message. The first is the message's
+// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
+// for this type of message.
 func (m Request) of() (Epoch, uint64) { return m.Epoch, 0 }
 
-// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
-// belongs to no particular attempt to join the leader.
+// of returns the values by which a receiver recognizes a stale message. The first is the message's
+// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
+// for this type of message.
 func (m Pong) of() (Epoch, uint64) { return m.Epoch, 0 }
 
-// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
-// belongs to no particular attempt to join the leader.
+// of returns the values by which a receiver recognizes a stale message. The first is the message's
+// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
+// for this type of message.
 func (m ReadIndex) of() (Epoch, uint64) { return m.Epoch, 0 }
 
-// of returns the message's epoch, by which stale messages are dropped, and 0 because the message
-// belongs to no particular attempt to join the leader.
+// of returns the values by which a receiver recognizes a stale message. The first is the message's
+// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
+// for this type of message.
 func (m Touch) of() (Epoch, uint64) { return m.Epoch, 0 }
 
-// of returns the message's epoch and the number of the sender's attempt to join the leader, by
-// which stale messages are dropped.
+// of returns the message's epoch and the number of the sender's attempt to join the leader. A
+// message is dropped as stale if either is out of date.
 func (m AckEpoch) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
-// of returns the message's epoch and the number of the sender's attempt to join the leader, by
-// which stale messages are dropped.
+// of returns the message's epoch and the number of the sender's attempt to join the leader. A
+// message is dropped as stale if either is out of date.
 func (m SnapNext) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
-// of returns the message's epoch and the number of the sender's attempt to join the leader, by
-// which stale messages are dropped.
+// of returns the message's epoch and the number of the sender's attempt to join the leader. A
+// message is dropped as stale if either is out of date.
 func (m AckNewLeader) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
 
 // CheckDurable verifies that the leader had the new epoch on disk as acceptedEpoch before it sent
-// this message. It describes what is missing, or returns the zero message.
+// this message. The result is a text that describes what is missing, and is empty if nothing is.
 func (m LeaderInfo) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
 // CheckDurable verifies that the sender had the accepted epoch on disk before it sent this message.
-// It describes what is missing, or returns the zero message.
+// The result is a text that describes what is missing, and is empty if nothing is.
 func (m AckEpoch) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
 // CheckDurable verifies that the sender had the leader's history and the new currentEpoch on disk
-// before it sent this message. It describes what is missing, or returns the zero message.
+// before it sent this message. The result is a text that describes what is missing, and is empty if
+// nothing is.
 func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !hasHistoryUpTo(durable, m.Zxid):
@@ -438,7 +457,7 @@ func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
 }
 
 // CheckDurable verifies that the sender had the acknowledged transaction on disk before it sent
-// this message. It describes what is missing, or returns the zero message.
+// this message. The result is a text that describes what is missing, and is empty if nothing is.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !hasHistoryUpTo(durable, m.Zxid) {
 		return i18n.New("zab.not-durable.transaction", "Zxid", m.Zxid)
@@ -446,8 +465,8 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkAcceptedEpoch returns a violation if the acceptedEpoch on disk is below epoch, and the zero
-// message otherwise.
+// checkAcceptedEpoch verifies that the accepted epoch on disk is at least the given epoch. The
+// result describes the problem, and is empty if there is none.
 func checkAcceptedEpoch(durable protocols.Disk, epoch Epoch) i18n.Message {
 	if metaOf(durable).AcceptedEpoch < epoch {
 		return i18n.New("zab.not-durable.accepted-epoch", "Epoch", uint64(epoch))
@@ -501,8 +520,8 @@ func (z Zxid) String() string {
 		strconv.FormatUint(uint64(z.Counter()), 10)
 }
 
-// follows reports whether z may come directly after last in a log. That is so if z is the next zxid
-// of the same epoch, or the first of a later epoch.
+// follows reports whether z may come directly after the given zxid in a log. That is so if z is the
+// next zxid of the same epoch, or the first of a later epoch.
 func (z Zxid) follows(last Zxid) bool {
 	if z.Epoch() == last.Epoch() {
 		return z == last+1 && z.Counter() != 0

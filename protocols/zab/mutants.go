@@ -127,9 +127,10 @@ func ignoreRollback(_ *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// isFollowerAppend reports whether writes are only log appends by a follower. The planted bug that
-// acknowledges before fsync treats those as durable at once. It still waits for a write of metadata
-// or of a snapshot, and for anything requested while such a write is in flight.
+// isFollowerAppend reports whether the node is a follower and the given writes only append to its
+// log. The planted bug that acknowledges before fsync treats such writes as durable at once. That
+// bug still waits for a write of metadata or of a snapshot, and for anything requested while such a
+// write is in flight.
 func isFollowerAppend(m *protocols.MutantNode, writes []protocols.Write) bool {
 	other := func(w protocols.Write) bool { return !mutant.IsAppend(w) }
 	return m.Following && len(writes) > 0 && !slices.ContainsFunc(writes, other)
@@ -179,7 +180,8 @@ func writeEpochBeforeHistory(n *Node, _ protocols.Event, effects *protocols.Effe
 	})
 }
 
-// currentEpochWrite returns a write of n's metadata in which CurrentEpoch is epoch.
+// currentEpochWrite returns a disk write of the node's metadata, with the current epoch replaced by
+// the given one.
 func currentEpochWrite(n *Node, epoch Epoch) protocols.Write {
 	return protocols.SetMeta{Meta: Meta{
 		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: epoch, Incarnation: n.Incarnation,

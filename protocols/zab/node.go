@@ -31,8 +31,8 @@ const (
 )
 
 // Step handles one event, such as a message, a timer or a completed disk write, and appends the
-// node's reactions to out. Timeouts are counted in timer ticks; now is used only to give each epoch
-// a unique nonce and to detect a stalled disk or leader.
+// node's reactions to out. Timeouts are counted in timer ticks. The current time is used only to
+// give each epoch a unique nonce and to detect a stalled disk or leader.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -64,9 +64,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// Each message type handles its own arrival, through one of these three interfaces. The method
-// epochAndAttempt returns the epoch and the attempt that a message belongs to, so that stale
-// messages can be dropped. The attempt is 0 in messages of the broadcast phase.
+// These are the three interfaces through which messages handle their own arrival. Messages between
+// a leader and a follower also name their epoch and the number of the follower's attempt to join,
+// so that stale ones can be dropped. That number is 0 in messages of the broadcast phase.
 type (
 	// leaderMessage is a message that a leader sends to a follower or observer.
 	leaderMessage interface {
@@ -132,7 +132,7 @@ func (n *Node) checkFromLeader(from protocols.NodeID, epoch Epoch) bool {
 
 // checkFromLearner is called for a message from the follower or observer n.Nodes[position]. It
 // returns the leader's record of that node, and postpones the node's timeout. It returns nil if the
-// node is not connected, or if this node is not the leader of epoch.
+// node is not connected, or if this node is not the leader of the given epoch.
 func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 	if n.Role != LeadingFollowers || epoch != n.Leading.Epoch || epoch == 0 {
 		return nil

@@ -127,10 +127,10 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies returns, for each timeout parameter, how many commit latencies (a round trip plus two
-// fsyncs) it must exceed for a healthy cluster to keep its leader and its sessions. A proposal must
-// be on a follower's disk within syncLimit. Discovery and synchronization write to the disks three
-// times in a row within initLimit.
+// latencies returns the lower limit for each timeout parameter. The unit is one commit latency (a
+// round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may fail to keep its
+// leader and its sessions. A proposal must be on a follower's disk within syncLimit. Discovery and
+// synchronization write to the disks three times in a row within initLimit.
 func latencies(parameters map[string]string) map[string]int {
 	all := map[string]int{"syncLimit": 1, "initLimit": 3}
 	if parameters["sessionTimeout"] != "0" {

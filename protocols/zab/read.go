@@ -43,9 +43,9 @@ type UnconfirmedRead struct {
 	Round uint64
 }
 
-// onRead handles a client's read. If the node is configured for local (possibly stale) reads, it
-// replies at once with result, which comes from its current state. Otherwise it asks the leader for
-// a read index.
+// onRead handles a client's read. The argument result is the answer according to the node's current
+// state; it is sent at once if the node is configured for local (possibly stale) reads. Otherwise
+// the node asks the leader for a read index.
 func (n *Node) onRead(e protocols.Requested, result protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
 		if n.Role == LeadingFollowers {
@@ -64,8 +64,8 @@ func (n *Node) onRead(e protocols.Requested, result protocols.Result, out *proto
 	}
 }
 
-// requestReadIndex asks the leader, which may be this node, for a read index that covers read and
-// all earlier reads.
+// requestReadIndex asks the leader, which may be this node, up to which zxid transactions must be
+// applied before the given read and all earlier ones are answered.
 func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
 		n.touchSession(read.Client)
@@ -77,7 +77,8 @@ func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	})
 }
 
-// handleAtLeader queues a follower or observer's read for the next round of pings.
+// handleAtLeader holds a read from a follower or observer until the next round of pings has
+// confirmed that this node still leads. The argument position is the sender's index in n.Nodes.
 func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	if n.Phase == Broadcast && n.Leading.Learners[position].Stage == Serving {
 		n.touchSession(m.Client)
@@ -155,8 +156,9 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 	}
 }
 
-// releaseRead answers a confirmed read, or sends its read index to the follower or observer that
-// received it.
+// releaseRead completes a read for which the leader has confirmed that it still leads. It answers
+// the read if it came from one of the leader's own clients. Otherwise it sends the read index to
+// the follower or observer that received the read.
 func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 	if read.From == n.Position {
 		n.answerReads(read.Number, out)

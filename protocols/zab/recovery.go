@@ -11,8 +11,8 @@ import (
 // anything not on disk was never promised. It delivers nothing beyond the snapshot. The end
 // of the log may be uncommitted, and only an established leader can tell.
 
-// onRecovered is the first step after a start. It loads the disk and begins an election, or halts
-// if the disk is unusable.
+// onRecovered initializes the node at startup. It loads the node's state from disk and begins an
+// election, or halts if the disk is unusable.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	if why := n.loadDisk(disk, out); why != "" {
 		n.halt(why, out)
@@ -65,10 +65,10 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	return why
 }
 
-// readableRecords returns the intact log records on disk that continue the saved snapshot. If
-// cutHead is not 0, the records before that index must be removed from the disk; a crash after
-// writing a snapshot left them there. The result ok is false if a record belongs to another
-// protocol.
+// readableRecords returns the intact log records on disk that follow the saved snapshot. The result
+// cutHead is normally 0. If a crash after writing a snapshot left obsolete records behind, it is
+// the index before which the caller must remove them. The result ok is false if a record belongs to
+// another protocol.
 //
 // Everything from a damaged record on is set aside in n.DamagedTail, unless the snapshot covers the
 // damaged records. Going on with a hole would mean voting, and perhaps leading, without
@@ -115,8 +115,9 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 	return records[:hole], cutHead, true
 }
 
-// loadLog fills n.History with records, which begin at the disk index first, and restores the
-// snapshot's state. It returns the reason why the log is inconsistent, or "" on success.
+// loadLog builds the log in memory from the given disk records, and restores the snapshot's state.
+// The argument first is the index on disk of records[0]. It returns the reason why the log is
+// inconsistent, or "" on success.
 func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.Effects) string {
 	h := &n.History
 	h.First, h.Base = first, n.SavedSnapshot.Base

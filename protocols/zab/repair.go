@@ -28,7 +28,8 @@ type DamagedTail struct {
 	// Records holds the disk's records from index From on, with nil for each damaged one. It is nil
 	// if the log is intact.
 	Records []protocols.Record
-	// From is the disk index at which the log is truncated when the tail is discarded.
+	// From is the index, in the log on disk, at which the damaged part begins. The log is truncated
+	// there once a replacement for the damaged part is available.
 	From uint64
 	// After is the zxid of the last transaction before Records.
 	After Zxid
@@ -54,9 +55,9 @@ type RepairReply struct {
 	Transactions []protocols.Record
 }
 
-// firstGap returns the first run of damaged records, n.DamagedTail.Records[from:to], and the zxid
-// that follows the run, or would follow if the log went on. That zxid, before, is 0 if it is
-// unknown. If no record is damaged, from equals to.
+// firstGap locates the first run of damaged records in the log, as n.DamagedTail.Records[from:to].
+// The range is empty if no record is damaged. The result before is the zxid that directly follows
+// the run, or would follow if the log went on. It is 0 if that zxid is unknown.
 func (n *Node) firstGap() (from, to int, before Zxid) {
 	records := n.DamagedTail.Records
 	for from < len(records) && records[from] != nil {
@@ -92,8 +93,9 @@ func (m RepairRequest) handle(n *Node, position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], RepairReply{Before: m.Before, Transactions: n.transactionsBefore(m.Before, m.Count)})
 }
 
-// transactionsBefore returns the count transactions that directly precede the zxid next. It returns
-// nil if the node is not sure that it has them all, or if they are too large for one message.
+// transactionsBefore returns the given number of transactions that directly precede the given zxid.
+// It returns nil if the node is not sure that it has them all, or if they are too large for one
+// message.
 func (n *Node) transactionsBefore(next Zxid, count int) []protocols.Record {
 	var log []protocols.Record
 	for _, entry := range n.History.Entries {
@@ -123,9 +125,9 @@ func zxidOfRecord(record protocols.Record) Zxid {
 	return transaction.Zxid
 }
 
-// requestLogTail asks n.Nodes[position] for the transactions beyond the end of this node's log. It
-// does so only if that peer's vote shows that the peer's log is damaged but went further in the
-// same epoch. The peer cannot lead, but with its transactions this node can.
+// requestLogTail asks the peer n.Nodes[position] for the transactions beyond the end of this node's
+// log. It is meant for a peer whose log is damaged, and does so only if that peer's vote shows a
+// longer log in the same epoch. Such a peer cannot lead, but with its transactions this node can.
 func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
 	last := n.History.Last()
 	if vote.PeerEpoch != n.CurrentEpoch || vote.Zxid.Epoch() != n.CurrentEpoch || vote.Zxid <= last {
@@ -230,7 +232,7 @@ func (n *Node) damagedLogEnd() Zxid {
 	return last + Zxid(len(records)-readable)
 }
 
-// clearDamageIfRepaired resets n.LastZxidBeforeDamage if the log is intact and has its former
+// clearDamageIfRepaired stops treating the log as damaged, once it is intact and has its former
 // length again.
 func (n *Node) clearDamageIfRepaired() {
 	if n.DamagedTail.Records == nil && n.LastZxidBeforeDamage <= n.History.Last() {

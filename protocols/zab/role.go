@@ -36,8 +36,8 @@ func (n *Node) startLooking(why string, out *protocols.Effects) {
 	n.startElectionRound(out)
 }
 
-// follow makes the node a follower or observer of leader. If leader is the node itself, the node
-// starts to lead.
+// follow makes the node a follower or observer of the given leader. If that is the node itself, the
+// node starts to lead.
 func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	if leader == n.Self {
 		n.lead(out)
@@ -97,9 +97,10 @@ func (m Close) handle(n *Node, position int, out *protocols.Effects) {
 	n.endAttempts(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
 }
 
-// endAttempts ends this node's leader-follower connection with n.Nodes[position]. Each connection
-// has the number of the follower's attempt to join, and is ended only if superseded returns true
-// for that number. A node that loses its leader starts an election, with why as the reason.
+// endAttempts ends this node's leader-follower connection with n.Nodes[position], if the connection
+// is outdated. The given predicate decides that, from the number of the follower's attempt to join
+// that opened the connection. A node that loses its leader starts an election. The argument why
+// gives the reason, for the trace.
 func (n *Node) endAttempts(position int, superseded func(attempt uint64) bool, why string, out *protocols.Effects) {
 	if superseded(n.EarlyFollowers[position].Attempt) {
 		n.EarlyFollowers[position] = FollowerInfo{}
@@ -154,8 +155,9 @@ func (n *Node) stepDownUnlessQuorum(out *protocols.Effects) {
 // another, and a follower must not wait for a dead leader. Both count ticks of their own
 // clock, which matters only for liveness.
 
-// leaderOnTick runs every half tick and pings the followers and observers. On every second call it
-// also checks the timeouts of the quorum, the connected nodes and the sessions.
+// leaderOnTick runs twice per tick (ZooKeeper's tickTime), and pings the followers and observers.
+// On every second call it also checks whether the quorum, any connected node or any client session
+// has timed out.
 func (n *Node) leaderOnTick(out *protocols.Effects) {
 	leading := &n.Leading
 	half := n.Options.Tick / 2
@@ -217,8 +219,8 @@ func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	return tick > l.DueTick
 }
 
-// followerOnTick runs at every tick of a learner, and starts an election if the leader has been
-// silent for too long.
+// followerOnTick runs at every tick of a follower or observer, and starts an election if the leader
+// has been silent for too long.
 func (n *Node) followerOnTick(out *protocols.Effects) {
 	f := &n.Following
 	limit := n.Options.SyncLimit
@@ -335,8 +337,9 @@ func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.joinSuccessor(m.Epoch, m.Leader, out)
 }
 
-// joinSuccessor leaves epoch and begins discovery with the given leader, which may be this node.
-// Waiting writes and reads are kept for the next epoch.
+// joinSuccessor ends the given epoch after its leader has named a successor, and begins discovery
+// with that successor, which may be this node. Waiting writes and reads are kept for the next
+// epoch.
 func (n *Node) joinSuccessor(epoch Epoch, leader protocols.NodeID, out *protocols.Effects) {
 	n.HandoverEpoch = epoch
 	n.TouchedClients = nil

@@ -79,12 +79,13 @@ type Node struct {
 	Storage Storage
 	// Election is the state of fast leader election.
 	Election Election
-	// Following is the zero value unless the node is following or observing.
+	// Following holds the state of the connection to the leader. It is the zero value unless the
+	// node is following or observing.
 	Following FollowerState
-	// Leading is the zero value unless the node is leading.
+	// Leading holds the state that only a leader needs. It is the zero value on other nodes.
 	Leading LeaderState
-	// HandoverEpoch is the epoch whose leader has named a successor and stepped down. It is reset
-	// to 0 once the next epoch is established.
+	// HandoverEpoch is nonzero during a planned change of leader. It is the epoch whose leader has
+	// named a successor and stepped down, and is reset once the next epoch is established.
 	HandoverEpoch Epoch
 	// EarlyFollowers holds, for each node in Nodes, any request to follow (FOLLOWERINFO) that
 	// arrived before this node knew whether it would lead. An entry whose Attempt is 0 is empty.
@@ -232,8 +233,9 @@ type FollowerState struct {
 	Stage FollowerStage
 	// Epoch is the leader's epoch. It is 0 until LEADERINFO arrives.
 	Epoch Epoch
-	// CountsForQuorum is true if the node first accepted Epoch in this attempt. Only one leader may
-	// count a node's ACKEPOCH for an epoch.
+	// CountsForQuorum is true if the node first accepted the leader's epoch during this attempt to
+	// join. Only then may the leader count the node's ACKEPOCH, so that two leaders cannot both
+	// count it for the same epoch.
 	CountsForQuorum bool
 	// AwaitedWrite is the sequence number of the disk write that must complete before the node
 	// takes the next step in joining the leader.
@@ -252,7 +254,8 @@ type FollowerState struct {
 	SilentTicks uint64
 }
 
-// FollowerStage is a step in a learner's attempt to join a leader. Later steps have higher values.
+// FollowerStage is a step in the attempt of a follower or observer to join a leader. Later steps
+// have higher values.
 type FollowerStage uint8
 
 // These are the stages of an attempt to join a leader, in order.
@@ -287,16 +290,19 @@ type LeaderState struct {
 	// MaxAcceptedEpoch is the highest accepted epoch reported before Epoch was chosen.
 	MaxAcceptedEpoch Epoch
 	// Nonce is the clock reading at the time when Epoch was chosen. Every transaction carries it,
-	// to tell apart two epochs that got the same number after a disk rollback (divergence.go).
+	// to tell apart two epochs that got the same number after a disk was restored from an older
+	// copy (divergence.go).
 	Nonce protocols.Nonce
 	// EpochWrite is the number of the disk write that stores Epoch: first as acceptedEpoch, and
 	// later as currentEpoch.
 	EpochWrite uint64
-	// HistoryWrite is the number of the disk write that completes the initial history.
+	// HistoryWrite is the sequence number of the disk write after which the leader's whole log from
+	// earlier epochs is on disk.
 	HistoryWrite uint64
 	// AcceptedEpochDurable is true once Epoch is on disk as acceptedEpoch.
 	AcceptedEpochDurable bool
-	// HistoryDurable is true once the initial history is on disk and currentEpoch is being written.
+	// HistoryDurable is true once the leader's whole log from earlier epochs is on disk, and the
+	// write of its new epoch as currentEpoch has begun.
 	HistoryDurable bool
 	// CurrentEpochDurable is true once Epoch is on disk as currentEpoch.
 	CurrentEpochDurable bool
@@ -331,8 +337,8 @@ type LeaderState struct {
 
 // Learner is a leader's view of one follower or observer (ZooKeeper's LearnerHandler).
 type Learner struct {
-	// Stage is the step that the learner (follower or observer) has reached. It is 0 if the learner
-	// is not connected.
+	// Stage says how far the follower or observer has got in joining this leader. It is 0 if that
+	// node is not connected.
 	Stage LearnerStage
 	// Attempt is the sequence number of the follower or observer's current attempt to join the
 	// leader. Messages of earlier attempts are dropped.
@@ -352,7 +358,8 @@ type Learner struct {
 	SnapshotProgressed bool
 	// Acked is the last zxid that the follower or observer is known to have on disk.
 	Acked Zxid
-	// LastSent is the last zxid sent to the learner. It is kept up to date only for observers.
+	// LastSent is the last zxid that the leader has sent to this node. It is kept up to date only
+	// for observers, not for followers.
 	LastSent Zxid
 	// AnsweredRound is the latest round of pings that the follower or observer has answered.
 	AnsweredRound uint64

@@ -97,9 +97,9 @@ func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	n.sendParts(position, n.Options.SnapWindow, out)
 }
 
-// sendParts sends more parts of a snapshot to the follower or observer n.Nodes[position], until
-// upTo parts have been sent in all. After the last part it sends the transactions that follow the
-// snapshot.
+// sendParts sends more parts of a snapshot to the follower or observer n.Nodes[position]. The
+// argument upTo is the total number of parts that may have been sent when it returns. After the
+// last part it sends the transactions that follow the snapshot.
 func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	for len(l.Chunks) > 0 && l.Chunks[0].Position <= upTo {
@@ -173,9 +173,9 @@ func (m Snap) handleAtLearner(n *Node, out *protocols.Effects) {
 	f.Stage, f.Snap = ReceivingSnapshot, m
 }
 
-// handleAtLearner collects a part, and installs the snapshot after the last one. An interrupted
-// transfer leaves nothing behind, because the parts are kept in Node.Following, which is reset when
-// the attempt ends.
+// handleAtLearner collects one part of the leader's snapshot, and installs the snapshot after the
+// last part. An interrupted transfer leaves nothing behind, because the parts are discarded when
+// the connection to the leader ends.
 func (m SnapPart) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
 	complete, err := f.Parts.Add(m.Chunk)
@@ -210,8 +210,8 @@ func (n *Node) requestMoreParts(out *protocols.Effects) {
 	}
 }
 
-// beginHistory records the synchronization mode, and makes the follower or observer expect
-// proposals and NEWLEADER.
+// beginHistory makes the follower or observer expect the transactions that it lacks, followed by
+// NEWLEADER. It records the given synchronization mode: DIFF, TRUNC or SNAP.
 func (n *Node) beginHistory(mode string) {
 	n.Phase = Synchronization
 	n.Following.Stage = ReceivingHistory
@@ -249,8 +249,8 @@ func (n *Node) advanceFollowerSync(out *protocols.Effects) {
 	}
 }
 
-// setCurrentEpoch writes epoch to disk as currentEpoch, and stops treating the log as damaged if it
-// was. The epoch's initial history must already be on disk.
+// setCurrentEpoch writes the given epoch to disk as currentEpoch, and stops treating the log as
+// damaged if it was. The history with which that epoch's leader began must already be on disk.
 func (n *Node) setCurrentEpoch(epoch Epoch) {
 	if n.CurrentEpoch < epoch || n.LastZxidBeforeDamage != 0 {
 		n.CurrentEpoch, n.LastZxidBeforeDamage = epoch, 0

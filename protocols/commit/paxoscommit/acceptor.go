@@ -13,11 +13,11 @@ import (
 // acceptance is one record and one message. In ballot 0 it waits until all resource managers have
 // proposed. It must not forget a transaction while any node may still ask for the outcome.
 
-// Promised is the log record that an acceptor has promised a ballot.
+// Promised is the log record which states that an acceptor has promised a ballot.
 type Promised Phase1a
 
-// Accepted is the log record that an acceptor has accepted a value in each instance of a
-// transaction.
+// Accepted is the log record which states that an acceptor has accepted a vote, prepared or
+// aborted, for each participant that writes in a transaction.
 type Accepted Phase2a
 
 // Forgotten is the log record that an acceptor has discarded its state for a finished transaction.
@@ -47,8 +47,9 @@ func (n *Node) setForgetTimer(id resource.ID, out *protocols.Effects) {
 	out.SetTimer(txnmanager.TimerOf(timerForget, id), delay, delay+n.Settings.Timeout())
 }
 
-// onProposePrepared records a resource manager's proposal for ballot 0. The acceptor accepts once
-// all resource managers have proposed, unless it has promised a higher ballot.
+// onProposePrepared records, at an acceptor, a participant's YES vote, which is its Paxos proposal
+// in ballot 0. The acceptor accepts the votes once all participants that write have sent theirs,
+// unless it has promised a higher ballot.
 func (n *Node) onProposePrepared(from protocols.NodeID, m ProposePrepared, out *protocols.Effects) {
 	id := m.Transaction
 	n.forgetBelow(id.Coordinator(), m.Watermark, m.FirstSeq, out)
@@ -80,8 +81,8 @@ func (n *Node) onProposePrepared(from protocols.NodeID, m ProposePrepared, out *
 }
 
 // sendPhase2b reports the accepted values to the leader of their ballot once they are durable. For
-// ballot 0 that is the coordinator, and in Faster Paxos Commit the resource managers get the
-// message too.
+// ballot 0 that is the coordinator, and in Faster Paxos Commit the resource managers (the
+// participants that write) get the message too.
 func (n *Node) sendPhase2b(a *Acceptor, out *protocols.Effects) {
 	id := a.Transaction
 	m := Phase2b{Transaction: id, Ballot: a.Ballot, Values: a.Values}
@@ -160,8 +161,9 @@ func (n *Node) onAcceptorRecordForced(a *Acceptor, out *protocols.Effects) {
 	n.FlushOutbox(&a.Outbox, out)
 }
 
-// emitNotes reports to the trace and the checkers, for each resource manager's instance of Paxos,
-// that ballot is promised (if values is nil) or that the values are accepted in it.
+// emitNotes reports an acceptor's action to the trace and the checkers: that it has accepted the
+// given values in the given ballot or, if there are none, has promised that ballot. It reports once
+// for each participant that writes, because each has its own instance of Paxos.
 func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
 		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
@@ -183,8 +185,9 @@ func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 	}
 }
 
-// forgetBelow makes the acceptor forget a coordinator's transactions with sequence numbers from
-// firstSeq up to, but not including, watermark. They have finished at all resource managers.
+// forgetBelow makes the acceptor forget a range of one coordinator's transactions, which have
+// finished at all participants that write. The range covers the sequence numbers s with firstSeq <=
+// s < watermark.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uint64, out *protocols.Effects) {
 	from, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
 	to, _ := n.Acceptors.Search(resource.NewID(coordinator, max(watermark, 1)))
@@ -196,9 +199,9 @@ func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uin
 	}
 }
 
-// forget logs that the acceptor discards its state a for a finished transaction, and cancels the
-// transaction's timer. Only an upper bound on the promised ballot is kept. The caller removes a
-// from Node.Acceptors.
+// forget logs that the acceptor discards its state for a finished transaction, and cancels the
+// transaction's timer. Only an upper bound on the promised ballot is kept. The caller removes the
+// state from Node.Acceptors.
 func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	if a.Promised > 0 || a.Values != nil {
 		n.Journal.Append(Forgotten{Transaction: a.Transaction})
@@ -224,8 +227,8 @@ func (n *Node) raiseFloor(a *Acceptor) {
 	f.MaxSeq, f.Ballot = max(f.MaxSeq, a.Transaction.Seq()), max(f.Ballot, a.minBallot())
 }
 
-// floorBallot returns the highest ballot that the acceptor may have promised in a transaction for
-// which it has no state, or 0.
+// floorBallot returns an upper bound on the ballots that this acceptor may have promised in the
+// given transaction before it discarded its state for it, or 0.
 func (n *Node) floorBallot(id resource.ID) Ballot {
 	for _, f := range n.Floors {
 		if f.Coordinator == id.Coordinator() && id.Seq() <= f.MaxSeq {
@@ -244,9 +247,10 @@ func (a *Acceptor) nack() Nack {
 	return Nack{Transaction: a.Transaction, Ballot: a.minBallot(), IsFloor: a.Floor > a.Promised}
 }
 
-// onForgetTimer makes an acceptor ask the resource managers and the coordinator whether a
-// transaction has finished, so that it can forget it. The timer fires if the coordinator's later
-// messages have not said so, because the coordinator has crashed or is idle.
+// onForgetTimer makes an acceptor ask the coordinator and the participants that write whether a
+// transaction has finished, so that it can discard its state. Normally the acceptor learns that
+// from the messages of later transactions. The timer is for when the coordinator has crashed or is
+// idle.
 func (n *Node) onForgetTimer(id resource.ID, out *protocols.Effects) {
 	a := n.Acceptors.Find(id)
 	if a == nil {
@@ -266,13 +270,14 @@ func (n *Node) onForgetTimer(id resource.ID, out *protocols.Effects) {
 }
 
 // possibleLeaders returns the nodes that may still lead a ballot of the transaction: the resource
-// managers and the coordinator, which may only have been paused.
+// managers (the participants that write) and the coordinator, which may only have been paused.
 func (a *Acceptor) possibleLeaders() []protocols.NodeID {
 	return txnmanager.Union(a.Managers, a.Transaction.Coordinator())
 }
 
-// onFinished records that a transaction has finished at a node. The acceptor forgets the
-// transaction once it has finished at all possible leaders.
+// onFinished records, at an acceptor, that a transaction has finished at the sender. The acceptor
+// forgets the transaction once it has finished at every node that could lead a ballot: the
+// coordinator and the participants that write.
 func (n *Node) onFinished(from protocols.NodeID, m Finished, out *protocols.Effects) {
 	a := n.Acceptors.Find(m.Transaction)
 	if a == nil || slices.Contains(a.FinishedAt, from) || !slices.Contains(a.possibleLeaders(), from) {

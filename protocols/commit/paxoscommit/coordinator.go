@@ -40,7 +40,8 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	}
 }
 
-// enterPhase starts a phase of the leader and sends its request to the given nodes.
+// enterPhase moves the node that leads a transaction to the given phase of the protocol. It sends
+// that phase's request to the given nodes, whose answers it then awaits.
 func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	l.Responders = nil
@@ -84,9 +85,9 @@ func (l *Leader) readOnlyParticipants() []protocols.NodeID {
 	})
 }
 
-// onRetryTimer repeats a leader's unanswered requests. If the phase has timed out, the leader
-// instead aborts if no resource manager has been asked to prepare, and otherwise starts or abandons
-// a ballot.
+// onRetryTimer repeats the unanswered requests of the node that leads a transaction. If the current
+// phase has timed out, the leader stops retrying. It aborts if no participant has been asked to
+// prepare yet, and otherwise starts or abandons a Paxos ballot.
 func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil {
@@ -119,7 +120,7 @@ func (n *Node) onPerformed(from protocols.NodeID, m txnmanager.Performed, out *p
 
 // onExecuted asks the read-only participants to vote once all participants have executed and hold
 // their locks. It aborts if one could not execute. The read-only votes come first because, once the
-// resource managers prepare, their instances alone determine the decision.
+// participants that write have prepared, their votes alone determine the decision.
 func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil {
@@ -134,7 +135,8 @@ func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *pro
 }
 
 // onVote handles a NO or a read-only vote. A NO aborts the transaction. After the last read-only
-// vote, the coordinator asks the resource managers to prepare, or commits if there are none.
+// vote, the coordinator asks the resource managers (the participants that write) to prepare, or
+// commits if there are none.
 func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || l.Phase != Releasing && l.Phase != Preparing || !l.MarkAnswered(from) {
@@ -186,8 +188,8 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 }
 
 // abortWithoutBallot aborts a transaction without running Paxos, because it can never commit: a
-// resource manager has refused, or none was asked to prepare. Any later ballot would abort too, so
-// the abort is not acknowledged. It is sent to all participants except refuser.
+// participant has refused, or none was asked to prepare. Any later ballot would abort too, so the
+// abort needs no acknowledgement. It is sent to all participants except the one that refused.
 func (n *Node) abortWithoutBallot(l *Leader, refuser protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = resource.Abort

@@ -13,8 +13,9 @@ type Prepare struct {
 	Request resource.Request
 	// Watermark is a sequence number below which the coordinator runs no transaction any more.
 	Watermark uint64
-	// FirstSeq is the coordinator's first sequence number since its latest restart. The transactions
-	// from FirstSeq up to Watermark have finished at all resource managers.
+	// FirstSeq is the sequence number of the coordinator's first transaction since its latest
+	// restart. The transactions from there up to Watermark have finished at all participants that
+	// write, and so may be forgotten.
 	FirstSeq uint64
 	// Managers lists the resource managers, which are the participants that write.
 	Managers []protocols.NodeID
@@ -37,12 +38,13 @@ type Vote struct {
 	Forced bool
 }
 
-// ProposePrepared is the phase 2a message of ballot 0: a resource manager proposes the value
-// Prepared in its own instance.
+// ProposePrepared carries a participant's YES vote to an acceptor. In Paxos terms it is the phase
+// 2a message of ballot 0, in the instance of Paxos that chooses this participant's vote.
 type ProposePrepared struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Managers lists the transaction's resource managers in increasing order.
+	// Managers lists the transaction's resource managers (the participants that write) in
+	// increasing order.
 	Managers []protocols.NodeID
 	// Answer holds the results of the sender's commands.
 	Answer txnmanager.Answer
@@ -54,11 +56,13 @@ type ProposePrepared struct {
 	FirstSeq uint64
 }
 
-// Phase1a asks an acceptor to promise a ballot in all instances of a transaction.
+// Phase1a asks an acceptor to promise a ballot in all of a transaction's Paxos instances (there is
+// one per participant that writes).
 type Phase1a struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Managers lists the transaction's resource managers in increasing order.
+	// Managers lists the transaction's resource managers (the participants that write) in
+	// increasing order.
 	Managers []protocols.NodeID
 	// Ballot is the leader's ballot.
 	Ballot Ballot
@@ -76,25 +80,29 @@ type Phase1b struct {
 	Values []Value
 }
 
-// Phase2a asks an acceptor to accept a value in each instance of a transaction.
+// Phase2a asks an acceptor to accept a value in each of a transaction's Paxos instances (there is
+// one per participant that writes).
 type Phase2a struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Managers lists the transaction's resource managers in increasing order.
+	// Managers lists the transaction's resource managers (the participants that write) in
+	// increasing order.
 	Managers []protocols.NodeID
 	// Ballot is the ballot of the proposal.
 	Ballot Ballot
-	// Values holds the proposed value for each of Managers.
+	// Values holds the proposed vote, prepared or aborted, for each participant that writes, in the
+	// order of Managers.
 	Values []Value
 }
 
-// Phase2b reports that an acceptor has accepted a value in each instance of a transaction.
+// Phase2b reports that an acceptor has accepted a value in each of a transaction's Paxos instances
+// (there is one per participant that writes).
 type Phase2b struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Ballot is the ballot in which the values were accepted.
 	Ballot Ballot
-	// Values holds the accepted value for each resource manager.
+	// Values holds the accepted vote, prepared or aborted, for each participant that writes.
 	Values []Value
 	// Answers holds the results of each resource manager's commands. It is set only in ballot 0, and
 	// only for the coordinator.
@@ -132,12 +140,14 @@ type Done struct {
 	Decision resource.Decision
 }
 
-// AskFinished is an acceptor's question whether a transaction has finished at a resource manager or
-// at the coordinator. The acceptor forgets the transaction when all of them have answered.
+// AskFinished is an acceptor's question whether a transaction has finished at a resource manager (a
+// participant that writes) or at the coordinator. The acceptor forgets the transaction when all of
+// them have answered.
 type AskFinished struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// IsManager is true if the recipient is one of the transaction's resource managers.
+	// IsManager is true if the recipient is one of the transaction's resource managers (the
+	// participants that write).
 	IsManager bool
 }
 
@@ -149,7 +159,7 @@ type Finished struct {
 }
 
 // CheckDurable verifies that a sender that claims to have logged its NO has the abort on its disk.
-// It describes what is missing, or returns the zero Message.
+// The result is a text that describes what is missing, and is empty if nothing is.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !m.Forced {
 		return i18n.Message{}
@@ -157,15 +167,16 @@ func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
 }
 
-// CheckDurable requires the resource manager to have the prepared record on its disk. It describes
-// what is missing, or returns the zero Message.
+// CheckDurable requires the resource manager (a participant that writes) to have the prepared
+// record on its disk. The result is a text that describes what is missing, and is empty if nothing
+// is.
 func (m ProposePrepared) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
-// CheckDurable requires a resource manager in doubt to have the ballot that it leads on its disk,
-// so that it does not lead the same ballot again after a restart. It describes what is missing, or
-// returns the zero Message.
+// CheckDurable verifies that a participant in doubt had the ballot that it leads on disk before it
+// sent this message. Otherwise it could lead the same ballot again after a restart. The result is a
+// text that describes what is missing, and is empty if nothing is.
 func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
 	inDoubt := resource.IsPrepared(durable, id) &&
@@ -176,8 +187,9 @@ func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable requires the promise and the reported values to be on the acceptor's disk. It
-// describes what is missing, or returns the zero Message.
+// CheckDurable verifies that the acceptor had its promise and the reported values on disk before it
+// sent this message. The result is a text that describes what is missing, and is empty if nothing
+// is.
 func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	a, _ := readDurableState(durable, m.Transaction)
 	switch {
@@ -189,8 +201,8 @@ func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable requires the accepted values to be on the acceptor's disk. It describes what is
-// missing, or returns the zero Message.
+// CheckDurable verifies that the acceptor's disk held the accepted values before this message was
+// sent. The result is a text that describes what is missing, and is empty if nothing is.
 func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
 	if a, _ := readDurableState(durable, m.Transaction); a.Values == nil || a.Ballot < m.Ballot {
 		return i18n.New("commit.missing.accepted", "Ballot", m.Ballot, "Transaction", m.Transaction)
@@ -198,9 +210,9 @@ func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable requires the acknowledged decision to be on the sender's disk. A participant that
-// never prepared needs no record of an abort. It describes what is missing, or returns the zero
-// Message.
+// CheckDurable verifies that the sender's disk held the acknowledged decision before this message
+// was sent. A participant that never prepared needs no record of an abort. The result is a text
+// that describes what is missing, and is empty if nothing is.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Abort && !resource.IsPrepared(durable, m.Transaction) {
 		return i18n.Message{}
@@ -208,8 +220,8 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
 
-// readDurableState returns the acceptor's state for a transaction according to a disk, and the
-// highest ballot that the disk's node has led as a resource manager.
+// readDurableState reads a node's state for one transaction from its disk. It returns the node's
+// state as an acceptor, and the highest ballot that the node has led as a participant.
 func readDurableState(disk protocols.Disk, id resource.ID) (a Acceptor, lastLed Ballot) {
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
 	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)

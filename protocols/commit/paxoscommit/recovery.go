@@ -13,17 +13,18 @@ import (
 // proposes the values that may have been chosen, or Aborted if none can have been. Any resource
 // manager may lead, and no two leaders use the same ballot.
 
-// Joined is the log record that the node is a resource manager of a transaction. It is written
-// together with resource.Prepared.
+// Joined is the log record that the node is a resource manager (a participant that writes) of a
+// transaction. It is written together with resource.Prepared.
 type Joined struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Managers lists the transaction's resource managers in increasing order.
+	// Managers lists the transaction's resource managers (the participants that write) in
+	// increasing order.
 	Managers []protocols.NodeID
 }
 
-// BallotStarted is the log record that a resource manager leads a ballot. It keeps the node from
-// leading the same ballot again after a restart.
+// BallotStarted is the log record that a resource manager (a participant that writes) leads a
+// ballot. It keeps the node from leading the same ballot again after a restart.
 type BallotStarted struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -31,9 +32,10 @@ type BallotStarted struct {
 	Ballot Ballot
 }
 
-// Checkpoint is the state of Paxos Commit that a snapshot holds in addition to the store.
+// Checkpoint is the state of Paxos Commit that a snapshot holds in addition to the key-value store.
 type Checkpoint struct {
-	// Processes holds the transactions in which the node is prepared and has no durable decision.
+	// Processes holds the node's state as a participant for each transaction in which it is
+	// prepared and has no durable decision.
 	Processes []Process
 	// Acceptors holds the node's promises and accepted values.
 	Acceptors []Acceptor
@@ -43,8 +45,8 @@ type Checkpoint struct {
 }
 
 // startBallot starts a ballot above all that the node knows for the transaction. A prepared
-// resource manager force-writes (fsyncs) the ballot before phase 1. If the node already knows the
-// decision, it announces that instead.
+// participant writes and fsyncs the ballot before phase 1. If the node already knows the decision,
+// it announces that instead.
 func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 	p := n.Processes.Find(l.Transaction)
 	decision, _ := n.Store.IsFinished(l.Transaction)
@@ -73,7 +75,7 @@ func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 }
 
 // onBallotForced starts phase 1 of a ballot whose record has become durable, unless the resource
-// manager has learned the decision in the meantime.
+// manager (a participant that writes) has learned the decision in the meantime.
 func (n *Node) onBallotForced(p *Process, out *protocols.Effects) {
 	if l := n.Leaders.Find(p.Transaction); l != nil && l.Phase == Waiting && l.Ballot == p.Ballot && p.State == StatePrepared && p.Mark <= n.DurableMark {
 		n.enterPhase(l, Promising, n.Settings.acceptors(l.Transaction), out)
@@ -81,7 +83,8 @@ func (n *Node) onBallotForced(p *Process, out *protocols.Effects) {
 }
 
 // onBallotTimeout abandons a ballot in which too few acceptors have answered. The coordinator
-// starts another one at once; a resource manager waits for its next timeout.
+// starts another one at once; a resource manager (a participant that writes) waits for its next
+// timeout.
 func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
 	l.Backoff.RecordTimeout(l.Ballot)
 	if p := n.Processes.Find(l.Transaction); p != nil {
@@ -94,8 +97,10 @@ func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// onNack makes a leader yield to a higher ballot. If that ballot is only the acceptor's upper bound
-// for forgotten transactions, no node leads it, so the leader starts a still higher one at once.
+// onNack makes a leader yield to the higher ballot that an acceptor has named in a rejection. That
+// ballot may not be a real promise, but only the acceptor's upper bound on its promises in
+// transactions that it has forgotten. No node leads it then, so the leader starts a still higher
+// one at once.
 func (n *Node) onNack(m Nack, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
@@ -127,8 +132,9 @@ func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 	}
 }
 
-// onPhase1b records a promise. With a quorum of promises, the leader proposes the values accepted
-// in the highest ballot, or Aborted in every instance if no acceptor has accepted any.
+// onPhase1b records a promise. With a quorum of promises, the leader proposes the votes that were
+// accepted in the highest ballot. If no acceptor has accepted any, it proposes Aborted for every
+// participant that writes.
 func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || !l.MarkAnswered(from) {
@@ -193,8 +199,9 @@ func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2
 	return resource.Commit
 }
 
-// learnFromAcceptors counts an acceptor's Phase2b for ballot 0 at a resource manager, which decides
-// when it has a quorum (Faster Paxos Commit).
+// learnFromAcceptors lets a participant learn the decision directly from the acceptors (Faster
+// Paxos Commit). It counts one acceptor's Phase2b for ballot 0, and decides once it has a quorum of
+// them.
 func (n *Node) learnFromAcceptors(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
 	if p == nil || p.State != StatePrepared || m.Ballot != 0 || slices.Contains(p.AcceptedBy, from) {
@@ -207,8 +214,9 @@ func (n *Node) learnFromAcceptors(from protocols.NodeID, m Phase2b, out *protoco
 	}
 }
 
-// Recover rebuilds the resource manager's and the acceptor's state from the checkpoint and the log,
-// and repeats the proposal of each transaction in doubt. It implements txnmanager.Protocol.
+// Recover rebuilds the node's state as a participant and as an acceptor from the snapshot and the
+// log. For each transaction in doubt it sends its YES vote to the acceptors again. It implements
+// txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects) {
 	n.FirstSeq = n.IDs.Next
 	checkpoint, _ := found.Checkpoint.(Checkpoint)
@@ -232,7 +240,8 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	}
 }
 
-// replay applies one of the protocol's own log records during recovery.
+// replay applies one log record to the commit protocol's state during recovery. The key-value store
+// replays its own records separately.
 func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	switch r := record.(type) {
 	case Joined:
@@ -275,8 +284,8 @@ func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	})
 }
 
-// Checkpoint returns the protocol state that a snapshot must hold. It implements
-// txnmanager.Protocol.
+// Checkpoint returns the commit protocol's own durable state, which a snapshot must hold in
+// addition to the keys and values. It implements txnmanager.Protocol.
 func (n *Node) Checkpoint() protocols.Record {
 	checkpoint := Checkpoint{Floors: slices.Clone(n.Floors)}
 	for _, p := range n.Processes {

@@ -28,9 +28,9 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	n.participant().Execute(m.Request, out)
 }
 
-// RepeatVote answers a repeated request to prepare. If the resource manager is durably prepared, it
-// sends its proposal to all acceptors, because the F+1 that it tried first may have failed. It
-// implements txnmanager.Voter.
+// RepeatVote answers a repeated request to prepare. If this participant is durably prepared, it
+// sends its YES vote to all acceptors, because some of the minimal quorum that it tried first may
+// have failed. It implements txnmanager.Voter.
 func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == StatePrepared && p.Mark <= n.DurableMark {
 		n.proposePrepared(p, n.Settings.acceptors(p.Transaction), out)
@@ -42,8 +42,9 @@ func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message {
 	return Vote{Transaction: vote.Transaction, Vote: vote.Vote, Answer: vote.Answer}
 }
 
-// Vote votes read-only, or force-writes (fsyncs) the prepared record so that the resource manager
-// can propose. It implements txnmanager.Voter.
+// Vote casts this participant's vote after it has executed its commands. A read-only vote is sent
+// at once. For a YES it first writes and fsyncs the prepared record; the vote goes to the acceptors
+// when that is durable. It implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
 	switch l := n.Leaders.Find(p.Transaction); {
 	case answer.Vote == resource.ReadOnly:
@@ -78,15 +79,16 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}, out)
 }
 
-// onPreparedForced proposes Prepared to the given acceptors, now that the prepared record is
-// durable.
+// onPreparedForced sends this participant's YES vote to the given acceptors, now that its prepared
+// record is durable.
 func (n *Node) onPreparedForced(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	txnmanager.NoteVote(p.Transaction, resource.Yes, out)
 	out.Note(protocols.Note{Kind: notes.Proposed, Slot: instanceSlot(p.Transaction, n.Self), Value: Prepared})
 	n.proposePrepared(p, acceptors, out)
 }
 
-// proposePrepared sends the resource manager's proposal for ballot 0 to the given acceptors.
+// proposePrepared sends this participant's YES vote to the given acceptors, as a Paxos proposal in
+// ballot 0.
 func (n *Node) proposePrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	for _, acceptor := range acceptors {
 		n.Send(acceptor, ProposePrepared{
@@ -102,8 +104,9 @@ func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
 	n.ResetLeaderTimeout(&p.ParticipantState, p.Managers, n.Settings.Timing, out)
 }
 
-// onLeaderTimeout handles a participant's timeout on its leader. A participant that has not voted
-// aborts; a prepared one starts a ballot of its own.
+// onLeaderTimeout runs when a participant has not heard in time from a transaction's coordinator,
+// or from a node that has taken over. A participant that has not voted aborts; a prepared one
+// starts a ballot of its own.
 func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	if p == nil || p.State.IsDecided() {
@@ -122,9 +125,9 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// onDecide handles an announced decision. A prepared resource manager force-writes (fsyncs) it,
-// unless it is an abort that needs no acknowledgement. A coordinator that learns the decision from
-// another leader announces it in turn.
+// onDecide handles an announced decision. A prepared participant writes and fsyncs it, unless it is
+// an abort that needs no acknowledgement. A coordinator that learns the decision from another
+// leader announces it in turn.
 func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects) {
 	id := m.Transaction
 	if l := n.Leaders.Find(id); l != nil && n.Coordinates(id) && from != n.Self && l.Decision == resource.Undecided {
@@ -192,9 +195,10 @@ func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protoc
 	}
 }
 
-// onAskFinished answers an acceptor with Finished, unless the transaction is still in progress at
-// this node. A resource manager that may not have committed first force-writes (fsyncs) an abort,
-// so that a late Prepare cannot start the transaction again.
+// onAskFinished tells an acceptor that a transaction has finished at this node, unless it is still
+// in progress here. If this node is a participant that writes, and has aborted the transaction or
+// does not know it, it first writes and fsyncs an abort. A late request to prepare then cannot
+// start the transaction again.
 func (n *Node) onAskFinished(from protocols.NodeID, m AskFinished, out *protocols.Effects) {
 	id := m.Transaction
 	if n.Processes.Find(id) != nil || n.Leaders.Find(id) != nil {

@@ -10,9 +10,9 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
-// Node is a node of Paxos Commit. It plays all roles: resource manager for the keys that it owns,
-// acceptor, coordinator of its clients' requests, and leader when a coordinator is silent. It
-// implements protocols.Node, and is plain data.
+// Node is a node of Paxos Commit. It plays all roles: participant (resource manager) for the keys
+// that it owns, acceptor, coordinator of its clients' requests, and leader when a coordinator is
+// silent. It implements protocols.Node, and is plain data.
 type Node struct {
 	// Settings holds the parameters of the protocol.
 	Settings Settings
@@ -53,14 +53,15 @@ type Settings struct {
 	Nodes []protocols.NodeID
 	// Faults is F, the number of acceptors that may fail.
 	Faults int
-	// Faster is true if the acceptors send Phase2b to the resource managers too (Faster Paxos Commit).
+	// Faster is true if the acceptors report their acceptances to the participants too, which then
+	// learn the decision one message delay sooner (Faster Paxos Commit).
 	Faster bool
 	// Timing holds the retry interval and the timeout.
 	txnmanager.Timing
 }
 
-// acceptors returns the acceptors of a transaction, in increasing order. With F=0 the coordinator
-// is the only acceptor, as in two-phase commit.
+// acceptors returns the acceptors of a transaction, in increasing order. If no failures are to be
+// tolerated, the coordinator is the only acceptor, as in two-phase commit.
 func (s *Settings) acceptors(id resource.ID) []protocols.NodeID {
 	if s.Faults == 0 {
 		return []protocols.NodeID{id.Coordinator()}
@@ -68,8 +69,8 @@ func (s *Settings) acceptors(id resource.ID) []protocols.NodeID {
 	return s.Nodes[:2*s.Faults+1]
 }
 
-// preferredAcceptors returns the F+1 acceptors to which a resource manager sends its proposal
-// first. They include the coordinator if it is an acceptor.
+// preferredAcceptors returns the minimal quorum of acceptors to which a participant sends its YES
+// vote first. It includes the coordinator if that is an acceptor.
 func (s *Settings) preferredAcceptors(id resource.ID) []protocols.NodeID {
 	acceptors := s.acceptors(id)
 	at := max(slices.Index(acceptors, id.Coordinator()), 0)
@@ -83,14 +84,16 @@ func (s *Settings) preferredAcceptors(id resource.ID) []protocols.NodeID {
 // quorum returns F+1, the number of acceptors that must accept a value for it to be chosen.
 func (s *Settings) quorum() int { return s.Faults + 1 }
 
-// Ballot is a Paxos ballot number. In ballot 0 each resource manager proposes in its own instance.
+// Ballot is a Paxos ballot number. Ballot 0 is reserved for each participant to propose its own
+// vote; higher ballots finish a stalled transaction.
 type Ballot = protocols.Ballot
 
-// Value is the value that one resource manager's instance of Paxos chooses.
+// Value is one participant's vote, prepared or aborted, as chosen by that participant's own
+// instance of Paxos.
 type Value string
 
-// The values that an instance can choose. A transaction commits if all its instances choose
-// Prepared.
+// These are the votes that a participant's instance of Paxos can choose. A transaction commits if
+// Prepared is chosen for all participants that write.
 const (
 	Prepared Value = "prepared"
 	Aborted  Value = "aborted"
@@ -106,8 +109,8 @@ func instanceSlot(id resource.ID, manager protocols.NodeID) uint64 {
 	return uint64(id.Coordinator())<<52 | uint64(manager)<<40 | id.Seq()
 }
 
-// StatePrepared is the state of a resource manager whose prepared record is durable or being
-// written to disk.
+// StatePrepared is the state of a resource manager (a participant that writes) whose prepared
+// record is durable or being written to disk.
 const StatePrepared txnmanager.State = "prepared"
 
 // Process is a node's state as a participant in one transaction.
@@ -115,9 +118,11 @@ type Process struct {
 	// ParticipantState holds the participant's progress, timeouts and waiting messages. Three-phase
 	// commit uses the same type.
 	txnmanager.ParticipantState
-	// Managers lists the transaction's resource managers in increasing order.
+	// Managers lists the transaction's resource managers (the participants that write) in
+	// increasing order.
 	Managers []protocols.NodeID
-	// Ballot is the highest ballot that the resource manager has led or has been preempted by.
+	// Ballot is the highest ballot that the resource manager (a participant that writes) has led or
+	// has been preempted by.
 	Ballot Ballot
 	// Watermark is the coordinator's sequence number below which its transactions have finished. It
 	// is passed on to the acceptors, so that they can forget those transactions.
@@ -125,27 +130,30 @@ type Process struct {
 	// FirstSeq is the sequence number of the coordinator's first transaction since its latest
 	// restart. It is passed on to the acceptors, because Watermark applies only from there on.
 	FirstSeq uint64
-	// VotingNo is true while the resource manager force-writes (fsyncs) the abort record for its NO
-	// vote.
+	// VotingNo is true while the participant writes and fsyncs the abort record for its NO vote.
 	VotingNo bool
 	// AcceptedBy lists the acceptors whose Phase2b for ballot 0 has arrived (Faster Paxos Commit).
 	AcceptedBy []protocols.NodeID
 }
 
-// Acceptor is a node's state as an acceptor for one transaction. It covers the instances of all the
-// transaction's resource managers, which share their ballots.
+// Acceptor is a node's state as a Paxos acceptor for one transaction. Each participant that writes
+// has its own instance of Paxos, which chooses its vote. This state covers all of those instances,
+// because they share their ballots.
 type Acceptor struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Managers lists the transaction's resource managers in increasing order.
+	// Managers lists the transaction's resource managers (the participants that write) in
+	// increasing order.
 	Managers []protocols.NodeID
 	// Promised is the highest ballot that the acceptor has promised.
 	Promised Ballot
 	// Ballot is the ballot in which the acceptor accepted Values.
 	Ballot Ballot
-	// Values holds the accepted value for each of Managers, or nil if nothing has been accepted.
+	// Values holds the accepted vote for each participant that writes, in the order of Managers. It
+	// is nil if nothing has been accepted.
 	Values []Value
-	// Floor is the highest ballot that the acceptor may have promised before it forgot the transaction.
+	// Floor is an upper bound on the ballots that the acceptor may have promised in this
+	// transaction earlier, before it discarded its state for it. Lower ballots are rejected.
 	Floor Ballot
 	// Proposals holds the resource managers' proposals for ballot 0. The acceptor accepts and logs
 	// them only when it has one from every resource manager.
@@ -173,15 +181,18 @@ type AcceptorWrite struct {
 // TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.
 func (a Acceptor) TransactionID() resource.ID { return a.Transaction }
 
-// Proposal records that a resource manager has proposed Prepared in ballot 0.
+// Proposal records that a resource manager (a participant that writes) has proposed Prepared in
+// ballot 0.
 type Proposal struct {
-	// Manager is the resource manager.
+	// Manager is the participant that sent this YES vote to the acceptor.
 	Manager protocols.NodeID
-	// Answer holds the results of its commands, which the acceptor passes on to the coordinator.
+	// Answer holds the results of the participant's commands, which the acceptor passes on to the
+	// coordinator.
 	Answer txnmanager.Answer
 }
 
-// The phases of a leader. Only the coordinator goes through the first four.
+// These are the phases of the node that drives a transaction to its decision. Only the original
+// coordinator goes through the first four; a node that takes over skips them.
 const (
 	// Performing means that the only participant has been asked to execute and commit in one phase.
 	Performing = txnmanager.Performing
@@ -189,7 +200,8 @@ const (
 	Executing = txnmanager.Executing
 	// Releasing means that the read-only participants have been asked to vote and release their locks.
 	Releasing txnmanager.Phase = "releasing"
-	// Preparing means that the resource managers have been asked to prepare, which starts ballot 0.
+	// Preparing means that the resource managers (the participants that write) have been asked to
+	// prepare, which starts ballot 0.
 	Preparing txnmanager.Phase = "preparing"
 	// Promising is phase 1 of a Paxos ballot above 0.
 	Promising txnmanager.Phase = "promising"
@@ -207,13 +219,15 @@ type Leader struct {
 	// LeaderState holds the phase, the ballot and the nodes whose answers are awaited. Three-phase
 	// commit uses the same type.
 	txnmanager.LeaderState
-	// Managers lists the transaction's resource managers in increasing order.
+	// Managers lists the transaction's resource managers (the participants that write) in
+	// increasing order.
 	Managers []protocols.NodeID
 	// Responders lists the acceptors that have answered in this phase.
 	Responders []protocols.NodeID
 	// MaxAccepted is the highest ballot in which an acceptor has reported accepted values in phase 1.
 	MaxAccepted Ballot
-	// Values holds the values accepted in MaxAccepted during phase 1, and the proposal during phase 2.
+	// Values holds one vote per participant that writes. In phase 1 they are the votes with the
+	// highest ballot that the acceptors have reported. In phase 2 they are this leader's proposal.
 	Values []Value
 	// MaxPreempting is the highest ballot that an acceptor has named when it rejected this leader's
 	// ballot.
@@ -239,8 +253,8 @@ const (
 const Recovering protocols.NoteKind = "recovering"
 
 // Step handles one event, such as a client's request, a message, a timer or a completed disk write,
-// and appends the node's reactions to out. The event loop that all commit protocols share calls
-// back this node's handlers.
+// and appends the node's reactions to out. It delegates to the event handling that all commit
+// protocols share, which calls this node's methods for the protocol-specific steps.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
@@ -264,8 +278,8 @@ func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// OnForced continues a transaction after one of its records has become durable. It implements
-// txnmanager.Protocol.
+// OnForced continues a transaction after one of its log records has been fsynced. The argument
+// reason is a tag that says which kind of record it was. It implements txnmanager.Protocol.
 func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 	if reason == reasonPromised || reason == reasonAccepted {
 		if a := n.Acceptors.Find(id); a != nil {

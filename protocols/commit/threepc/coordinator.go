@@ -38,8 +38,9 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	}
 }
 
-// enterPhase starts a phase of the leader and sends its request to the given nodes. For the phase
-// Idle it only cancels the retry timer.
+// enterPhase moves a transaction's coordinator or backup coordinator to the given phase of the
+// protocol. It sends that phase's request to the given nodes, whose answers it then awaits. For the
+// phase Idle it only cancels the retry timer.
 func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	if phase == Idle {
@@ -134,7 +135,7 @@ func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *pro
 	}
 }
 
-// onVote records a vote. The coordinator sends PreCommit when all processes have voted YES, and
+// onVote records a vote. The coordinator sends PreCommit when all participants have voted YES, and
 // aborts when one votes NO.
 func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
@@ -159,8 +160,8 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	}
 }
 
-// onAck records that a process has precommitted or preaborted, and decides if enough processes
-// have.
+// onAck records that a participant has precommitted or preaborted, and decides if enough
+// participants have.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || l.Phase != Predeciding || l.Ballot != m.Ballot || l.Target != m.State || !l.MarkAnswered(from) {
@@ -172,8 +173,8 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 }
 
 // decideIfReady decides the transaction once enough participants have precommitted, or preaborted,
-// as the leader asked. Simple termination needs all that were asked, and the other termination
-// protocols need a quorum.
+// as the coordinator asked. Under Skeen's original termination protocol that means all that were
+// asked. Under the quorum-based ones a quorum suffices.
 func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 	switch {
 	case n.Settings.Termination == terminationSimple && len(l.Unanswered) > 0:

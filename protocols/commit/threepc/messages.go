@@ -7,27 +7,27 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// CanCommit asks a process to execute its part, unless it has done so, and to vote.
+// CanCommit asks a participant to execute its part, unless it has done so, and to vote.
 type CanCommit struct {
-	// Request holds the process's commands. There are none for a coordinator that owns no key of the
-	// transaction.
+	// Request holds the participant's commands. There are none for a coordinator that owns no key
+	// of the transaction.
 	Request resource.Request
 	// Watermark is a sequence number below which all of the coordinator's transactions have finished.
 	Watermark uint64
 	// Cohort lists the nodes that must agree on the decision, in increasing order.
 	Cohort []protocols.NodeID
-	// Executed is true if the process has already reported that it executed its commands and holds
-	// their locks. If it has lost them since, it must vote NO.
+	// Executed is true if the participant has already reported that it executed its commands and
+	// holds their locks. If it has lost them since, it must vote NO.
 	Executed bool
 }
 
-// Vote is a process's response to CanCommit.
+// Vote is a participant's response to CanCommit.
 type Vote txnmanager.Response
 
 // VoteMessage returns the Vote that carries a NO or read-only vote. It implements txnmanager.Voter.
 func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message { return Vote(vote) }
 
-// PreCommit tells a process that all have voted YES, and asks it to move to Precommitted.
+// PreCommit tells a participant that all have voted YES, and asks it to move to Precommitted.
 type PreCommit struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -37,7 +37,7 @@ type PreCommit struct {
 	Up []protocols.NodeID
 }
 
-// PreAbort asks a process to move to Preaborted.
+// PreAbort asks a participant to move to Preaborted.
 type PreAbort struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -45,7 +45,7 @@ type PreAbort struct {
 	Ballot Ballot
 }
 
-// Ack is a process's response to PreCommit or PreAbort, sent once the new state is durable.
+// Ack is a participant's response to PreCommit or PreAbort, sent once the new state is durable.
 type Ack struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -67,36 +67,38 @@ type DoCommit struct {
 // DoAbort announces that a transaction has aborted.
 type DoAbort DoCommit
 
-// Done is a process's response to DoCommit or DoAbort, sent once the decision is durable.
+// Done is a participant's response to DoCommit or DoAbort, sent once the decision is durable.
 type Done struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Decision is the process's own decision, or Undecided if it has forgotten it. It contradicts the
-	// announced decision only if termination has decided inconsistently.
+	// Decision is the participant's own decision, or Undecided if it has forgotten it. It
+	// contradicts the announced decision only if backup coordinators have decided differently, as
+	// can happen in a network partition.
 	Decision resource.Decision
 }
 
-// Poll asks a process for its state (STATE-REQ in Bernstein, Hadzilacos and Goodman).
+// Poll asks a participant for its state (STATE-REQ in Bernstein, Hadzilacos and Goodman).
 type Poll struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Ballot numbers the sender's attempt to decide the transaction. A process that answers ignores
-	// lower ballots from then on. Ballot 0 only asks for the state, and binds no process.
+	// Ballot numbers the sender's attempt to decide the transaction. A participant that answers
+	// ignores lower ballots from then on. Ballot 0 only asks for the state, and binds no
+	// participant.
 	Ballot Ballot
 }
 
-// Report is a process's response to Poll, sent once the reported state is durable.
+// Report is a participant's response to Poll, sent once the reported state is durable.
 type Report struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
 	// Ballot is the ballot of the request.
 	Ballot Ballot
-	// State is the state of the process.
+	// State is the state of the participant.
 	State State
-	// LastElected is the highest ballot that the process has joined. It is set only in enhanced
-	// three-phase commit (E3PC).
+	// LastElected is the highest ballot (attempt to decide the transaction) that the participant
+	// has agreed to take part in. It is set only in enhanced three-phase commit (E3PC).
 	LastElected Ballot
-	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0.
+	// LastAttempt is the ballot in which the participant last precommitted or preaborted, or 0.
 	LastAttempt Ballot
 	// Up lists the participants that the sender did not know to have failed when it last
 	// precommitted (Skeen's UP set). After a total failure, these sets identify the last process to
@@ -105,12 +107,13 @@ type Report struct {
 	// Recovered is true if the sender has restarted since it voted.
 	Recovered bool
 	// Forgotten is true if the transaction has finished at the sender and its decision is no longer
-	// known there. State is then Aborted: if a process is still in doubt, none can have committed.
+	// known there. State is then Aborted: if a participant is still in doubt, none can have
+	// committed.
 	Forgotten bool
 }
 
-// CheckDurable requires a YES to be on the sender's disk. It describes what is missing, or returns
-// the zero Message.
+// CheckDurable verifies that the sender of a YES had that vote on disk before it sent this message.
+// The result is a text that describes what is missing, and is empty if nothing is.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
@@ -118,26 +121,27 @@ func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Waiting)
 }
 
-// CheckDurable requires the acknowledged state to be on the sender's disk. It describes what is
-// missing, or returns the zero Message.
+// CheckDurable verifies that the sender's disk held the acknowledged state before this message was
+// sent. The result is a text that describes what is missing, and is empty if nothing is.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, m.State)
 }
 
-// CheckDurable requires the commit to be on the sender's disk. It describes what is missing, or
-// returns the zero Message.
+// CheckDurable verifies that the sender's disk held the commit before this message was sent. The
+// result is a text that describes what is missing, and is empty if nothing is.
 func (m DoCommit) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Committed)
 }
 
-// CheckDurable requires the abort to be on the sender's disk. It describes what is missing, or
-// returns the zero Message.
+// CheckDurable verifies that the sender's disk held the abort before this message was sent. The
+// result is a text that describes what is missing, and is empty if nothing is.
 func (m DoAbort) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Aborted)
 }
 
-// CheckDurable requires the acknowledged decision to be on the sender's disk. A process that never
-// voted YES needs no record of an abort. It describes what is missing, or returns the zero Message.
+// CheckDurable verifies that the sender's disk held the acknowledged decision before this message
+// was sent. A participant that never voted YES needs no record of an abort. The result is a text
+// that describes what is missing, and is empty if nothing is.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Undecided {
 		return i18n.Message{}
@@ -148,8 +152,9 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
 
-// CheckDurable requires the reported state, and in E3PC the reported ballot, to be on the sender's
-// disk. It describes what is missing, or returns the zero Message.
+// CheckDurable verifies that the sender had the reported state on disk before it sent this message.
+// In enhanced three-phase commit (E3PC) the reported ballot must be there too. The result is a text
+// that describes what is missing, and is empty if nothing is.
 func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Forgotten {
 		return i18n.Message{}
@@ -163,8 +168,9 @@ func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkStateDurable returns a message that names the missing record if the disk does not show that
-// its process has reached the given state in a transaction, and the zero Message otherwise.
+// checkStateDurable verifies that a participant's disk shows that it has reached the given state in
+// a transaction. The result is a text that names the missing record, and is empty if none is
+// missing.
 func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Message {
 	if state.IsDecided() {
 		return txnmanager.CheckResolved(disk, id, state.Decision())
@@ -180,9 +186,9 @@ func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Me
 	return i18n.New("commit.missing.preabort", "Transaction", id)
 }
 
-// readDurableState reports whether a disk shows that its process has voted YES on a transaction,
-// and whether it has reached the given state. It also returns the highest ballot that the process
-// has durably joined.
+// readDurableState reads a participant's progress in a transaction from its disk. It reports
+// whether the participant has voted YES, and whether it has reached the given state. It also
+// returns the highest ballot that the participant has durably agreed to take part in.
 func readDurableState(disk protocols.Disk, id resource.ID, state State) (yes, reached bool, elected Ballot) {
 	yes = resource.IsPrepared(disk, id)
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)

@@ -27,8 +27,8 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// obeyDeposed is a planted bug that makes a process accept a PreCommit even though it has joined a
-// higher ballot.
+// obeyDeposed is a planted bug that makes a participant accept a PreCommit even though it has
+// joined a higher ballot.
 func obeyDeposed(n *Node, s mutant.Step) {
 	order, _ := mutant.ReceivedMessage[PreCommit](s.Event)
 	elected := Ballot(0)

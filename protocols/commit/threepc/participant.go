@@ -19,7 +19,7 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
-// onCanCommit executes the process's part, unless it has done so, and votes.
+// onCanCommit executes the participant's part, unless it has done so, and votes.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
 	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
@@ -41,7 +41,7 @@ func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	}
 }
 
-// Vote votes YES or read-only for a process that has executed its part. It implements
+// Vote votes YES or read-only for a participant that has executed its part. It implements
 // txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
 	switch {
@@ -93,26 +93,27 @@ func (n *Node) yesMessage(id resource.ID) Vote {
 	return Vote{Transaction: id, Vote: resource.Yes, Answer: txnmanager.Answer{Results: n.Store.Branches[id].Results}}
 }
 
-// ResetTimeout restarts the time for which a process waits for the transaction's coordinator, or
-// for a node that has taken over. It implements txnmanager.Voter.
+// ResetTimeout restarts the time for which a participant waits for the transaction's coordinator,
+// or for a node that has taken over. It implements txnmanager.Voter.
 func (n *Node) ResetTimeout(p *Process, out *protocols.Effects) {
 	n.ResetLeaderTimeout(&p.ParticipantState, p.Cohort, n.Settings.Timing, out)
 }
 
-// onPreCommit moves the process to Precommitted, if the sender's ballot is current.
+// onPreCommit moves the participant to Precommitted, if the sender's ballot is current.
 func (n *Node) onPreCommit(from protocols.NodeID, m PreCommit, out *protocols.Effects) {
 	n.predecide(from, m.Transaction, m.Ballot, Precommitted, m.Up, out)
 }
 
-// onPreAbort moves the process to Preaborted, if the sender's ballot is current.
+// onPreAbort moves the participant to Preaborted, if the sender's ballot is current.
 func (n *Node) onPreAbort(from protocols.NodeID, m PreAbort, out *protocols.Effects) {
 	n.predecide(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
-// predecide handles a leader's request to precommit or preabort, as given by target, and
-// acknowledges it once the new state is durable. The argument up lists the participants that the
-// leader has not seen fail. A ballot below one that this node has joined is ignored, because the
-// states that the sender relied on may have changed.
+// predecide handles a coordinator's request to precommit or preabort, and acknowledges it once the
+// new state is durable. The argument target says which of the two is requested. The argument up
+// lists the participants that the coordinator has not seen fail. The request is ignored if this
+// node has since taken part in a higher ballot, because the states that the sender relied on may
+// have changed.
 func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
@@ -145,10 +146,11 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	}
 }
 
-// shouldPredecide reports whether a request to precommit or preabort, as given by target, changes
-// this participant's durable state. Enhanced three-phase commit (E3PC) lets a participant switch
-// between the two. Otherwise it moves only from Waiting, although simple termination also logs any
-// change in up, the list of nodes not known to have failed.
+// shouldPredecide reports whether a request to precommit or preabort changes this participant's
+// durable state. The argument target says which of the two is requested. Enhanced three-phase
+// commit (E3PC) lets a participant switch between them; otherwise it moves only from Waiting. The
+// argument up lists the nodes not known to have failed. Under Skeen's original termination
+// protocol, a change in that list must be logged too.
 func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
 	switch n.Settings.Termination {
 	case terminationE3PC:
@@ -159,7 +161,7 @@ func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []pro
 	return p.State == Waiting || !slices.Equal(p.Up, up)
 }
 
-// stateRecord returns the log record of the process's current state.
+// stateRecord returns the log record of the participant's current state.
 func (p *Process) stateRecord() StateChange {
 	return StateChange{Transaction: p.Transaction, State: p.State, LastElected: p.LastElected, LastAttempt: p.LastAttempt, Up: p.Up}
 }

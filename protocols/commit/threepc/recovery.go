@@ -24,17 +24,18 @@ type Joined struct {
 	NoWrites bool
 }
 
-// StateChange is the log record that a process has precommitted, preaborted or joined a ballot.
+// StateChange is the log record that a participant has precommitted, preaborted or joined a ballot.
 type StateChange struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// State is the process's state from this record on: waiting, precommitted or preaborted.
+	// State is the participant's state from this record on: waiting, precommitted or preaborted.
 	State State
-	// LastElected is the highest ballot that the process has joined.
+	// LastElected is the highest ballot (attempt to decide the transaction) that the participant
+	// has agreed to take part in.
 	LastElected Ballot
-	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0.
+	// LastAttempt is the ballot in which the participant last precommitted or preaborted, or 0.
 	LastAttempt Ballot
-	// Up lists the participants that were not known to have failed when the process last
+	// Up lists the participants that were not known to have failed when the participant last
 	// precommitted (Skeen's UP set).
 	Up []protocols.NodeID
 }
@@ -46,7 +47,8 @@ type End struct {
 	Transaction resource.ID
 }
 
-// Checkpoint is the state of three-phase commit that a snapshot holds in addition to the store.
+// Checkpoint is the state of three-phase commit that a snapshot holds in addition to the key-value
+// store.
 type Checkpoint struct {
 	// Processes holds the node's state for each transaction on which it has voted YES and has no
 	// durable decision.
@@ -93,15 +95,16 @@ func (n *Node) restoreProcess(p Process) {
 }
 
 // restoreCoordinator runs during recovery. If this node is the transaction's coordinator, it
-// recreates the state that the node needs to announce the decision to the nodes in cohort, unless
-// that state exists already.
+// recreates the state that it needs to announce the decision to the given nodes, unless that state
+// exists already.
 func (n *Node) restoreCoordinator(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leaders.Find(id) == nil {
 		n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Phase: Idle}, Cohort: cohort})
 	}
 }
 
-// replay applies one of the protocol's own log records during recovery.
+// replay applies one log record to the commit protocol's state during recovery. The key-value store
+// replays its own records separately.
 func (n *Node) replay(record protocols.Record) {
 	switch r := record.(type) {
 	case Joined:
@@ -203,8 +206,8 @@ func (n *Node) terminateAfterRecovery(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// Checkpoint returns the protocol state that a snapshot must hold. It implements
-// txnmanager.Protocol.
+// Checkpoint returns the commit protocol's own durable state, which a snapshot must hold in
+// addition to the keys and values. It implements txnmanager.Protocol.
 func (n *Node) Checkpoint() protocols.Record {
 	var checkpoint Checkpoint
 	for _, p := range n.Processes {

@@ -26,38 +26,41 @@ type Node struct {
 
 // Settings holds the parameters of three-phase commit.
 type Settings struct {
-	// Termination names the termination protocol: "simple", "quorum" or "e3pc".
+	// Termination selects how participants decide a transaction whose coordinator is silent: by
+	// Skeen's original rule ("simple"), by commit and abort quorums ("quorum"), or by enhanced
+	// three-phase commit ("e3pc").
 	Termination string
-	// CommitQuorum is the number of processes that must precommit before a commit, or 0 for a
+	// CommitQuorum is the number of participants that must precommit before a commit, or 0 for a
 	// majority.
 	CommitQuorum int
 	// Timing holds the retry interval and the timeout.
 	txnmanager.Timing
 }
 
-// State is the state of one process in a transaction.
+// State is the state of one participant in a transaction.
 type State = txnmanager.State
 
-// The states of a process, with Skeen's letters.
+// These are the states of a participant in a transaction. The letters are their names in Skeen's
+// papers.
 const (
-	// Working (q) means that the process has not voted, and may abort unilaterally.
+	// Working (q) means that the participant has not voted, and may abort unilaterally.
 	Working = txnmanager.Working
-	// Waiting (w) means that the process has voted YES, and does not know the other votes.
+	// Waiting (w) means that the participant has voted YES, and does not know the other votes.
 	Waiting State = "waiting"
-	// Precommitted (p) means that the process knows that all have voted YES, and is prepared to
+	// Precommitted (p) means that the participant knows that all have voted YES, and is prepared to
 	// commit.
 	Precommitted State = "precommitted"
-	// Preaborted means that the process is prepared to abort. Only the quorum protocols use this
-	// state.
+	// Preaborted means that the participant is prepared to abort. Only the quorum protocols use
+	// this state.
 	Preaborted State = "preaborted"
-	// Committed (c) means that the process knows that the transaction commits.
+	// Committed (c) means that the participant knows that the transaction commits.
 	Committed = txnmanager.Committed
-	// Aborted (a) means that the process knows that the transaction aborts.
+	// Aborted (a) means that the participant knows that the transaction aborts.
 	Aborted = txnmanager.Aborted
 )
 
 // Ballot numbers the attempts to decide a transaction. The coordinator leads the first ballot.
-// Ballot 0 marks a poll that only asks for states and binds no process.
+// Ballot 0 marks a poll that only asks for states and binds no participant.
 type Ballot = protocols.Ballot
 
 // firstBallot returns the ballot in which a transaction's original coordinator runs.
@@ -71,21 +74,24 @@ type Process struct {
 	// Cohort lists the nodes that must agree on the decision, in increasing order: the coordinator
 	// and the participants that write.
 	Cohort []protocols.NodeID
-	// LastElected is the highest ballot that the process has joined (Keidar and Dolev's Last_Elected).
+	// LastElected is the highest ballot (attempt to decide the transaction) that the participant
+	// has agreed to take part in. Keidar and Dolev call it Last_Elected.
 	LastElected Ballot
-	// LastAttempt is the ballot in which the process last precommitted or preaborted, or 0 (Keidar and
-	// Dolev's Last_Attempt).
+	// LastAttempt is the ballot in which the participant last precommitted or preaborted, or 0
+	// (Keidar and Dolev's Last_Attempt).
 	LastAttempt Ballot
 	// Up lists the participants, including the coordinator, that were not known to have failed when
-	// the process last precommitted (Skeen's UP set).
+	// the participant last precommitted (Skeen's UP set).
 	Up []protocols.NodeID
-	// NoWrites is true if the process is a coordinator that writes none of the transaction's keys.
+	// NoWrites is true if the participant is a coordinator that writes none of the transaction's
+	// keys.
 	NoWrites bool
 	// Recovered is true if the node has restarted since it voted.
 	Recovered bool
 }
 
-// The phases of a leader. Only the original coordinator goes through the first three.
+// These are the phases of a transaction's coordinator or backup coordinator. Only the original
+// coordinator goes through the first three.
 const (
 	// Performing means that the only participant has been asked to execute and commit in one phase.
 	Performing = txnmanager.Performing
@@ -93,7 +99,7 @@ const (
 	Executing = txnmanager.Executing
 	// Voting means that the coordinator has sent CanCommit.
 	Voting txnmanager.Phase = "voting"
-	// Polling means that the leader is collecting the states of the processes.
+	// Polling means that the leader is collecting the states of the participants.
 	Polling txnmanager.Phase = "polling"
 	// Predeciding means that the leader has sent PreCommit or PreAbort.
 	Predeciding txnmanager.Phase = "predeciding"
@@ -114,19 +120,22 @@ type Leader struct {
 	// Reports holds the states that the participants have reported to this leader in its current
 	// ballot.
 	Reports []ReceivedReport
-	// Target is the state to which the leader moves the processes: Precommitted or Preaborted.
+	// Target is the state to which the leader moves the participants: Precommitted or Preaborted.
 	Target State
-	// Group lists the processes that the leader has asked to move to Target.
+	// Group lists the participants that the coordinator has asked to precommit, or to preabort, in
+	// this ballot.
 	Group []protocols.NodeID
-	// InTarget lists the processes that are known to be in the state Target.
+	// InTarget lists the participants that are known to have precommitted, or preaborted, as the
+	// coordinator asked.
 	InTarget []protocols.NodeID
 }
 
-// ReceivedReport is a Report together with its sender.
+// ReceivedReport is a participant's report of its state to a backup coordinator, together with its
+// sender.
 type ReceivedReport struct {
-	// From is the process that sent the report.
+	// From is the participant that sent the report.
 	From protocols.NodeID
-	// Report is the state that the process reported.
+	// Report is the state that the participant reported.
 	Report Report
 }
 
@@ -164,8 +173,8 @@ const (
 )
 
 // Step handles one event, such as a client's request, a message, a timer or a completed disk write,
-// and appends the node's reactions to out. The event loop that all commit protocols share calls
-// back this node's handlers.
+// and appends the node's reactions to out. It delegates to the event handling that all commit
+// protocols share, which calls this node's methods for the protocol-specific steps.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
@@ -186,8 +195,8 @@ func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// OnForced continues a transaction after one of its records has become durable. It implements
-// txnmanager.Protocol.
+// OnForced continues a transaction after one of its log records has been fsynced. The argument
+// reason is a tag that says which kind of record it was. It implements txnmanager.Protocol.
 func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 	if reason == txnmanager.ReasonResolved {
 		n.onResolvedForced(id, out)

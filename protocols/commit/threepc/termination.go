@@ -169,7 +169,7 @@ func (n *Node) terminate(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// processesIn returns the processes that have reported the given state.
+// processesIn returns the participants that have reported the given state.
 func (l *Leader) processesIn(state State) []protocols.NodeID {
 	var nodes []protocols.NodeID
 	for _, received := range l.Reports {
@@ -180,11 +180,11 @@ func (l *Leader) processesIn(state State) []protocols.NodeID {
 	return nodes
 }
 
-// terminateSimple applies Skeen's termination rule, which assumes that silent processes have
-// failed. If an operational process has precommitted, no process has aborted, so the leader
-// precommits the rest and commits. Otherwise no failed process can have committed, so the leader
-// aborts (Skeen, 1981; Bernstein, Hadzilacos and Goodman, section 7.5). Recovered processes do not
-// count as operational.
+// terminateSimple applies Skeen's termination rule, which assumes that silent participants have
+// failed. If an operational participant has precommitted, no participant has aborted, so the leader
+// precommits the rest and commits. Otherwise no failed participant can have committed, so the
+// leader aborts (Skeen, 1981; Bernstein, Hadzilacos and Goodman, section 7.5). Recovered
+// participants do not count as operational.
 func (n *Node) terminateSimple(l *Leader, out *protocols.Effects) {
 	l.Reports = slices.DeleteFunc(l.Reports, func(t ReceivedReport) bool { return t.Report.Recovered })
 	if len(l.processesIn(Precommitted)) == 0 {
@@ -195,9 +195,10 @@ func (n *Node) terminateSimple(l *Leader, out *protocols.Effects) {
 	n.enterPhase(l, Predeciding, l.Group, out)
 }
 
-// terminateByQuorum moves the waiting processes to Precommitted or Preaborted if that can complete
-// a commit or an abort quorum, and blocks otherwise. A process never changes sides, so only one of
-// the two quorums can form (Skeen, "A quorum-based commit protocol", 1982).
+// terminateByQuorum lets a backup coordinator move the waiting participants to Precommitted or
+// Preaborted, if that can complete a commit or an abort quorum. Otherwise the transaction stays
+// blocked. No participant ever switches between those two states, so only one of the two quorums
+// can form (Skeen, "A quorum-based commit protocol", 1982).
 func (n *Node) terminateByQuorum(l *Leader, out *protocols.Effects) {
 	size := len(l.Cohort)
 	waiting, precommitted, preaborted := l.processesIn(Waiting), l.processesIn(Precommitted), l.processesIn(Preaborted)
@@ -213,10 +214,11 @@ func (n *Node) terminateByQuorum(l *Leader, out *protocols.Effects) {
 	n.startPredeciding(l, waiting, out)
 }
 
-// terminateE3PC moves a majority to the state of the latest attempt that any of its members
-// reports, or to Preaborted if there was none. Processes may change sides, because a later attempt
-// overrides all earlier ones (Keidar and Dolev, "Increasing the resilience of distributed and
-// replicated database systems", 1998).
+// terminateE3PC applies the termination rule of enhanced three-phase commit. It moves a majority of
+// the participants to Precommitted or Preaborted, whichever any of them entered in the highest
+// ballot, or to Preaborted if none has entered either. Participants may switch between the two
+// states, because a later ballot overrides all earlier ones (Keidar and Dolev, "Increasing the
+// resilience of distributed and replicated database systems", 1998).
 func (n *Node) terminateE3PC(l *Leader, out *protocols.Effects) {
 	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
 		n.abandonBallot(l, noQuorum, out)
@@ -259,9 +261,9 @@ func (s *Settings) quorum(target State, size int) int {
 }
 
 // onPredecideTimeout handles a timeout on the acknowledgements of PreCommit or PreAbort, and
-// reports whether the phase has ended. Simple termination commits without the silent processes.
-// With quorums, a backup coordinator abandons its ballot and the original coordinator keeps
-// retrying.
+// reports whether the phase has ended. Under Skeen's original termination protocol the transaction
+// commits without the silent participants. Under the quorum-based ones, a backup coordinator
+// abandons its ballot and the original coordinator keeps retrying.
 func (n *Node) onPredecideTimeout(l *Leader, out *protocols.Effects) bool {
 	if n.Settings.Termination == terminationSimple {
 		// The silent processes count as failed, but the leader's own precommit must be durable.
@@ -278,8 +280,8 @@ func (n *Node) onPredecideTimeout(l *Leader, out *protocols.Effects) bool {
 	return true
 }
 
-// abandonBallot gives up this node's attempt to decide a transaction, and reports the reason why in
-// the trace. The node starts a new ballot at its next timeout.
+// abandonBallot gives up this node's attempt to decide a transaction, and reports the given reason
+// in the trace. The node starts a new ballot at its next timeout.
 func (n *Node) abandonBallot(l *Leader, why string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Stuck, Term: uint64(l.Ballot), Slot: uint64(l.Transaction), Text: why})
 	if p := n.Processes.Find(l.Transaction); p != nil {

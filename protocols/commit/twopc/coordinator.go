@@ -16,12 +16,13 @@ import (
 
 // HandleDuplicate reports whether a client's request is in progress or already committed, and
 // repeats the reply in the second case. A newer request makes the coordinator forget the client's
-// pending one-phase transaction; a transaction with several participants continues, because they
+// pending one-phase transaction. A transaction with several participants continues, because they
 // need a decision. It implements txnmanager.Protocol.
 //
 // A retry must get the same answer even after a restart. The participants cannot guarantee that,
 // because they keep only the answer to the client's last request, and read-only participants keep
-// none. The Decision record therefore holds the client's result, and Replies caches it.
+// none. The coordinator therefore logs the client's result with its decision, and caches it in
+// n.Replies.
 func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
 	active, busy := n.ActiveRequests[r.Client]
 	switch {
@@ -105,7 +106,8 @@ func (n *Node) watermark() uint64 {
 	return n.Transactions[0].ID.Seq()
 }
 
-// setTimer sets a transaction's timer to fire after a random time between span and twice span.
+// setTimer sets the named timer of a transaction to fire after a random delay of one to two times
+// the given duration.
 func (n *Node) setTimer(name string, id resource.ID, span time.Duration, out *protocols.Effects) {
 	out.SetTimer(txnmanager.TimerOf(name, id), span, 2*span)
 }
@@ -200,8 +202,9 @@ func (n *Node) onVoteTimeout(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// mustLog reports whether participants must force-write (fsync) and acknowledge the given decision.
-// That is true for any decision other than the presumed one.
+// mustLog reports whether participants must write, fsync and acknowledge the given decision. They
+// must unless it is the presumed outcome, that is, an abort under presumed abort or a commit under
+// presumed commit.
 func (s *Settings) mustLog(decision resource.Decision) bool {
 	switch s.Presume {
 	case presumeAbort:
@@ -212,10 +215,10 @@ func (s *Settings) mustLog(decision resource.Decision) bool {
 	return true
 }
 
-// decide makes the decision on t and writes it to disk; it is announced when the record is durable.
-// An abort is announced without a record if it is presumed or no participant needs it. A presumed
-// commit must still be written, because recovery would otherwise find only the list of participants
-// and abort.
+// decide makes the coordinator's decision on t and writes it to disk; it is announced when the
+// record is durable. An abort is announced without a record under presumed abort, or if no
+// participant needs it. A commit must be written even under presumed commit, because recovery would
+// otherwise find only the list of participants and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
 	var recipients []protocols.NodeID
@@ -295,8 +298,9 @@ func (n *Node) replyToClient(t *Transaction, decision resource.Decision, out *pr
 	e.Reply(decision, out)
 }
 
-// onAck records a participant's acknowledgement, and reports any heuristic damage in it. After the
-// last acknowledgement the coordinator logs End and forgets the transaction.
+// onAck records a participant's acknowledgement of the decision. It reports in the trace if that
+// participant had unilaterally decided the opposite (heuristic damage). After the last
+// acknowledgement the coordinator logs that the transaction has ended, and forgets it.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	if m.Global != resource.Undecided && m.Global != m.Decision {
 		txnmanager.Note(notes.HeuristicDamage, m.Transaction, string(m.Global), out)

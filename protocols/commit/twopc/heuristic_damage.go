@@ -12,8 +12,9 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// heuristicDamageInvariant returns the invariant that a participant eventually reports a wrong
-// heuristic decision, and that no node reports damage that did not happen.
+// heuristicDamageInvariant returns the invariant about heuristic damage, a participant's unilateral
+// decision that contradicts the coordinator's. It says that the participant eventually reports such
+// damage, and that no node reports damage that did not happen.
 func heuristicDamageInvariant() protocols.Invariant {
 	return protocols.Invariant{
 		Name:       "heuristic-damage",
@@ -71,8 +72,9 @@ func (all *ReportSet) add(s Report) {
 	}
 }
 
-// globalDecision returns the transaction's real decision, as reported by a node that did not decide
-// heuristically or in a report of damage. It returns "" if there is no such report.
+// globalDecision returns the transaction's real outcome, as opposed to a participant's unilateral
+// (heuristic) decision. It takes it from a node that decided regularly, or from a report that a
+// unilateral decision was wrong. It returns "" if there is neither.
 func (f *TransactionReports) globalDecision() string {
 	for _, s := range f.Decisions {
 		if !slices.Contains(f.Heuristics, s) { // A heuristic decision also emits Decided, in the same step.
@@ -85,9 +87,10 @@ func (f *TransactionReports) globalDecision() string {
 	return ""
 }
 
-// Observe records an event that a node reported about a transaction, and returns a violation if it
-// is a false report of heuristic damage. The result tested is true if the event reports damage, or
-// if a heuristic decision turned out to be right.
+// Observe records an event that a node reported about a transaction. It returns a violation if the
+// event falsely claims heuristic damage, that is, a unilateral decision that contradicts the
+// coordinator's. The result tested says whether the event put the invariant to the test: it claims
+// damage, or shows that a unilateral decision was right.
 func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	f, known := d.Transactions[note.Slot]
 	if !known {

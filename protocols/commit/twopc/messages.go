@@ -25,8 +25,8 @@ type Prepare struct {
 // Vote is a participant's response to Prepare.
 type Vote txnmanager.Response
 
-// CheckDurable requires the sender of a YES to have the prepared record on its disk. It describes
-// what is missing, or returns the zero Message.
+// CheckDurable verifies that the sender of a YES had its prepared record on disk before it sent
+// this message. The result is a text that describes what is missing, and is empty if nothing is.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
@@ -46,8 +46,9 @@ type Decide struct {
 	Logged bool
 }
 
-// CheckDurable requires a logged decision to be on the sender's disk. It describes what is missing,
-// or returns the zero Message.
+// CheckDurable verifies that a sender that claims to have logged the decision had it on disk before
+// it sent this message. The result is a text that describes what is missing, and is empty if
+// nothing is.
 func (m Decide) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !m.Logged || hasDecisionRecord(durable, m.Transaction, m.Decision):
@@ -70,8 +71,8 @@ type Ack struct {
 	Global resource.Decision
 }
 
-// CheckDurable requires the acknowledged decision to be on the sender's disk. It describes what is
-// missing, or returns the zero Message.
+// CheckDurable verifies that the sender's disk held the acknowledged decision before this message
+// was sent. The result is a text that describes what is missing, and is empty if nothing is.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
@@ -88,7 +89,8 @@ type Inquire struct {
 type Collecting struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Participants lists the nodes that must be told of such an abort.
+	// Participants lists the nodes that must be told if the coordinator, after a restart, aborts
+	// the undecided transaction.
 	Participants []protocols.NodeID
 }
 
@@ -125,7 +127,8 @@ type HeuristicResolved struct {
 	Decision resource.Decision
 }
 
-// Checkpoint is the state of two-phase commit that a snapshot holds in addition to the store.
+// Checkpoint is the state of two-phase commit that a snapshot holds in addition to the key-value
+// store.
 type Checkpoint struct {
 	// Collecting holds the undecided transactions under presumed commit, sorted by ID.
 	Collecting []Collecting

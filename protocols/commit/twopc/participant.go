@@ -14,8 +14,8 @@ import (
 // YES. From then on it must keep its locks and must not decide unilaterally, however long it waits.
 // The only exception is a heuristic decision: see onHeuristicTimeout.
 
-// execute executes the request r, which arrived in message m. If r has to wait for locks, execute
-// stores m in LockWaiters to be handled again later.
+// execute executes this participant's part of a transaction, r, which arrived in message m. If it
+// has to wait for locks, the message is stored and handled again when they are released.
 func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.ExecResult {
 	waited := n.Store.IsWaiting(r.Transaction)
 	outcome := n.Store.Execute(*r)
@@ -39,9 +39,9 @@ func (n *Node) resume(free []resource.Request) {
 	}
 }
 
-// advanceWatermark discards this participant's state for a coordinator's transactions with sequence
-// numbers below watermark, which the coordinator has forgotten. A heuristic decision is kept until
-// the real decision is durable.
+// advanceWatermark discards this participant's state for a coordinator's transactions below the
+// given sequence number, which the coordinator has forgotten. A unilateral (heuristic) decision is
+// kept until the real decision is durable.
 func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	n.Store.AdvanceWatermark(coordinator, watermark)
 	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Seq() < watermark }
@@ -57,7 +57,8 @@ func (n *Node) cancelWait(id resource.ID) {
 	delete(n.LockWaiters, id)
 }
 
-// onExecute executes the participant's part, keeps its locks, and responds with Executed.
+// onExecute executes this participant's commands of a transaction and reports the result to the
+// coordinator. The participant keeps its locks and does not vote yet.
 func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advanceWatermark(id.Coordinator(), m.Watermark)

@@ -12,7 +12,9 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// The values of the parameters "presume", "inquiry" and "heuristic".
+// These are the values of three parameters. "presume" selects basic two-phase commit, presumed
+// abort or presumed commit. "inquiry" says whom a participant in doubt asks for the decision.
+// "heuristic" says whether it may decide unilaterally.
 const (
 	presumeNothing = "nothing"
 	presumeAbort   = "abort"
@@ -66,8 +68,9 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// settleTicks returns the number of ticks within which every transaction is decided after the last
-// fault. It allows for several rounds of timeouts, inquiries and retries.
+// settleTicks returns the number of ticks within which every transaction is expected to be decided,
+// once no more crashes or network faults occur. It allows for several rounds of timeouts, inquiries
+// and retries.
 func settleTicks(parameters map[string]string) int {
 	ticks := 0
 	for _, name := range []string{"vote_timeout", "doubt_after", "retry"} {

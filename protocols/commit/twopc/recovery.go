@@ -64,8 +64,9 @@ func (n *Node) recoverCoordinator(found resource.Recovered, out *protocols.Effec
 	}
 }
 
-// restoreTransaction replaces the coordinator's entry for a transaction with one that has only the
-// decision and its recipients. A transaction with the presumed decision needs no entry.
+// restoreTransaction recreates, during recovery, the coordinator's entry for a transaction, with
+// only the decision and the participants that must be told. No entry is needed for an abort under
+// presumed abort or a commit under presumed commit.
 func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, recipients []protocols.NodeID) {
 	n.Transactions.Remove(id)
 	if decision == resource.Undecided || n.Settings.mustLog(decision) {
@@ -76,8 +77,8 @@ func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, re
 	}
 }
 
-// Checkpoint returns the protocol state that a snapshot must hold. It implements
-// txnmanager.Protocol.
+// Checkpoint returns the commit protocol's own durable state, which a snapshot must hold in
+// addition to the keys and values. It implements txnmanager.Protocol.
 func (n *Node) Checkpoint() protocols.Record {
 	checkpoint := Checkpoint{Replies: append([]kv.Session{}, n.Replies.Open...)}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
@@ -259,8 +260,9 @@ func (n *Node) onHeuristicResolvedForced(id resource.ID, out *protocols.Effects)
 	n.ackHeuristic(&h, out)
 }
 
-// ackHeuristic sends the coordinator an Ack for a heuristically decided transaction, if there is
-// damage to report or the coordinator expects an acknowledgement.
+// ackHeuristic sends the coordinator an Ack for a transaction that this participant decided
+// unilaterally (heuristically). It does so if that decision contradicts the coordinator's, or if
+// the coordinator expects an acknowledgement.
 func (n *Node) ackHeuristic(h *Heuristic, out *protocols.Effects) {
 	if h.isDamaged() || n.Settings.mustLog(h.Global) {
 		n.Send(h.Transaction.Coordinator(), Ack{Transaction: h.Transaction, Decision: h.Local, Global: h.Global}, out)

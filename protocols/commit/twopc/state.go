@@ -37,7 +37,8 @@ type Node struct {
 	LockWaiters map[resource.ID]protocols.Received
 	// OnePhase holds the records of one-phase transactions while they are being written to disk.
 	OnePhase map[resource.ID]resource.OnePhase
-	// Inquirers holds the participants to notify of an abort once the abort is durable.
+	// Inquirers holds, for each transaction, the other participants that have asked this node for
+	// the decision. They are told of its abort once that is durable.
 	Inquirers map[resource.ID][]protocols.NodeID
 }
 
@@ -49,16 +50,17 @@ type Settings struct {
 	Presume string
 	// Cooperative is true if a participant in doubt asks the other participants too.
 	Cooperative bool
-	// Heuristic is the decision that a participant makes unilaterally after HeuristicAfter in doubt.
-	// Undecided disables heuristic decisions.
+	// Heuristic is the decision that a participant makes unilaterally once it has been in doubt for
+	// too long (HeuristicAfter). The value Undecided disables such decisions.
 	Heuristic resource.Decision
-	// HeuristicAfter is the time in doubt before a heuristic decision.
+	// HeuristicAfter is how long a participant stays in doubt before it decides unilaterally.
 	HeuristicAfter time.Duration
 	// VoteTimeout is the time for which a coordinator waits for votes before it aborts.
 	VoteTimeout time.Duration
 	// Retry is the time after which an unanswered message is sent again.
 	Retry time.Duration
-	// DoubtAfter is the time in doubt before a participant inquires, and between its inquiries.
+	// DoubtAfter is how long a participant in doubt waits before it asks for the decision, and
+	// between repeated inquiries.
 	DoubtAfter time.Duration
 }
 
@@ -100,7 +102,8 @@ type Transaction struct {
 	ClientRequest txnmanager.ClientRequest
 	// Participants holds the status of each participant, in increasing order of node.
 	Participants []ParticipantStatus
-	// Decision is the coordinator's decision, from StageDeciding on.
+	// Decision is the coordinator's decision. It is set as soon as the coordinator starts to write
+	// it to disk.
 	Decision resource.Decision
 }
 
@@ -111,7 +114,8 @@ func (t Transaction) TransactionID() resource.ID { return t.ID }
 type ParticipantStatus struct {
 	// Node is the participant.
 	Node protocols.NodeID
-	// Executed is true if the participant has answered Execute successfully.
+	// Executed is true if the participant has reported that it executed its commands and holds
+	// their locks.
 	Executed bool
 	// Vote is the participant's vote, or "" if none has arrived.
 	Vote resource.Vote
@@ -143,8 +147,8 @@ const (
 )
 
 // Step handles one event, such as a client's request, a message, a timer or a completed disk write,
-// and appends the node's reactions to out. The event loop that all commit protocols share calls
-// back this node's handlers.
+// and appends the node's reactions to out. It delegates to the event handling that all commit
+// protocols share, which calls this node's methods for the protocol-specific steps.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Site.Step(n, now, event, out)
 }
@@ -202,8 +206,8 @@ const (
 	reasonOnePhase          = "one-phase"
 )
 
-// OnForced continues a transaction after one of its records has become durable. It implements
-// txnmanager.Protocol.
+// OnForced continues a transaction after one of its log records has been fsynced. The argument
+// reason is a tag that says which kind of record it was. It implements txnmanager.Protocol.
 func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 	switch reason {
 	case reasonCollecting:

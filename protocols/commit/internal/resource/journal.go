@@ -11,7 +11,8 @@ import (
 // it costs no disk write of its own and may be lost in a crash (Gray, "Notes on Data Base Operating
 // Systems", 1978).
 type Journal struct {
-	// Next is the index that the next record will have, counting the records in Unforced.
+	// Next is the index that the next log record will have, counting the records that are still
+	// buffered in memory.
 	Next uint64
 	// Mark is the sequence number of the latest disk write that was started.
 	Mark uint64
@@ -51,8 +52,8 @@ func (j *Journal) Append(record protocols.Record) {
 }
 
 // Force appends a record and starts to write and fsync it, together with all buffered records. The
-// arguments transaction and reason are handed back when the write completes, so that the caller
-// knows how to continue.
+// argument reason is a tag of the caller's choice. It is handed back with the transaction's ID when
+// the write completes, so that the caller knows how to continue.
 func (j *Journal) Force(record protocols.Record, transaction ID, reason string, out *protocols.Effects) {
 	index := j.Next
 	j.Append(record)
@@ -60,7 +61,7 @@ func (j *Journal) Force(record protocols.Record, transaction ID, reason string, 
 	j.Forcing = append(j.Forcing, PendingForce{Mark: j.Mark, Index: index, Transaction: transaction, Reason: reason})
 }
 
-// flush starts one disk write with all buffered records, followed by the writes in more.
+// flush starts one disk write with all buffered log records, followed by any further writes given.
 func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
 	writes := make([]protocols.Write, 0, len(j.Unforced)+len(more))
 	for _, record := range j.Unforced {
@@ -71,9 +72,9 @@ func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
 	j.Unforced = nil
 }
 
-// Persisted is called when the disk write with the sequence number mark has completed. It returns
-// the records that were waiting for an fsync and are now durable, oldest first, and stops tracking
-// them.
+// Persisted is called when a disk write has completed; the argument mark is its sequence number. It
+// returns the records that were waiting for an fsync and are now durable, oldest first, and stops
+// tracking them.
 func (j *Journal) Persisted(mark uint64) []PendingForce {
 	done := 0
 	for done < len(j.Forcing) && j.Forcing[done].Mark <= mark {
@@ -111,11 +112,13 @@ const reservationSize = 1 << 12
 // reserved on disk, and continues above all reserved numbers after a restart, so that no ID is
 // issued twice.
 type IDAllocator struct {
-	// Next is the next sequence number to issue.
+	// Next is the sequence number that the coordinator's next transaction will get.
 	Next uint64
-	// Reserved is the first sequence number that is not reserved on disk.
+	// Reserved is the first transaction sequence number that is not yet reserved on disk. Only
+	// lower numbers may be issued.
 	Reserved uint64
-	// Requested is the value that Reserved will have once the pending reservation is durable.
+	// Requested is the first transaction sequence number beyond the block whose reservation is
+	// being written to disk. Once that write completes, Reserved takes this value.
 	Requested uint64
 }
 
@@ -126,8 +129,9 @@ func (n *IDAllocator) Init(reserved uint64) {
 	n.Reserved, n.Requested = n.Next, n.Next
 }
 
-// Allocate returns a new ID. It returns false if the reserved numbers are used up, in which case
-// the coordinator must wait for the pending reservation.
+// Allocate returns a new transaction ID for the given coordinator. It returns false if the sequence
+// numbers reserved on disk are used up. The coordinator must then wait until the next reservation
+// is durable.
 func (n *IDAllocator) Allocate(self protocols.NodeID) (ID, bool) {
 	if n.Next >= n.Reserved {
 		return 0, false

@@ -14,8 +14,8 @@ import (
 type Ownership struct {
 	// Nodes lists all nodes in increasing order.
 	Nodes []protocols.NodeID
-	// Bounds holds the first key of the range of each node except the first, in increasing order.
-	// If Bounds is nil, keys are assigned by their hash.
+	// Bounds splits the key space into one range per node. It holds, in increasing order, the key
+	// at which each range after the first begins. If it is nil, keys are assigned by their hash.
 	Bounds []string
 }
 
@@ -77,7 +77,7 @@ type Part struct {
 	Indices []int
 }
 
-// IsReadOnly reports whether all commands of the part are reads.
+// IsReadOnly reports whether all of this participant's commands in the transaction are reads.
 func (p *Part) IsReadOnly() bool { return isReadOnly(p.Commands) }
 
 // Split divides a client's command into one part for each node that owns some of its keys, in

@@ -60,7 +60,8 @@ func (s *Store) restore(snapshot Snapshot) {
 	}
 }
 
-// replay applies one log record to the store, or adds it to found if the caller has to handle it.
+// replay applies one log record to the store during recovery. A record that the commit protocol has
+// to handle is added to the given Recovered instead.
 func (s *Store) replay(record protocols.Record, found *Recovered) {
 	switch r := record.(type) {
 	case Prepared:
@@ -79,9 +80,9 @@ func (s *Store) replay(record protocols.Record, found *Recovered) {
 	}
 }
 
-// Snapshot returns a snapshot of the store that replaces the log up to the index given by through.
-// The snapshot also holds reserved, the first transaction sequence number not yet reserved, and
-// checkpoint, the commit protocol's own state.
+// Snapshot returns a snapshot of the store, which also holds the last two arguments. The argument
+// through is the last log index that the snapshot replaces. The argument reserved is the first
+// transaction sequence number not yet reserved, and checkpoint is the commit protocol's own state.
 func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) Snapshot {
 	return Snapshot{
 		Through: through, Values: maps.Clone(s.Committed.Values), Sessions: maps.Clone(s.Sessions),
@@ -91,8 +92,8 @@ func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) 
 	}
 }
 
-// IsPrepared reports whether the disk shows that the transaction is prepared, or has already been
-// resolved.
+// IsPrepared reports whether the disk shows that the transaction is prepared, or has already
+// committed or aborted.
 func IsPrepared(disk protocols.Disk, id ID) bool {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	return slices.ContainsFunc(snapshot.Branches, func(b Branch) bool { return b.Transaction == id }) ||
@@ -110,8 +111,8 @@ func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 		LogContains(disk, func(r OnePhase) bool { return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit) })
 }
 
-// LogContains reports whether the disk's log has a record of type R for which matches returns true.
-// It searches from the end.
+// LogContains reports whether the disk's log has a record of type R that satisfies the given
+// predicate. It searches from the end.
 func LogContains[R any](disk protocols.Disk, matches func(R) bool) bool {
 	for _, record := range slices.Backward(disk.Log) {
 		if r, ok := record.(R); ok && matches(r) {

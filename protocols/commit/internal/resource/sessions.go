@@ -47,8 +47,9 @@ func (s *Store) checkExpired(r *Request) (ExecResult, bool) {
 }
 
 // updateSession stores the outcome of a transaction in its client's session, so that a retry gets
-// the same answer. The outcome is the results in branch, this node's part of the transaction, or
-// else the given refusal. Nothing is stored if the client has made a later request.
+// the same answer. The argument branch is this node's part of the transaction, with its results.
+// The argument refusal is the reason for an abort, or "" for a commit. Nothing is stored if the
+// client has made a later request.
 func (s *Store) updateSession(branch *Branch, refusal string) {
 	session, open := s.Sessions[branch.Client]
 	if branch.Client == 0 || branch.RequestNumber < session.RequestNumber {

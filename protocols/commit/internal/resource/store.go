@@ -48,8 +48,8 @@ type Lock struct {
 	Shared []ID
 }
 
-// NewStore returns a store with those keys of the initial state that the node self owns. It returns
-// an error if initial is not a *kv.KV.
+// NewStore returns a store for the given node. It holds those keys of the initial state that the
+// node owns. It returns an error if the initial state is not a *kv.KV.
 func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.StateMachine) (Store, error) {
 	store, ok := initial.(*kv.KV)
 	if !ok {
@@ -70,12 +70,12 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 // ExecResult is the outcome of trying to lock and tentatively execute a participant's part of a
 // transaction.
 type ExecResult struct {
-	// Wait is true if the request waits for locks. Resolve or Release returns the request when the
-	// locks may be free, and the caller then executes it again.
+	// Wait is true if the request has to wait for locks. When another transaction frees them, the
+	// store hands the request back, and the caller executes it again.
 	Wait bool
 	// Vote is the vote that the participant can give. It is empty if Wait is true.
 	Vote Vote
-	// Refusal is the reason for a NO, such as protocols.Conflict.
+	// Refusal is the reason why the participant votes NO, such as a lock conflict.
 	Refusal string
 	// Results holds the result of each command. For a duplicate, it holds the original results.
 	Results []kv.Result
@@ -122,9 +122,9 @@ func (s *Store) Execute(r Request) ExecResult {
 	return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
 }
 
-// voteOf returns the vote for b, this node's executed part of a transaction: ReadOnly if it has no
-// write lock, and Yes otherwise. A part that could have changed a key but did not also votes Yes,
-// because its results must be logged to answer a retry.
+// voteOf returns this node's vote on its executed part of a transaction: ReadOnly if that part
+// holds no write lock, and Yes otherwise. A part that could have changed a key but did not also
+// votes Yes, because its results must be logged to answer a retry.
 func (s *Store) voteOf(b *Branch) Vote {
 	if len(b.Exclusive) == 0 {
 		return ReadOnly
@@ -132,9 +132,10 @@ func (s *Store) voteOf(b *Branch) Vote {
 	return Yes
 }
 
-// applyTentatively applies the request's commands to a copy of their keys. It stores the results,
-// and the old and new values of the changed keys, in branch, the record of this node's part of the
-// transaction. It returns false if a failed condition aborts the transaction.
+// applyTentatively applies the request's commands to a copy of their keys. The argument branch is
+// the record of this node's part of the transaction; it receives the results, and the old and new
+// values of the changed keys. It returns false if a command's condition, such as an expected value,
+// fails and so aborts the transaction.
 func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 	scratch := kv.KV{Values: map[string]string{}}
 	for _, c := range r.Commands {
@@ -277,9 +278,9 @@ func (s *Store) IsFinished(id ID) (Decision, bool) {
 	return decision, known || id.Seq() < s.Watermarks[id.Coordinator()]
 }
 
-// AdvanceWatermark records that all transactions of a coordinator with sequence numbers below
-// watermark have finished, and forgets their decisions. Transactions that are still in progress
-// here are not affected.
+// AdvanceWatermark records that all of a coordinator's transactions below the given sequence number
+// have finished, and forgets their decisions. Transactions that are still in progress here are not
+// affected.
 func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	if watermark <= s.Watermarks[coordinator] {
 		return
@@ -364,9 +365,10 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 	return shared, exclusive
 }
 
-// findConflicts reports whether other transactions hold locks that conflict with the request
-// (blocked), and whether wait-die lets the request wait for them (mayWait). It also returns one
-// conflicting transaction that is prepared, or 0.
+// findConflicts checks a request that needs the given shared and exclusive locks against the locks
+// of other transactions. The result blocked is true if there is a conflict, and mayWait is true if
+// the wait-die rule lets the request wait. The result blocker is one conflicting transaction that
+// is prepared, or 0.
 func (s *Store) findConflicts(r *Request, shared, exclusive []string) (mayWait, blocked bool, blocker ID) {
 	mayWait = true
 	addHolder := func(holder ID) {

@@ -76,8 +76,9 @@ type Request struct {
 	Writers []protocols.NodeID
 	// Commands holds the commands on the keys that this participant owns.
 	Commands []kv.Command
-	// Conditional is true if a failed condition aborts the transaction. It is false if the client sent
-	// a single command, whose result then reports the failure.
+	// Conditional is true if the whole transaction aborts when the condition of one command, such
+	// as an expected value, fails. It is false if the client sent a single command, whose result
+	// then reports the failure.
 	Conditional bool
 }
 
@@ -167,7 +168,8 @@ type Prepared struct {
 	Branch Branch
 }
 
-// Resolved is the log record that a participant has committed or aborted its part of a transaction.
+// Resolved is the log record which states that a participant has committed or aborted its part of a
+// transaction.
 type Resolved struct {
 	// Transaction identifies the transaction.
 	Transaction ID
@@ -188,7 +190,7 @@ type OnePhase struct {
 
 // Reservation is the log record that reserves sequence numbers for a coordinator's transactions.
 type Reservation struct {
-	// UpTo is the first sequence number that is not reserved.
+	// UpTo is the first transaction sequence number beyond the reserved block.
 	UpTo uint64
 }
 
@@ -222,8 +224,9 @@ type Snapshot struct {
 	Checkpoint protocols.Record
 }
 
-// Types returns the log records of this package, and the commands, results and trace values that
-// the commit protocols use, by their names on the wire and on disk.
+// Types returns the types that the commit protocols share, keyed by their names on the wire and on
+// disk. They are this package's log records, the clients' commands and results, and the values that
+// appear in traces.
 func Types() protocols.Types {
 	return kv.Types().With(protocols.Types{
 		"resource.Prepared":    Prepared{},

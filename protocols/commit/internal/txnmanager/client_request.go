@@ -22,17 +22,19 @@ type ClientRequest struct {
 	StartTime time.Duration
 	// Parts holds the commands for each participant, in increasing order of node.
 	Parts []resource.Part
-	// Conditional is true if a failed condition aborts the transaction.
+	// Conditional is true if the whole transaction aborts when the condition of one command, such
+	// as an expected value, fails.
 	Conditional bool
 	// Results holds each participant's results in the order of Parts, or nil for one that has not
 	// answered.
 	Results [][]kv.Result
 	// Duplicates counts the participants that had already executed the request in another transaction.
 	Duplicates int
-	// Refusal is the first reason for a NO. The client receives it if the transaction aborts.
+	// Refusal is the reason given by the first participant that voted NO. The client receives it if
+	// the transaction aborts.
 	Refusal string
-	// MayHaveExecuted is true if another transaction may have executed the request. The client must
-	// then not be refused.
+	// MayHaveExecuted is true if another transaction, begun for an earlier copy of this client
+	// request, may have executed it. The client must then not be told that the request failed.
 	MayHaveExecuted bool
 }
 
@@ -55,14 +57,14 @@ func (c *ClientRequest) NeedsExecuteRound() bool {
 	return len(c.Parts) > 1 && slices.ContainsFunc(c.Parts, func(p resource.Part) bool { return p.IsReadOnly() })
 }
 
-// PartIndex returns the index of a node's part in Parts, or -1 if the node owns no key of the
-// transaction.
+// PartIndex returns the index in c.Parts of the commands for the given node, or -1 if the node owns
+// no key of the transaction.
 func (c *ClientRequest) PartIndex(node protocols.NodeID) int {
 	return slices.IndexFunc(c.Parts, func(p resource.Part) bool { return p.Node == node })
 }
 
-// RequestFor returns the request to send to a node. The request has no commands if the node owns no
-// key of the transaction.
+// RequestFor returns the request that asks the given node to execute its share of the transaction's
+// commands. It has no commands if the node owns no key of the transaction.
 func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resource.Request {
 	r := resource.Request{
 		Transaction: id, StartTime: c.StartTime, Client: c.Client, RequestNumber: c.Request,

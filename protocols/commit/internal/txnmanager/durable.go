@@ -6,9 +6,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// CheckPrepared returns a message that names the missing record if the disk does not show the
-// transaction as prepared, and the zero Message otherwise. It helps to implement
-// protocols.DurableClaim.
+// CheckPrepared verifies that the disk shows the transaction as prepared. The result is a text that
+// names the missing record, and is empty if none is missing. Messages use it to check that their
+// sender wrote to disk before sending them.
 func CheckPrepared(disk protocols.Disk, id resource.ID) i18n.Message {
 	if resource.IsPrepared(disk, id) {
 		return i18n.Message{}
@@ -16,9 +16,9 @@ func CheckPrepared(disk protocols.Disk, id resource.ID) i18n.Message {
 	return i18n.New("commit.missing.prepared", "Transaction", id)
 }
 
-// CheckResolved returns a message that names the missing record if the disk does not show the given
-// decision on the transaction, and the zero Message otherwise. It helps to implement
-// protocols.DurableClaim.
+// CheckResolved verifies that the disk shows the given decision on the transaction. The result is a
+// text that names the missing record, and is empty if none is missing. Messages use it to check
+// that their sender wrote to disk before sending them.
 func CheckResolved(disk protocols.Disk, id resource.ID, decision resource.Decision) i18n.Message {
 	switch {
 	case resource.IsResolved(disk, id, decision):

@@ -36,8 +36,9 @@ type Performed struct {
 	Logged bool
 }
 
-// CheckDurable requires a logged commit or refusal to be on the sender's disk. It describes what is
-// missing, or returns the zero Message.
+// CheckDurable verifies that a sender that claims to have logged its one-phase commit or abort had
+// it on disk before it sent this message. The result is a text that describes what is missing, and
+// is empty if nothing is.
 func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !m.Logged:
@@ -109,7 +110,7 @@ func (l *LeaderState) ForwardPerformed(from protocols.NodeID, m Performed, out *
 // Progress tells a coordinator how to go on after a participant's response.
 type Progress int
 
-// The values of Progress.
+// These are the ways in which a coordinator can go on after a participant's response.
 const (
 	// KeepWaiting means that more responses are needed.
 	KeepWaiting Progress = iota

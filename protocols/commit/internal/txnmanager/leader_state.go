@@ -71,7 +71,8 @@ func (l *LeaderState) MarkAnswered(from protocols.NodeID) bool {
 	return at >= 0
 }
 
-// Serves reports whether the transaction executes the client request r and is not yet decided.
+// Serves reports whether the transaction that this node leads was begun for the client request r,
+// and is not yet decided.
 func (l *LeaderState) Serves(r protocols.Requested) bool {
 	return l.ClientRequest.Client == r.Client && l.ClientRequest.Request == r.Request && l.Phase != Announcing
 }
@@ -89,8 +90,9 @@ func ReadTiming(r *protocols.ParameterReader) Timing {
 	return Timing{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
 }
 
-// SettleTicks returns the number of ticks within which every transaction is decided after the last
-// fault. It allows for several backup leaders that time out, preempt each other and try again.
+// SettleTicks returns the number of ticks within which every transaction is expected to be decided,
+// once no more crashes or network faults occur. It allows for several backup coordinators that time
+// out, preempt each other and try again.
 func SettleTicks(parameters map[string]string) int {
 	ticks, _ := strconv.Atoi(parameters["timeout"]) // ReadTiming has validated the value.
 	return 10 * ticks
@@ -121,9 +123,10 @@ func (l *Backoff) RecordLateAnswer(b protocols.Ballot) {
 	}
 }
 
-// WithBackoff returns the timing with its timeout doubled as often as the backoff says. With a
-// fixed timeout below the round-trip time, a leader would always give up before the answers arrive
-// (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM 1988).
+// WithBackoff returns a copy of p whose timeout is doubled as many times as the given backoff has
+// recorded. With a fixed timeout below the round-trip time, a leader would always give up before
+// the answers arrive (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial
+// synchrony", JACM 1988).
 func (p Timing) WithBackoff(backoff Backoff) Timing {
 	p.TimeoutTicks <<= backoff.Doublings
 	return p

@@ -16,7 +16,8 @@ type Participant[P Keyed] struct {
 	*Site
 	// Processes points to the node's state for each transaction in which it participates.
 	Processes *Table[P]
-	// Voter supplies the protocol-specific steps.
+	// Voter supplies the participant's actions that differ between three-phase commit and Paxos
+	// Commit, such as casting a YES vote.
 	Voter Voter[P]
 }
 
@@ -33,7 +34,8 @@ type Voter[P any] interface {
 	Vote(p *P, answer Response, out *protocols.Effects)
 	// RepeatVote answers a repeated request for the participant's vote on p's transaction.
 	RepeatVote(p *P, out *protocols.Effects)
-	// Refuse aborts the transaction at this participant and answers NO.
+	// Refuse aborts the transaction at this participant and answers NO. The argument task says what
+	// the coordinator had asked for, and why holds the reason for the refusal.
 	Refuse(task Task, id resource.ID, why Answer, out *protocols.Effects)
 }
 
@@ -67,7 +69,8 @@ func (n Participant[P]) OnPerform(from protocols.NodeID, m Perform, out *protoco
 	}
 }
 
-// OnExecute executes the participant's part, keeps its locks, and responds with Executed.
+// OnExecute executes this participant's commands of a transaction and reports the result to the
+// coordinator. The participant keeps its locks and does not vote yet.
 func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
 	if n.Join(from, TaskExecute, ExecuteRequest(m), false, out) != nil {
 		n.Execute(m.Request, out)
@@ -75,9 +78,12 @@ func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protoco
 }
 
 // Join returns this participant's state for the transaction in the coordinator's request m, and
-// creates it if necessary. The argument task says what the coordinator asks for, and executed is
-// true if the coordinator has already seen this node execute its commands. If there is nothing left
-// to execute, Join repeats the earlier answer, if any, and returns nil.
+// creates it if necessary. If there is nothing left to execute, it instead repeats the earlier
+// answer, if any, and returns nil.
+//
+// The argument task says what the coordinator asks for: a one-phase commit, execution only, or a
+// vote. The argument executed is true if the coordinator has already seen this node execute its
+// commands.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
 	n.Store.AdvanceWatermark(from, m.Watermark)
 	id := m.Request.Transaction
@@ -164,7 +170,8 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	}
 }
 
-// Resume executes requests again after locks that they waited for have been released.
+// Resume executes the given requests again, after the locks that they waited for have been
+// released.
 func (n Participant[P]) Resume(free []resource.Request, out *protocols.Effects) {
 	for _, r := range free {
 		n.Execute(r, out)
@@ -207,9 +214,9 @@ func (n Participant[P]) AbortUnprepared(id resource.ID, out *protocols.Effects) 
 }
 
 // AbortDurably aborts a transaction for which this node has not voted YES, writes the abort to
-// disk, and only then sends message. After that, no late request can make the node vote YES, even
-// after a crash. It returns the transaction's entry in the node's table, which exists until the
-// record is durable.
+// disk, and only then sends the given message. After that, no late request can make the node vote
+// YES, even after a crash. It returns the participant's state for the transaction, which is kept
+// until the record is durable.
 func (n Participant[P]) AbortDurably(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
 	n.AbortUnprepared(id, out)
 	p := n.add(ParticipantState{Transaction: id})

@@ -10,11 +10,12 @@ import (
 )
 
 // ParticipantState is a participant's state for one transaction, until the decision is durable at
-// the participant. Each protocol embeds it in its own Process type.
+// the participant. Three-phase commit and Paxos Commit embed it in their own per-transaction state.
 type ParticipantState struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// State says how far the participant has got.
+	// State says how far the participant has got with the transaction, from not having voted to
+	// having committed or aborted.
 	State State
 	// Task says what the coordinator last asked for: a one-phase commit, execution only, or a vote.
 	Task Task
@@ -53,9 +54,9 @@ const TimerTimeout = "timeout"
 const maxTimeoutExtensions = 2
 
 // ResetLeaderTimeout restarts the time for which a participant waits for a transaction's
-// coordinator before it takes over. The time grows with the node's index in candidates, the nodes
-// that could take over, and with the number of earlier timeouts, so that two nodes seldom take over
-// at once.
+// coordinator before it takes over. The argument candidates lists the nodes that could take over.
+// The later this node is in that list, and the more often it has timed out, the longer it waits. So
+// two nodes seldom take over at once.
 func (s *Site) ResetLeaderTimeout(state *ParticipantState, candidates []protocols.NodeID, timing Timing, out *protocols.Effects) {
 	rank := max(slices.Index(candidates, s.Self), 0)
 	half := timing.WithBackoff(state.Backoff).Timeout() / 2
@@ -75,10 +76,10 @@ func LoggedDecision(log []protocols.Record, id resource.ID) resource.Decision {
 }
 
 // State is the state of a participant in one transaction. Each protocol defines further states
-// between Working and the final ones.
+// between the initial one (not yet voted) and the final ones (committed and aborted).
 type State string
 
-// The initial state and the two final states.
+// These are the initial state and the two final states of a participant in a transaction.
 const (
 	// Working means that the participant has not voted, and may abort unilaterally.
 	Working State = "working"
@@ -116,7 +117,7 @@ func FinalState(decision resource.Decision) State {
 // Task is the kind of request that a coordinator has sent to a participant.
 type Task string
 
-// The kinds of request.
+// These are the kinds of request that a coordinator sends to a participant.
 const (
 	// TaskPerform asks the only participant to execute and commit in one phase.
 	TaskPerform Task = "perform"

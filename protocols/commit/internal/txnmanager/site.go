@@ -37,11 +37,12 @@ type Site struct {
 	Halted bool
 }
 
-// Protocol is the part of a node that differs between the commit protocols. Site.Step calls its
-// methods.
+// Protocol is the part of a node that differs between two-phase commit, three-phase commit and
+// Paxos Commit. The event handling that they share calls its methods.
 type Protocol interface {
-	// Recover restores the protocol's state after the store has been recovered from the disk. It
-	// must call Site.ReserveIDs, or the node cannot begin transactions.
+	// Recover restores the commit protocol's state at startup, after the keys and locks have been
+	// recovered from the disk. The argument found holds the protocol's own log records and its part
+	// of the snapshot. The method must call Site.ReserveIDs, or the node cannot begin transactions.
 	Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects)
 	// HandleDuplicate reports whether a client's request is already in progress or has been
 	// answered, so that no transaction should begin. It may reply to the client.
@@ -155,7 +156,8 @@ func (s *Site) ReserveIDs(out *protocols.Effects) {
 	}
 }
 
-// onPersisted continues the work that waited for the disk write with the sequence number mark.
+// onPersisted continues the work that waited for a disk write. The argument mark is the sequence
+// number of the write that has completed.
 func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
 	s.DurableMark = mark
 	for _, force := range s.Journal.Persisted(mark) {
@@ -207,7 +209,7 @@ func (s *Site) Send(to protocols.NodeID, message protocols.Message, out *protoco
 // Coordinates reports whether this node is the coordinator that began the transaction.
 func (s *Site) Coordinates(id resource.ID) bool { return id.Coordinator() == s.Self }
 
-// Others returns a copy of nodes that does not contain this node.
+// Others returns a copy of the given list without this node.
 func (s *Site) Others(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(node protocols.NodeID) bool { return node == s.Self })
 }
