@@ -9,10 +9,14 @@ import (
 
 // These are the timers of a node.
 var (
-	electionTimer  = protocols.Timer{Name: "election"}                      // Runs on every node but the leader.
-	heartbeatTimer = protocols.Timer{Name: "heartbeat"}                     // Fires every tick on the leader.
-	retryTimer     = protocols.Timer{Name: "retry"}                         // Fires every tick while clients wait.
-	forgetTimer    = protocols.Timer{Name: grayfailure.ForgetFailuresTimer} // Makes the node forget its failures as a leader.
+	// electionTimer runs on every node but the leader.
+	electionTimer = protocols.Timer{Name: "election"}
+	// heartbeatTimer fires every tick on the leader.
+	heartbeatTimer = protocols.Timer{Name: "heartbeat"}
+	// retryTimer fires every tick while clients wait.
+	retryTimer = protocols.Timer{Name: "retry"}
+	// forgetTimer makes the node forget its failures as a leader.
+	forgetTimer = protocols.Timer{Name: grayfailure.ForgetFailuresTimer}
 )
 
 // Step handles one event, such as a message, a timer or a completed disk write, and appends the
