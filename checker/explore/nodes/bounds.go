@@ -19,7 +19,8 @@ func (m *Model) Bounds() []i18n.Message {
 	return bounds
 }
 
-// describeCluster describes the nodes, the initial voters and the clients.
+// describeCluster tells the user which cluster the model checker explores: its nodes, initial
+// voters and clients.
 func (m *Model) describeCluster() []i18n.Message {
 	bounds := []i18n.Message{i18n.New("model.bound.nodes", "Count", m.nodeCount)}
 	if m.config.Members != nil {
@@ -79,7 +80,8 @@ func (m *Model) nodesDownAtStart() []protocols.NodeID {
 	})
 }
 
-// describeTime describes when timers fire and how the clocks advance.
+// describeTime tells the user how the model checker treats time: when timers may fire, and how the
+// nodes' clocks advance.
 func (m *Model) describeTime() (bounds []i18n.Message) {
 	config, b := &m.config, &m.config.Budgets
 	addIf := func(applies bool, bound i18n.Message) {
@@ -98,7 +100,7 @@ func (m *Model) describeTime() (bounds []i18n.Message) {
 	return bounds
 }
 
-// describeStart describes the state where the search starts.
+// describeStart tells the user in which state of the cluster the model checker's search starts.
 func (m *Model) describeStart() []i18n.Message {
 	switch {
 	case m.warmUp == nil:

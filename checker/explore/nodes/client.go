@@ -30,13 +30,15 @@ type clientState struct {
 // value marks an unused slot.
 type lateRequest struct{ node, request uint8 }
 
-// maxLateRequests is the number of late requests that a clientState can hold.
+// maxLateRequests is how many of one client's requests can still be in flight after the client has
+// timed out on them.
 const maxLateRequests = 4
 
 // phase is how far a client's current request to a node has got, from sending it to receiving the
 // reply.
 type phase uint8
 
+// These are the stages that a client's request to a node goes through.
 const (
 	phaseIdle            phase = iota // The client has no open command.
 	phaseRequestInFlight              // The request is in flight.
@@ -46,8 +48,9 @@ const (
 	phaseLost                         // The request or its reply was lost before the search began, so the client can only time out.
 )
 
-// requestNumber returns the request number that nodes see for the client's nth command, where n
-// counts from 1. The numbers continue those that the client used before the search began.
+// requestNumber returns the request number that nodes see for the nth command of this client in the
+// search, where n counts from 1. If the search continues a simulated run, the numbering continues
+// from the client's requests in that run.
 func (c *Client) requestNumber(n int) uint64 { return uint64(c.earlierRequests + n) }
 
 // clientIndex returns the index in Config.Clients of the client with the given ID, or -1.
@@ -92,8 +95,8 @@ func (m *Model) deliverRequest(s *mutableState, client int) {
 }
 
 // contactsApplication reports whether a client's request goes to an application node, which uses
-// the cluster as a service, rather than to a server. attempt counts the nodes that the client has
-// tried, including this one.
+// the cluster as a service, rather than to a server. The second argument is how many nodes the
+// client has tried, including this one.
 func (m *Model) contactsApplication(client int, attempt uint8) bool {
 	contacts := m.config.Clients[client].Contacts
 	query := contacts[int(attempt-1)%len(contacts)]
@@ -134,9 +137,9 @@ func (m *Model) timeOut(s *mutableState, client int) {
 	m.retry(s, client, c)
 }
 
-// deliverLateRequest delivers a request for which the client has already timed out. The parameter
-// at is the index among the client's requests of that kind. The node handles the request if it is
-// up, but no client waits for the reply.
+// deliverLateRequest delivers a request for which its client has already timed out. The last
+// argument selects it among that client's timed-out requests in flight. The node handles the
+// request if it is up, but no client waits for the reply.
 func (m *Model) deliverLateRequest(s *mutableState, client, at int) {
 	c := m.clients.At(s.client(client))
 	late := c.late[at]
@@ -209,9 +212,10 @@ func (m *Model) disconnectClients(s *mutableState, node protocols.NodeID) {
 	}
 }
 
-// requestsArriveAtOnce reports whether a client's request reaches its node in the same step in
-// which the client sends it. That requires Limits.InstantCalls, and that the run has used up its
-// allowed client timeouts. budgets holds the run's packed counts of faults and timeouts.
+// requestsArriveAtOnce reports whether a client's request reaches its node in the same transition
+// in which the client sends it. That requires the option Limits.InstantCalls, and that no more
+// client timeouts are allowed in the run. The argument holds the run's packed counts of faults and
+// timeouts so far.
 func (m *Model) requestsArriveAtOnce(budgets uint32) bool {
 	return m.config.Limits.InstantCalls && budgetUsed(budgets, usedClientTimeouts) >= m.config.Budgets.ClientTimeouts
 }

@@ -48,9 +48,9 @@ func (c *nodeState) dueTimers() (due []protocols.Timer) {
 	return due
 }
 
-// tickClock advances a node's clock by one tick and fires the timers that are due. It records the
-// node's output in o, and returns the notes (protocol events reported to the checker) that the node
-// emitted.
+// tickClock advances a node's clock by one tick, and fires the timers that are due. It records the
+// node's output in o. It returns the node's notes, the milestones that it reports to the invariant
+// checkers, such as winning an election.
 func (m *Model) tickClock(c *nodeState, o *transition) (notes []protocols.Note) {
 	due := c.dueTimers()
 	for i := range c.TimerTicks {
@@ -113,9 +113,9 @@ func (x *expander) expandClockTick() bool {
 	return false
 }
 
-// replayClockTick repeats one tick of a node's clock in the simulator, by calling do for each timer
-// that is due. before is the model state before the tick. A timer is skipped if the handler of an
-// earlier one cancels or resets it.
+// replayClockTick repeats in the simulator a transition of the model checker in which one node's
+// clock ticks. The slice is the model state before the tick. The given function is called to fire
+// each timer that is due, unless the handler of an earlier timer has canceled or reset it.
 func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, before []uint32, do func(sim.Choice, *sim.Fault)) {
 	var due []uint64
 	for _, timer := range m.nodeOf(before[node-1]).dueTimers() {
@@ -158,8 +158,8 @@ func (m *Model) clock(c *nodeState) time.Duration {
 	return m.origins[c.ID-1].clock + time.Duration(c.Ticks)*m.config.Tick - time.Duration(c.SlowTicks)*(m.config.Tick-m.config.slowTick())
 }
 
-// afterTick returns the ID of a node's state after one clock tick has passed. cell is the ID of its
-// state before the tick, and lags says whether its clock ran slow during the tick.
+// afterTick returns the ID of a node's state after one clock tick has passed. The first argument is
+// the ID of its state before the tick. The second says whether its clock ran slow during the tick.
 func (m *Model) afterTick(cell uint32, lags bool) uint32 {
 	how := uint32(0)
 	if lags {
@@ -197,8 +197,9 @@ func (x *expander) expandTimePassing() {
 	}
 }
 
-// replayTimePassing advances the nodes' clocks in the simulator by one tick. The parameter late is
-// the ID of a node whose clock runs slow and advances by less, or 0 if there is none.
+// replayTimePassing advances the nodes' clocks in the simulator by one tick, to repeat a transition
+// of the model checker. The clock of the given node runs slow and advances by less; the ID 0 means
+// that none does. The given function applies events to the simulator.
 func (m *Model) replayTimePassing(w *sim.World, late protocols.NodeID, do func(sim.Choice, *sim.Fault)) {
 	for i := range w.Nodes {
 		id, by := w.Nodes[i].ID, m.config.Tick

@@ -14,10 +14,10 @@ import (
 	"quorumlab/sim"
 )
 
-// DescribeViolation explains how a counterexample path violates the named property, in the same
-// words that are used for simulated runs. The text refers to steps by their number in the path, and
-// to everything before the search began as step 0. It returns the zero Message if there is no
-// explanation beyond the path itself.
+// DescribeViolation explains how a counterexample path violates the named property, in the wording
+// that simulations use too. The text numbers the path's transitions as steps, and calls everything
+// before the start of the search step 0. It returns the zero Message if there is no explanation
+// beyond the path itself.
 func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Message {
 	last := path.States[len(path.Steps)]
 	if m.MaxSuffixes() > 0 && m.Expander().Matches(last)>>explore.PropertyIndex(m, property)&1 == 0 {
@@ -52,8 +52,8 @@ func (m *Model) Failure(path *explore.Path) *sim.Failure {
 	return failure
 }
 
-// describeSuffixViolation simulates the rest of the scenario from the last state of a path, and
-// explains how the resulting run violates a property.
+// describeSuffixViolation runs a simulation onward from the last state of an explored path, and
+// explains how the resulting run violates the named property.
 func (m *Model) describeSuffixViolation(path *explore.Path, property string) i18n.Message {
 	verdicts, _ := m.SimulateSuffix(context.Background(), path) // The search has already reported any error.
 	for _, v := range verdicts {
@@ -93,9 +93,9 @@ type OutlineLine struct {
 }
 
 // Outline summarizes a path that violates the named property. It lists the faults, the timeouts,
-// the clients' operations and important protocol events such as elections, but not the messages. If
-// the explanation of the violation refers to something that happened before the search began, the
-// outline starts with the last two protocol events from that time.
+// the clients' operations and the nodes' milestones, such as winning an election, but not the
+// messages. If the explanation of the violation refers to something before the start of the search,
+// the summary begins with the last two milestones from that time.
 func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLine) {
 	events, err := m.collectEvents(path, property)
 	if err != nil {
@@ -119,13 +119,14 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLin
 	return lines
 }
 
-// outlineNotes lists the protocol events that the summary of a counterexample always shows,
-// whichever property is violated.
+// outlineNotes lists the kinds of note that the summary of a counterexample always shows, whichever
+// property is violated. A note is a milestone that a node reports, such as becoming leader.
 var outlineNotes = []protocols.NoteKind{protocols.Leading, notes.Decided, notes.LockAcquired, notes.LockReleased}
 
-// collectEvents replays a path and describes, for each step number, the events that belong in a
-// summary of it. These are the client operations that return, and the protocol events that are
-// always important or that the named property depends on.
+// collectEvents replays a counterexample, and describes for each of its transitions what belongs in
+// a summary. That is the client operations that return, and some of the milestones that nodes
+// report: those that are always important, such as becoming leader, and those that the named
+// property depends on.
 func (m *Model) collectEvents(path *explore.Path, property string) ([][]i18n.Message, error) {
 	set, err := invariant.NewSet(slices.DeleteFunc(slices.Clone(m.invariants), func(i protocols.Invariant) bool { return i.Name != property })...)
 	if err != nil {

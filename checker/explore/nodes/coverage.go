@@ -23,8 +23,8 @@ type coverageCounts struct {
 }
 
 // branch identifies one kind of node behavior that the coverage report counts, such as receiving a
-// certain type of message. Its name is kept in parts because joining them in each step would take
-// as long as the step itself.
+// certain type of message. The parts of its name are separate fields, because joining the strings
+// for every transition would take as long as the transition itself.
 type branch struct {
 	category string // the category, such as ofEvent
 	action   string // actionReceived, actionFired or ""
@@ -45,15 +45,16 @@ const (
 	ofType      = "message or record"
 )
 
-// nodeStep is one call of Node.Step, with its event and its effects.
+// nodeStep records one call of a node's event handler, for the coverage report: the event that the
+// node got, and the effects that it returned, such as messages to send.
 type nodeStep struct {
 	event   protocols.Event
 	effects protocols.Effects
 }
 
-// recordCoverage adds the calls of Node.Step that produced a node's transition to the coverage
-// counts. Call it when the transition is added to the cache; any earlier, it would count twice when
-// two workers compute the same transition.
+// recordCoverage adds to the coverage report the events that a node handled in one transition, and
+// their effects. Call it when the transition is added to the cache. Any earlier, a transition that
+// two workers compute at once would count twice.
 func (m *Model) recordCoverage(o *transition) {
 	if o.rareEffects == nil {
 		return
@@ -176,10 +177,10 @@ func typeName(value any) string {
 	return reflect.TypeOf(value).String()
 }
 
-// Coverage returns how often the nodes handled each kind of event, message and timer, and how often
-// they reported each kind of protocol event, such as winning an election. It also lists the
-// protocol's types that were never sent or written to disk. Call it only while no search worker is
-// running.
+// Coverage returns how often the nodes handled each kind of event, message and timer. It also
+// counts each kind of note, a milestone that a node reports, such as winning an election. Finally
+// it lists the protocol's types that were never sent or written to disk. Call it only while no
+// search worker is running.
 func (m *Model) Coverage() []explain.Branch {
 	c := &m.coverage
 	all := map[branch]uint64{}
@@ -216,8 +217,8 @@ func (m *Model) Coverage() []explain.Branch {
 	return branches
 }
 
-// TimerNames returns the sorted names of the timers that any node has set. Call it only while no
-// worker is running.
+// TimerNames returns the sorted names of the timers that any node has set during the search. Call
+// it only while no goroutine of the search is running.
 func (m *Model) TimerNames() (names []string) {
 	for b := range m.coverage.taken {
 		if b.action == actionFired {
@@ -235,8 +236,8 @@ func (m *Model) TimerNames() (names []string) {
 	return slices.Compact(names)
 }
 
-// Gap is a kind of event that never occurred in a search, so that the verdicts say nothing about
-// it.
+// Gap is a kind of event, such as a crash or a timer firing, that never occurred in a
+// model-checking search. The verdicts say nothing about runs with such an event.
 type Gap struct {
 	// Kind identifies the gap for programs, such as "timer" or "crash".
 	Kind string
@@ -248,9 +249,10 @@ type Gap struct {
 }
 
 // Unexplored returns the kinds of event and the message types that never occurred in a search of
-// this model. It leaves out what cannot occur at all, such as a broken stream on datagram links. If
-// the search stopped early or took random walks, it returns only the events that the budgets rule
-// out, because a longer search might have met the others.
+// this model. It leaves out what cannot occur at all, such as a broken stream on datagram links.
+//
+// If the search stopped early or took random walks, it returns only the events that the configured
+// limits on faults and timers rule out. A longer search might have met the others.
 func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 	config, b := &m.config, &m.config.Budgets
 	isExhaustive := r.IsComplete() && r.Walks == 0

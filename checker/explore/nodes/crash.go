@@ -19,23 +19,26 @@ const (
 	maxLoss  = 1<<lossBits - 1
 )
 
-// with returns l with the number of lost packets to peer set to n. That number must have been 0.
+// with returns a copy of these per-peer counts of packets lost in a crash, with the given peer's
+// count set to n. That count must have been 0.
 func (l lostPackets) with(peer protocols.NodeID, n int) lostPackets {
 	return l | lostPackets(n)<<(lossBits*(peer-1))
 }
 
-// of returns the number of lost packets to peer.
+// of returns how many of the packets that a crashing node sent to the given peer are lost.
 func (l lostPackets) of(peer protocols.NodeID) int {
 	return int(l >> (lossBits * (peer - 1)) & maxLoss)
 }
 
-// snapshotLost is a flag that is added to the number of surviving writes in a crash step. It means
-// that the snapshot which was being written is lost.
+// snapshotLost is a flag in the encoding of a node's crash. It means that the snapshot which the
+// node was writing to disk is lost. It is added to the number of unsynced writes that survive the
+// crash.
 const snapshotLost = 0x80
 
-// expandCrashes adds a successor state for each way in which a node's crash can lose packets in
-// flight. keep is the number of unsynced writes that survive the crash. It recurses over the peers,
-// starting with the given one, and accumulates the losses in lost.
+// expandCrashes adds a successor state for each way in which the given node's crash can lose
+// packets in flight. The second argument is the number of unsynced disk writes that survive the
+// crash. The function recurses over the node's peers; the last two arguments are the next peer to
+// consider and the losses chosen so far.
 func (x *expander) expandCrashes(id protocols.NodeID, keep int, peer protocols.NodeID, lost lostPackets) {
 	if int(peer) > x.nodeCount {
 		x.crash(id, keep, lost)
@@ -60,8 +63,9 @@ func (x *expander) maxLostPackets(id, peer protocols.NodeID) int {
 	return min(p.inFlight(directionTo(peer, id)), maxLoss)
 }
 
-// crash adds the successor state in which a node has crashed. keep is the number of its unsynced
-// writes that survive, and lost says how many of its packets to each peer are lost.
+// crash adds the successor state in which the given node has crashed. The second argument is the
+// number of its unsynced disk writes that survive. The third says how many of its packets to each
+// peer are lost.
 func (x *expander) crash(id protocols.NodeID, keep int, lost lostPackets) {
 	s := x.beginStep()
 	for _, peer := range x.ids {

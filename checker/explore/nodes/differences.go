@@ -12,8 +12,9 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// listViolations returns the names of the violated invariants, followed by the description of any
-// violation by a single step, such as a panic. id identifies the state of the invariant checkers.
+// listViolations names the invariants that are violated, given the ID of the invariant checkers'
+// state. If a node has panicked or misbehaved in some other directly detected way, it also
+// describes that.
 func (m *Model) listViolations(id uint32) i18n.Message {
 	o := m.monitors.At(id)
 	var all []i18n.Message
@@ -70,8 +71,8 @@ func (m *Model) historyDifferences(before, after uint32) (changes []explain.Chan
 	return changes
 }
 
-// nodeDifferences lists the changes to a node's status, clock, fields and disk, from the earlier
-// state (was) to the later one (is).
+// nodeDifferences lists the changes to a node's status, clock, fields and disk between two of its
+// states. The earlier state is the first argument.
 func (m *Model) nodeDifferences(was, is *nodeState) []explain.Change {
 	var changes []explain.Change
 	if was.Up != is.Up {
@@ -119,8 +120,8 @@ func (m *Model) nodeDifferences(was, is *nodeState) []explain.Change {
 	return changes
 }
 
-// linkDifferences lists the packets between the nodes a and b that have been sent or have left the
-// link.
+// linkDifferences compares two states of the network link between the nodes a and b. It lists the
+// packets that have been sent in between, and those that are no longer in flight.
 func (m *Model) linkDifferences(before, after *linkState, a, b protocols.NodeID) (changes []explain.Change) {
 	for direction, from := range []protocols.NodeID{a, b} {
 		describe := func(item uint32) i18n.Message {

@@ -46,8 +46,8 @@ type mutableState struct {
 // isUp reports whether a node is running.
 func (s *mutableState) isUp(node protocols.NodeID) bool { return s.upNodes>>(node-1)&1 != 0 }
 
-// transitionOf returns the new state and the output of a node when it handles an input in this
-// model state. It does not change the model state.
+// transitionOf returns the new state and the output of a node when it handles an input, such as a
+// message or a timer, in this model state. It does not change the model state.
 func (s *mutableState) transitionOf(node protocols.NodeID, a input) *transition {
 	a.instantFsync = s.instantFsync
 	return s.m.transitionOf(s.nodeWord(node), a)
@@ -69,7 +69,8 @@ func (m *Model) clientWordIndex(client int) int { return m.nodeCount + m.pairCou
 // client returns the ID of the current state of the client with the given index.
 func (s *mutableState) client(client int) uint32 { return s.words[s.m.clientWordIndex(client)] }
 
-// setClient puts the client with the given index into the client state that id identifies.
+// setClient replaces one client's part of this model state. The arguments are the client's index
+// and the ID of its new state.
 func (s *mutableState) setClient(client int, id uint32) { s.words[s.m.clientWordIndex(client)] = id }
 
 // history returns a pointer to the entry of the state vector that identifies the client history.
@@ -99,8 +100,9 @@ func (s *mutableState) upPair(a, b protocols.NodeID) [2]bool {
 	return [2]bool{s.isUp(a), s.isUp(b)}
 }
 
-// apply updates the model state with the result of one step of a node. It stores the node's new
-// state, puts its messages and replies in flight, and passes the step to the invariant checkers.
+// apply updates the model state with o, the result of a node handling one input, such as a message.
+// It stores the node's new state, puts its messages and replies in flight, and lets the invariant
+// checkers see what happened.
 func (s *mutableState) apply(node protocols.NodeID, o *transition) {
 	s.words[node-1] = o.node
 	s.upNodes |= 1 << (node - 1) // The node counts as up while it sends, even if it then panics.
@@ -130,8 +132,9 @@ func (s *mutableState) apply(node protocols.NodeID, o *transition) {
 	s.isOrderDependent = s.isOrderDependent || o.hits&bitPanic != 0 || o.becameLeader && s.m.checksDurability || o.committed && s.m.isCommitProtocol
 }
 
-// updateMonitor advances the invariant checkers by one step of a node, and records any violation
-// that the step itself committed, such as a panic.
+// updateMonitor lets the invariant checkers see o, the result of a node handling one input, and
+// stores their new state. It also records any violation that was detected during the handling
+// itself, such as a panic.
 func (s *mutableState) updateMonitor(o *transition) {
 	if s.skipChecks {
 		return
@@ -217,9 +220,8 @@ func (x *expander) beginStep() *mutableState {
 	return &x.next
 }
 
-// finishStep adds the successor state that is being built to the results. kind identifies the step
-// that leads there, such as a delivery or a crash, and a, b and c are that step's operands, such as
-// node IDs.
+// finishStep emits the successor state that is being built. The arguments identify the transition
+// that leads to it: its kind, such as a delivery or a crash, and three operands, such as node IDs.
 func (x *expander) finishStep(kind, a, b int, c uint32) {
 	x.hasRoutineStep = x.hasRoutineStep || kinds[kind].isRoutine
 	switch {
@@ -235,21 +237,23 @@ func (x *expander) finishStep(kind, a, b int, c uint32) {
 	x.batch.Add(explore.Label(kind) | explore.Label(a)<<8 | explore.Label(b)<<16 | explore.Label(c)<<24)
 }
 
-// hasBudget reports whether one kind of fault or timeout has occurred fewer than limit times in the
-// run so far. field is the bit offset of that kind's counter, such as usedCrashes.
+// hasBudget reports whether one more fault or timeout of some kind is allowed in the run. The first
+// argument selects the kind by the bit offset of its counter, such as usedCrashes. The second is
+// how many are allowed in total.
 func (x *expander) hasBudget(field, limit int) bool {
 	return budgetUsed(x.current[len(x.current)-1], field) < limit
 }
 
-// budgetUsed returns how often one kind of fault or timeout has occurred. budgets holds the packed
-// counters of a state, and field is the bit offset of the counter to read.
+// budgetUsed returns how often one kind of fault or timeout has occurred in a run. The arguments
+// are the packed counters of a model state, and the bit offset of the counter to read.
 func budgetUsed(budgets uint32, field int) int { return int(budgets >> field & (1<<budgetBits - 1)) }
 
-// useBudget counts one more fault or timeout in the successor state that is being built. field is
-// the bit offset of the counter, such as usedCrashes.
+// useBudget counts one more fault or timeout in the successor state that is being built. The
+// argument selects the kind by the bit offset of its counter, such as usedCrashes.
 func (x *expander) useBudget(field int) { *x.next.budgets() += 1 << field }
 
-// load prepares to compute the successors of the state that words encodes. They will be added to b.
+// load prepares to compute the successors of a model state, which is given as a vector. They will
+// be added to the buffer b.
 func (x *expander) load(words []uint32, b *explore.Batch) {
 	x.batch, x.current, x.upNodes, x.blockedNodes = b, words, 0, 0
 	for i, word := range words[:x.nodeCount] {
@@ -261,10 +265,10 @@ func (x *expander) load(words []uint32, b *explore.Batch) {
 	}
 }
 
-// node returns the state of a node in the current state.
+// node returns the given node's part of the model state whose successors are being computed.
 func (x *expander) node(id protocols.NodeID) *nodeState { return x.nodeOf(x.current[id-1]) }
 
-// Expand adds all successors of a state to the batch.
+// Expand adds all successors of a model state, which is given as a vector, to the buffer b.
 func (x *expander) Expand(words []uint32, b *explore.Batch) {
 	x.load(words, b)
 	x.hasRoutineStep = false
@@ -347,8 +351,9 @@ func (x *expander) expandNode(id protocols.NodeID) {
 	}
 }
 
-// restart adds the successor state in which a node has restarted. disk says how it restarts: with
-// its disk intact, empty or rolled back, or with an upgraded version (restartIntact and so on).
+// restart adds the successor state in which a crashed node has restarted. The second argument says
+// how: with its disk intact, empty or replaced by an older copy, or with an upgraded software
+// version (restartIntact and so on).
 func (x *expander) restart(id protocols.NodeID, disk int) {
 	s := x.beginStep()
 	s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: disk}))
@@ -405,7 +410,8 @@ func (x *expander) expandLink(a, b protocols.NodeID) {
 
 // expandDatagrams adds the successor states in which a datagram in flight from one node to another
 // is delivered, lost or duplicated. It leaves the delivery of the first datagram to its caller. The
-// parameter at is the link's position in the state vector.
+// first argument is the link's index in the state vector, and the last selects one of the link's
+// two queues.
 func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction int) {
 	queue := x.linkOf(x.current[at]).queues[direction]
 	for i, item := range queue {
@@ -419,9 +425,9 @@ func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction 
 	}
 }
 
-// expandBreaks adds the successor states in which the connection between the nodes a and b breaks,
-// one for each choice of how many packets still arrive in each direction. The parameter at is the
-// link's position in the state vector.
+// expandBreaks adds the successor states in which the connection between the nodes a and b breaks.
+// There is one for each choice of how many packets still arrive in each direction. The first
+// argument is the link's index in the state vector.
 func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
 	x.affectsActor = x.affectsActor || x.frozenNode == a || x.frozenNode == b
 	p := x.linkOf(x.current[at])
@@ -442,9 +448,11 @@ func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
 }
 
 // deliver adds the successor state in which the ith packet in flight from one node to another has
-// arrived. The parameter at is the link's position in the state vector. It adds nothing and reports
-// false if the packet cannot arrive now, or if it would have no effect and the search skips such
-// deliveries.
+// arrived. It adds nothing and returns false if the packet cannot arrive now, or if it would have
+// no effect and the search skips such deliveries.
+//
+// The first argument is the link's index in the state vector, and the fourth selects one of the
+// link's two queues.
 func (x *expander) deliver(at int, from, to protocols.NodeID, direction, i int) bool {
 	s := x.beginStep()
 	d := x.linkTransitionOf(s.words[at], linkEvent{
@@ -478,8 +486,8 @@ func (x *expander) deliver(at int, from, to protocols.NodeID, direction, i int) 
 }
 
 // expandDatagramFaults adds the successor states in which the ith datagram in flight from one node
-// to another is lost or duplicated, if the run may have more such faults. The parameter at is the
-// link's position in the state vector.
+// to another is lost or duplicated, if the run may have more such faults. The first argument is the
+// link's index in the state vector, and the fourth selects one of the link's two queues.
 func (x *expander) expandDatagramFaults(at int, from, to protocols.NodeID, direction, i int) {
 	message := x.linkOf(x.current[at]).queues[direction][i] - 1
 	v := linkEvent{direction: uint8(direction), at: uint8(i)}

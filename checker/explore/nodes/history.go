@@ -30,7 +30,8 @@ const (
 	infoOutcome
 )
 
-// historyOutcomes converts a clientOutcome to a history.Outcome.
+// historyOutcomes converts the one-byte outcome of a client's operation (succeeded, failed or
+// unknown) to the form that the consistency checkers use.
 var historyOutcomes = [...]history.Outcome{okOutcome: history.OK, failOutcome: history.Fail, infoOutcome: history.Info}
 
 // checkedHistory is the client history since the start of the search, together with the cached
@@ -124,9 +125,9 @@ func (m *Model) newOperation(id int, client protocols.ClientID, command protocol
 	return op
 }
 
-// History returns the clients' operations along a path, sorted by invocation, and the writes that
-// stand for the initial values of the keys. The timestamps are step numbers, and everything before
-// the start of the search is in step 0.
+// History returns the clients' operations along a path of the model, sorted by invocation. The
+// first result holds artificial writes that give the keys their initial values. Each timestamp is
+// the number of a transition in the path, or 0 for anything before the start of the search.
 func (m *Model) History(path *explore.Path) (initial, ops history.History) {
 	var entries []historyEntry
 	entrySteps := make([][]int64, len(m.config.Clients)) // the step of each entry, by client

@@ -21,8 +21,8 @@ import (
 // a monitor meets a new observation, the model rebuilds the Set by repeating the observations that
 // first led to that monitor. The result is cached, and there are few monitors compared with states.
 
-// monitor summarizes the state of the invariant checkers after they have seen the steps of a run.
-// Each model state refers to one monitor.
+// monitor is the part of a model state that belongs to the invariant checkers. It summarizes what
+// they have concluded from the run so far, such as which invariants are violated.
 type monitor struct {
 	// parent is the ID of the monitor from which this one was first reached, and via is 1 plus the
 	// ID of the observed step that led here. Together they allow the checkers to be rebuilt. via is
@@ -45,9 +45,9 @@ type monitor struct {
 	committed []uint64
 }
 
-// observation holds the parts of a step that matter to the invariants: a node's boot or crash, the
-// protocol events that it reported and its replies to clients, or the successful return of a
-// client's request.
+// observation holds what the invariant checkers need to know about one transition. That is a node's
+// boot or crash, its replies to clients and its notes (milestones that it reports, such as winning
+// an election), or the successful return of a client's request.
 type observation struct {
 	Stopped protocols.NodeID  // the node that crashed, or 0
 	Node    protocols.NodeID  // the node that took the step, or 0
@@ -58,16 +58,16 @@ type observation struct {
 	Request uint64            // the number of that request
 }
 
-// checkObservation makes a set of invariants check the step that o summarizes. The parameter step
-// is scratch space, which the caller provides to avoid an allocation.
+// checkObservation passes o, the summary of one transition, to a set of invariant checkers. The
+// last argument is scratch space, which the caller provides to avoid an allocation.
 func (m *Model) checkObservation(set *invariant.Set, o *observation, step *sim.Step) {
 	step.Stopped, step.Node, step.Event, step.Effects, step.Client = o.Stopped, o.Node, o.Event, o.Effects, o.Client
 	set.CheckStep(view{m, o}, step)
 }
 
-// MissingEvidence returns the kinds of information that the model checker cannot give to invariants
-// (only real time), each with the reason. Invariants that need such information are not checked in
-// the explored states.
+// MissingEvidence lists the kinds of information that invariant checkers get in a simulation but
+// not in the model checker, each with the reason. The only such kind is real time. Invariants that
+// need it are not checked in the explored states.
 func MissingEvidence() invariant.MissingEvidence {
 	return invariant.MissingEvidence{invariant.Time: i18n.New("model.no-real-time")}
 }
@@ -145,8 +145,10 @@ func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 // faults.
 func (v view) IsHealthy() bool { return false }
 
-// observeNodeStep stores the parts of a node's step that matter to the invariants, and returns 1
-// plus the ID of that record. It returns 0 if nothing in the step matters to them.
+// observeNodeStep stores what the invariant checkers need to know about a node's handling of one
+// event. That includes its replies to clients and its notes, the milestones that it reports, such
+// as winning an election. It returns 1 plus the ID of the stored record, or 0 if nothing matters to
+// the checkers.
 func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
 	o := m.newObservation(c, event, notes, replies)
 	if o == nil {
@@ -155,8 +157,9 @@ func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []pro
 	return m.internObservation(o)
 }
 
-// newObservation extracts from a node's step what matters to the invariants, or returns nil if
-// nothing does. The result may point into the node's state.
+// newObservation summarizes, for the invariant checkers, a node's handling of one event. The
+// summary includes its replies to clients and its notes, the milestones that it reports. The result
+// is nil if nothing matters to the checkers, and may point into the node's state.
 func (m *Model) newObservation(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) *observation {
 	o := &observation{Node: c.ID}
 	if e, boots := event.(protocols.Recovered); boots {
@@ -189,9 +192,9 @@ func (m *Model) internObservation(o *observation) uint32 {
 	return 1 + internEncoded(m, &m.observations, o, func() *observation { return o })
 }
 
-// advanceMonitor makes the invariant checkers check one more step, and returns the ID of their new
-// state. id identifies their state before the step. observed is 1 plus the ID of the step's
-// summary, or 0 if the step does not matter to them.
+// advanceMonitor makes the invariant checkers check one more transition, and returns the ID of
+// their new state. The first argument is the ID of their state before it. The second is 1 plus the
+// ID of the transition's summary, or 0 if the transition does not matter to them.
 func (m *Model) advanceMonitor(id, observed uint32) uint32 {
 	if observed == 0 {
 		return id
@@ -211,8 +214,8 @@ func (m *Model) advanceMonitor(id, observed uint32) uint32 {
 	return number
 }
 
-// trackLeader updates the recorded leader and term if, in the observed step, a node announced that
-// it leads in the same or a higher term.
+// trackLeader updates the leader and term that are recorded here, if a node announces in the
+// transition o that it leads in the same or a higher term.
 func (after *monitor) trackLeader(o *observation) {
 	for _, effect := range o.Effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Leading && note.Term >= after.term {
@@ -245,8 +248,9 @@ func (m *Model) observationsTo(id uint32) (all []*observation) {
 	return all
 }
 
-// internMonitor fills in o, the summary of the invariant checkers' state, with the verdicts of the
-// checkers in set. It returns the ID of that summary, which is the same for equal states.
+// internMonitor returns the ID that stands for the state of a set of invariant checkers in model
+// states. Equal checker states get the same ID. It first fills in o, the summary stored under that
+// ID, with the checkers' verdicts.
 func (m *Model) internMonitor(set *invariant.Set, o *monitor) uint32 {
 	tested := uint64(0)
 	for i, f := range set.Verdicts() {
@@ -302,14 +306,15 @@ func (m *Model) WhyVacuous(property string) i18n.Message {
 	return i18n.New("model.vacuous.no-end")
 }
 
-// appendInterned appends a short ID for a value to dst, in place of the value's full encoding. This
-// keeps the encoded states of the invariant checkers small.
+// appendInterned appends a short ID for a value to a byte slice, in place of the value's full
+// encoding. This keeps the encoded states of the invariant checkers small.
 func (m *Model) appendInterned(dst []byte, value any) []byte {
 	return binary.AppendUvarint(dst, uint64(internEncoded(m, &m.values, value, func() struct{} { return struct{}{} })))
 }
 
-// addViolation records a violation in the state of the invariant checkers with the given ID, and
-// returns the ID of the resulting state. hits has a bit set for each property that is violated.
+// addViolation records a violation in the state of the invariant checkers, and returns the ID of
+// their new state. The arguments are the ID of their old state, a bit set of the violated
+// properties, and a description.
 func (m *Model) addViolation(id uint32, hits uint64, violation i18n.Message) uint32 {
 	o := *m.monitors.At(id)
 	o.parent, o.via, o.hits, o.violation = id, 0, o.hits|hits, violation
@@ -342,8 +347,9 @@ func newAcknowledgement(client protocols.ClientID, request uint64, command proto
 	return &observation{Request: request, Client: sim.ClientStep{Client: client, Returned: true, Outcome: sim.OK, Command: command}}
 }
 
-// Spec follows the steps of one node in a specification of its protocol. It must be a pointer to
-// exported plain data, because it is part of the model state.
+// Spec checks that one node's behavior refines an abstract specification of its protocol, by
+// tracking the node's state in that specification. An implementation must be a pointer to a struct
+// of exported plain data, because it is copied and encoded as part of the model state.
 type Spec interface {
 	// Follow advances the specification by one step of the node. It returns a description of how
 	// the step deviates from the specification, or the zero Message if the step conforms.
@@ -400,8 +406,9 @@ func (x *expander) isFinal(words []uint32) bool {
 	return true
 }
 
-// nodeView stands in for a node when the invariants check an observation. It holds only what the
-// invariants may query, so that nodes which differ in other respects are checked once.
+// nodeView is a read-only stand-in for a node, which the invariant checkers query in place of the
+// real one. It holds only what they may ask for, so that nodes which differ in other respects are
+// checked only once.
 type nodeView struct {
 	// Machine is the state machine of a replica.
 	Machine protocols.StateMachine
@@ -428,9 +435,9 @@ type lockCount struct {
 	Count       int
 }
 
-// newNodeView copies the parts of a node that the invariants may query after a step. emitted lists
-// the protocol events that the node reported in the step, which determine the parts that are
-// needed.
+// newNodeView copies the parts of a node that the invariant checkers may query after the node has
+// handled an event. Which parts they need depends on the second argument: the node's notes, the
+// milestones that it just reported, such as deciding a transaction.
 func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h nodeView) {
 	if participant, ok := protocols.As[commit.Participant](node); ok && m.isCommitProtocol {
 		owned := participant.Resource()
@@ -460,7 +467,8 @@ func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h no
 	return h
 }
 
-// Step panics, because a nodeView only answers queries. It exists to satisfy protocols.Node.
+// Step panics. This type is a read-only stand-in for a node, which only answers the invariant
+// checkers' queries and handles no events. The method exists to satisfy protocols.Node.
 func (*nodeView) Step(time.Duration, protocols.Event, *protocols.Effects) {
 	panic("nodes: a nodeView cannot take steps")
 }
@@ -479,9 +487,9 @@ func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (prot
 	return nil, false, true // The request is the operator's, or was made before the start.
 }
 
-// Resource returns the view itself, through which invariants can ask how many locks a transaction
-// holds at this participant. It returns nil if the node neither voted on nor decided a transaction
-// in the step.
+// Resource lets invariant checkers ask how many locks a transaction holds at a participant in a
+// commit protocol. It returns h itself, the read-only stand-in for that participant. It returns nil
+// if the node neither voted on nor decided a transaction in the transition being checked.
 func (h *nodeView) Resource() commit.Resource {
 	if h.Locks == nil {
 		return nil
@@ -497,10 +505,12 @@ func (h *nodeView) Locked(transaction uint64) int {
 	return 0
 }
 
-// Balance returns 0. It exists only to satisfy commit.Resource; the model reads account balances
-// from the real nodes.
+// Balance always returns 0, in place of the sum of a commit participant's accounts. It exists only
+// to satisfy commit.Resource, because the model reads account balances from the real nodes and not
+// from this stand-in.
 func (*nodeView) Balance() int64 { return 0 }
 
-// Pending returns 0. It exists only to satisfy commit.Resource; the model asks the real nodes for
-// the amounts that a transaction has yet to apply.
+// Pending always returns 0, in place of the amount that a transaction has yet to add to a commit
+// participant's accounts. It exists only to satisfy commit.Resource, because the model asks the
+// real nodes and not this stand-in.
 func (*nodeView) Pending(uint64) int64 { return 0 }

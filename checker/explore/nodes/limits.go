@@ -112,9 +112,9 @@ func (o *transition) isSilent() bool {
 	return o.send(0) == 0 && o.observation == 0 && (o.rareEffects == nil || len(o.replies) == 0 && o.violation.IsZero())
 }
 
-// expandTimers adds a successor state for each timer that may fire. A firing counts against
-// Budgets.IdleTimers if the cluster is idle and that limit is not yet reached, and against
-// Budgets.Timers otherwise.
+// expandTimers adds a successor state for each timer that may fire. A run has two limits on timer
+// firings. A firing counts against Budgets.IdleTimers if the cluster has nothing else to do and
+// that limit is not yet reached, and against Budgets.Timers otherwise.
 func (x *expander) expandTimers() {
 	field := usedTimers
 	switch {
@@ -134,8 +134,9 @@ func (x *expander) expandTimers() {
 	}
 }
 
-// expandNodeTimers adds a successor state for the firing of each of a node's timers. field is the
-// bit offset of the counter that limits such firings in a run.
+// expandNodeTimers adds a successor state for the firing of each of a node's timers. Firings are
+// limited per run, and the second argument is the bit offset, in the state's packed counters, of
+// the one to increment.
 func (x *expander) expandNodeTimers(id protocols.NodeID, field int) {
 	for i, timer := range x.node(id).Timers {
 		if only := x.config.Limits.TimerNames; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.inWarmUp {

@@ -54,6 +54,7 @@ type linkEvent struct {
 // connection breaks, or the sender crashes.
 type linkEventKind uint8
 
+// These are the things that can happen on the network link between two nodes.
 const (
 	deliverPacket linkEventKind = iota
 	dropPacket
@@ -108,8 +109,9 @@ func (m *Model) internLink(p *linkState) uint32 {
 	return word
 }
 
-// linkTransitionOf returns the result of an event, such as a delivery, on a link in the state that
-// id identifies. It caches the result.
+// linkTransitionOf returns the result of an event, such as a delivery, on the network link between
+// two nodes. The first argument is the ID of the link's state before the event. The result is
+// cached.
 func (m *Model) linkTransitionOf(id uint32, v linkEvent) *linkTransition {
 	what := v.key()
 	if known, ok := m.linkCache.Get(id, what); ok {
@@ -127,9 +129,9 @@ func (m *Model) linkTransitionOf(id uint32, v linkEvent) *linkTransition {
 	return item
 }
 
-// linkAfterSend returns the ID of a link's state after a message is sent on it; id identifies the
-// state before. Sends are so frequent that they have a cache of their own, which needs no
-// indirection.
+// linkAfterSend returns the ID of a network link's state after the send v. The first argument is
+// the ID of its state before. Sends are so frequent that they have their own cache, which maps
+// directly from ID to ID.
 func (m *Model) linkAfterSend(id uint32, v linkEvent) uint32 {
 	what := v.key()
 	known, ok := m.sendCache.Get(id, what)
@@ -140,7 +142,8 @@ func (m *Model) linkAfterSend(id uint32, v linkEvent) uint32 {
 	return known
 }
 
-// key packs the event into a uint32, under which its result is cached.
+// key packs this event on a network link, such as a send or a delivery, into a uint32. The event's
+// result is cached under that key.
 func (v linkEvent) key() uint32 {
 	key := uint32(v.kind)<<29 | uint32(v.direction)<<28
 	for i, up := range v.up {
@@ -211,8 +214,9 @@ func (m *Model) computeLinkTransition(p *linkState, v linkEvent) linkTransition 
 	return d
 }
 
-// extractLink returns the state of the link between the nodes a < b of a simulated network. The
-// function item returns the number by which a message is represented in the link's queues.
+// extractLink returns the state of the link between the nodes a < b of a simulated network, in the
+// model checker's form. The given function returns the number that stands for a message in the
+// link's queues.
 func extractLink(n *network.Network, a, b protocols.NodeID, item func(protocols.Message) uint32) *linkState {
 	p := &linkState{established: n.Kind == protocols.Stream && n.Connection(a, b).Established}
 	for direction, from := range []protocols.NodeID{a, b} {
@@ -227,8 +231,9 @@ func extractLink(n *network.Network, a, b protocols.NodeID, item func(protocols.
 	return p
 }
 
-// inFlight returns the number of packets of the current connection in one direction, which are
-// those after the last notice of a break.
+// inFlight returns how many packets are in flight in one direction on the link's current
+// connection. Packets of earlier connections, which are queued before the notice that the
+// connection broke, are not counted.
 func (p *linkState) inFlight(direction int) int {
 	queue := p.queues[direction]
 	for i := len(queue) - 1; i >= 0; i-- {

@@ -201,9 +201,10 @@ func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	}
 }
 
-// setIdleField stores a small number in the successor state, in the bits that otherwise count the
-// timers fired while the cluster is idle. Liveness checks do not need that count. They store the
-// node whose clock ticks next, or 1 to show that some timer has fired.
+// setIdleField stores a number that the liveness check needs in the successor state that is being
+// built. It is the node whose clock ticks next, or 1 to show that some timer has fired. It reuses
+// the bits that otherwise count the timers fired in an idle cluster, because liveness checks do not
+// need that count.
 func (x *expander) setIdleField(mark int) {
 	budgets := x.next.budgets()
 	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(mark)<<usedIdle
@@ -227,9 +228,9 @@ func (x *expander) restartAttempts(s *mutableState, client int) {
 	}))
 }
 
-// livenessHits returns the bit of the liveness property if a state has reached its goal, and 0
-// otherwise. The goal is that all clients are served or, for a commit protocol, that no participant
-// is in doubt.
+// livenessHits returns a bit set of properties that contains the liveness property if the given
+// state satisfies its goal, and is otherwise 0. The goal is that all clients are served or, for a
+// commit protocol, that no participant is in doubt.
 func (x *expander) livenessHits(words []uint32) (hits uint64) {
 	switch {
 	case !x.checksService && x.noneInDoubt(words):

@@ -39,8 +39,8 @@ const (
 // properties.
 var directChecks = map[string]uint64{"force-order": bitFsyncOrder, "in-doubt-locks": bitLocks, "conservation": bitConservation}
 
-// Model is a cluster of real protocol nodes, with their links and clients, as an explore.Model.
-// Several workers may use it at once.
+// Model presents a cluster of real protocol nodes, with their network links and clients, as a
+// transition system that the model checker can explore. It is safe for concurrent use.
 type Model struct {
 	config    Config
 	codec     *codec.Codec
@@ -234,16 +234,16 @@ func (m *Model) Bytes() uint64 {
 }
 
 // checkedProperty is a property together with the bit that stands for it in sets of violated
-// properties. The bit is 0 if the property is checked only by simulating the rest of the scenario
-// from explored states.
+// properties. The bit is 0 if the property needs a clock, and so is checked only by running a
+// simulation onward from explored states.
 type checkedProperty struct {
 	explore.Property
 	bit uint64
 }
 
-// checkedProperties returns all properties that the search checks: those of the client history, the
-// protocol's invariants, those checked by simulating the rest of the scenario, and the built-in
-// ones.
+// checkedProperties returns all properties that the search checks. These are the consistency models
+// of the client history, the protocol's invariants, the properties that need a simulation with a
+// clock, and built-in ones such as that no node panics.
 func (m *Model) checkedProperties() (all []checkedProperty) {
 	hasRequests := m.clientCount() > 0 || len(m.prefixHistory) > 0
 	add := func(bit uint64, name string, statement i18n.Message, expectation explore.Expectation, applies bool) {
@@ -308,6 +308,7 @@ func (m *Model) Expander() explore.Expander {
 	}
 }
 
+// name returns the name by which counterexamples refer to a node.
 func (m *Model) name(id protocols.NodeID) string { return m.config.Names[id-1] }
 
 // Archive writes the model's interned values to a checkpoint, or reads them back. Node states and

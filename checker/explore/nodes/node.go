@@ -35,8 +35,9 @@ type nodeState struct {
 	Edited bool
 }
 
-// input is an event at one node, in a compact form that serves as the key for cached transitions.
-// Each kind uses only some of the fields.
+// input is an event that one node handles, such as a message, a timer or a crash. It has a compact
+// form, because it is the key under which the node's reaction is cached. Each kind of event uses
+// only some of the fields.
 type input struct {
 	kind    inputKind
 	peer    protocols.NodeID   // the sender of a message, or the other end of a broken connection
@@ -55,6 +56,7 @@ type input struct {
 // inputKind is the kind of an input, such as a message, a timer or a crash.
 type inputKind uint8
 
+// These are the kinds of event that the model checker can give to a node.
 const (
 	inputMessage inputKind = iota
 	inputDisconnect
@@ -98,6 +100,8 @@ type rareEffects struct {
 	nodeSteps []nodeStep
 }
 
+// isEmpty reports whether none of these uncommon results of a node's transition, such as replies
+// and violations, is present.
 func (r *rareEffects) isEmpty() bool {
 	return len(r.sends) == 0 && len(r.replies) == 0 && r.violation.IsZero() && r.hits == 0 && !r.becameLeader && !r.committed && r.timers == 0
 }
@@ -181,8 +185,9 @@ func shiftNumber(number uint32, bits int) uint32 {
 	return number << bits
 }
 
-// transitionOf returns a node's next state and output when it handles an input. cell identifies the
-// node's state before. It calls the node's Step method only the first time, and caches the result.
+// transitionOf returns a node's next state and output when it handles an input, such as a message
+// or a timer. The first argument is the ID of the node's state before. The node's code runs only
+// the first time, and the result is cached.
 func (m *Model) transitionOf(cell uint32, a input) *transition {
 	what := m.inputKey(a)
 	if known, ok := m.transitionCache.Get(cell, what); ok {
@@ -313,8 +318,7 @@ const (
 )
 
 // replacementDisk returns the contents of the disk with which a node restarts after losing its own.
-// Depending on the parameter how, that is an empty disk or the disk as it was before the last
-// fsync.
+// The second argument selects an empty disk, or the old disk as it was before the last fsync.
 func (m *Model) replacementDisk(c *nodeState, how int) protocols.Disk {
 	if how == restartOlderDisk {
 		return m.disks.At(c.OlderDisk - 1)
@@ -322,9 +326,9 @@ func (m *Model) replacementDisk(c *nodeState, how int) protocols.Disk {
 	return protocols.Disk{}
 }
 
-// stepNode calls the node's Step method, applies the effects on its timers and disk, and records
-// its messages and replies in o. It appends the protocol events that the node reports to emitted,
-// and returns the extended slice.
+// stepNode lets a node handle one event. It applies the effects to the node's timers and disk, and
+// records its messages and replies in o. It returns the given slice extended by the node's notes,
+// the milestones that it reports, such as winning an election.
 func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emitted []protocols.Note) []protocols.Note {
 	var effects, sent protocols.Effects
 	var failure string
@@ -373,8 +377,8 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 	return emitted
 }
 
-// checkDurableClaim records a violation in the transition if the node sends a message that claims
-// more than its disk holds.
+// checkDurableClaim records a violation in o if a node sends a message, such as a vote or an
+// acknowledgement, that promises something which the node has not yet synced to disk.
 func (m *Model) checkDurableClaim(c *nodeState, message protocols.Message, o *transition) {
 	claim, ok := message.(protocols.DurableClaim)
 	if !ok || !o.violation.IsZero() {
@@ -391,8 +395,8 @@ func compareTimers(a, b protocols.Timer) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Key, b.Key))
 }
 
-// newNode creates the protocol node for a boot or a restart, with the edited configuration if there
-// is one.
+// newNode creates the protocol instance for a node that boots or restarts. If the search has
+// injected a change to that node's configuration, the instance gets the changed one.
 func (m *Model) newNode(c *nodeState) protocols.Node {
 	var edit sim.Edit
 	if c.Edited {
@@ -427,7 +431,8 @@ var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
 const memoryPerKeyByte = 5
 
 // internEncoded returns the ID of a value in the table n, which it looks up by the value's
-// canonical encoding. If the value is new, the table stores what the function keep returns.
+// canonical encoding. If the value is new, it calls the given function for the object to store
+// under that ID.
 func internEncoded[T any](m *Model, n *intern.Interner[string, T], value any, keep func() T) uint32 {
 	buffer := keyBuffers.Get().(*[]byte)
 	defer keyBuffers.Put(buffer)

@@ -18,13 +18,13 @@ import (
 // If Budgets.Edits is positive, a crashed node may restart with a newer version and an edited
 // configuration.
 
-// configEdit returns the upgrade with which the search may restart a node: a newer software
-// version, and a non-default value for each parameter that is at its default and may differ between
-// nodes.
+// configEdit returns the upgrade with which the search may restart a node. It consists of a newer
+// software version and of new values for the parameters that may differ between nodes and are still
+// at their defaults.
 //
-// Changes to settings that all nodes must share, and to the peer list, need not be explored,
-// because they amount to a node that stays down and to a partition. The peer list changes only if a
-// deliberately injected bug skips the configuration check at boot.
+// Changes to settings that all nodes must share, or to the peer list, need not be explored. They
+// amount to a node that stays down, or to a partition. The peer list changes only if a deliberately
+// injected bug skips the configuration check at boot.
 func (m *Model) configEdit(id protocols.NodeID) sim.Edit {
 	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
 	for _, p := range m.config.Protocol.Parameters {
@@ -121,7 +121,8 @@ func (m *Model) command(a input) protocols.Command {
 }
 
 // expandOperator adds the successor states in which a membership change is requested, one for each
-// server that could be added or removed. c is the state of the client that makes these requests.
+// server that could be added or removed. The argument is the state of the operator, the client that
+// makes these requests.
 func (x *expander) expandOperator(c clientState) {
 	for i := range x.serverCount() {
 		wanted := c.members.current ^ 1<<i
@@ -140,8 +141,9 @@ func (x *expander) expandOperator(c clientState) {
 	}
 }
 
-// OperatorRequest returns the membership change that the given step requests, or nil if the step
-// requests none. The caller must submit it to the simulator before repeating the step there.
+// OperatorRequest returns the membership change that is requested in the model transition with the
+// given identifier, or nil if there is none. To repeat that transition in the simulator, the caller
+// must first submit this request there.
 func (m *Model) OperatorRequest(label explore.Label) *sim.Submission {
 	client, next, wanted := operands(label)
 	if label.Kind() != kindInvoke || client != m.operator {

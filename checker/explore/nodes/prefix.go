@@ -39,6 +39,8 @@ type StartError struct {
 
 func (e *StartError) Error() string { return e.Reason + ", which the model checker cannot represent" }
 
+// startErrorf returns the error for a simulated run from whose final state the model checker cannot
+// start. The arguments format the part of that state that the model cannot represent.
 func startErrorf(format string, args ...any) error { return &StartError{fmt.Sprintf(format, args...)} }
 
 // prefixRecord holds what the model remembers of the prefix, the simulated run whose final state is
@@ -75,9 +77,9 @@ func (m *Model) simulatePrefix(observe observerFunc) (*sim.World, *sim.Failure, 
 	return w, nil, err
 }
 
-// selectClients chooses which clients of the preceding simulated run stay active during the search.
-// They are the clients with a request in flight, and the first Prefix.MaxClients clients that have
-// operations left.
+// selectClients chooses which clients stay active when the model checker continues from the end of
+// a simulated run. They are the clients with a request in flight, and the first Prefix.MaxClients
+// clients that have operations left.
 func (m *Model) selectClients() error {
 	w, failure, err := m.simulatePrefix(ignoreStep)
 	if err != nil {
@@ -121,7 +123,8 @@ func (m *Model) selectClients() error {
 	return nil
 }
 
-// isAdminCommand reports whether a command is an operator's request rather than a client's operation.
+// isAdminCommand reports whether a request is an administrator's command to the cluster, such as a
+// membership change, rather than an ordinary client operation.
 func isAdminCommand(command protocols.Command) bool {
 	switch command.(type) {
 	case protocols.Reconfigure, protocols.TransferLeadership:
@@ -229,8 +232,9 @@ func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeFault remembers the faults that cannot be read from the simulator's final state: a crash
-// that is set for a future fsync, an edited configuration, a lost disk, and slow nodes and disks.
+// observeFault is called for each fault in the simulated run that precedes the search. It remembers
+// those that cannot be read from the simulator's final state: a crash that is set for a future
+// fsync, an edited configuration, a lost disk, and slow nodes and disks.
 func (p *prefixImporter) observeFault(f *sim.Fault) {
 	switch f.Kind {
 	case sim.CrashAtSync:
@@ -256,8 +260,9 @@ func updateSlowNodes(slow []protocols.NodeID, f *sim.Fault) []protocols.NodeID {
 	return slow
 }
 
-// observeNode applies the search's per-step checks to a node's step in the simulated run that
-// precedes the search.
+// observeNode checks one event that a node handled in the simulated run that precedes the search,
+// in the same way as the search checks its own transitions. The first argument is the simulated
+// node.
 func (p *prefixImporter) observeNode(cell *sim.Machine, step *sim.Step) {
 	c := &p.tracked[cell.ID-1]
 	c.ID, c.Node, c.Disk = cell.ID, cell.Node, cell.Disk

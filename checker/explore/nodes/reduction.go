@@ -76,8 +76,8 @@ func (x *expander) ExpandActor(words []uint32, actor int, b *explore.Batch) bool
 }
 
 // noGlobalEventsLeft reports whether no partition can begin, no time can pass, no client can time
-// out and no timed-out request is in flight. Any of these events would conflict with the steps of
-// every node and client, and rule out partial-order reduction.
+// out and no timed-out request is in flight. Any of these would conflict with the transitions of
+// every node and client, and so rule out partial-order reduction in this state.
 func (x *expander) noGlobalEventsLeft() bool {
 	if x.hasBudget(usedPartitions, x.budgets.Partitions) || x.timeCanPass(x.current) {
 		return false
@@ -93,8 +93,8 @@ func (x *expander) noGlobalEventsLeft() bool {
 	return true
 }
 
-// canUseBudget reports whether a crash, a timer or a network fault is still possible at a running
-// node.
+// canUseBudget reports whether a crash, a timer firing or a network fault can still happen at the
+// given running node, within the search's limits on such events.
 func (x *expander) canUseBudget(id protocols.NodeID) bool {
 	b := &x.budgets
 	if x.hasBudget(usedCrashes, b.Crashes) || len(x.node(id).Timers) > 0 && x.hasBudget(usedTimers, b.Timers) {
@@ -126,10 +126,12 @@ func directionTo(node, peer protocols.NodeID) int {
 	return 1
 }
 
-// Project erases from a state everything that cannot influence the other nodes and clients while
-// the given actor (a node or a client) takes no step. This shrinks the look-ahead of partial-order
-// reduction. For a node, it erases the node's own state, the packets behind the first in each queue
-// to it, the client history and the state of the invariants.
+// Project erases from a state vector everything that cannot influence the other nodes and clients
+// while one node or client (the actor) does nothing. Partial-order reduction then has fewer states
+// to visit when it tests whether the others can affect that actor.
+//
+// For a node, it erases the node's own state, all but the first packet in each queue to it, the
+// client history and the state of the invariant checkers.
 func (x *expander) Project(words []uint32, actor int) {
 	if actor >= x.nodeCount { // For a client, only the client states matter.
 		clear(words[:x.clientWordIndex(0)])
@@ -147,8 +149,9 @@ func (x *expander) Project(words []uint32, actor int) {
 	}
 }
 
-// abstractIncoming replaces the packets in flight from peer to the node id with one placeholder, so
-// that states which differ only in these packets become equal.
+// abstractIncoming replaces, in a state vector, the packets in flight to one node from one peer
+// with a single placeholder. States that differ only in these packets then become equal, which
+// saves work in partial-order reduction.
 func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
 	at, direction := x.linkIndex(min(id, peer), max(id, peer)), directionTo(id, peer)
 	words[at] = x.abstractionCache.GetOrCompute(words[at], uint32(direction), func() uint32 {
@@ -160,8 +163,8 @@ func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
 	})
 }
 
-// ExpandOthers adds to b the successors of a state in which the given actor (a node or a client)
-// takes no step. It reports whether any of the others' steps affects that actor, which
+// ExpandOthers adds to the buffer b the successors of a state that all nodes and clients except one
+// (the actor) can produce. It reports whether any of these transitions affects that actor, which
 // partial-order reduction needs to know.
 func (x *expander) ExpandOthers(words []uint32, actor int, b *explore.Batch) (touched bool) {
 	x.load(words, b)
@@ -245,10 +248,12 @@ func (x *expander) checkAffectsFrozen() {
 	*x.next.history(), *x.next.monitor() = 0, 0
 }
 
-// attribute tells partial-order reduction which actor (node or client) takes the current step, and
-// which other actors the step affects. Deliveries, fsyncs and requests belong to their node.
-// Invocations and replies belong to their client. Any other step gets no actor, so the search
-// treats it as dependent on every step.
+// attribute tells partial-order reduction which actor (node or client) takes the transition that is
+// being generated, and which other actors it affects. The arguments are the transition's kind and
+// its operands, such as node IDs.
+//
+// Deliveries, fsyncs and requests belong to their node, and invocations and replies to their
+// client. Any other transition gets no actor, so the search treats it as dependent on all others.
 func (x *expander) attribute(kind, a, b int) {
 	if !x.batch.NeedsActors() {
 		return

@@ -29,10 +29,10 @@ func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 // ignoreStep is an observer of simulator steps that does nothing.
 func ignoreStep(*sim.World, *sim.Step) {}
 
-// replayObserved repeats a path of the model in the simulator, checks that the two agree, and
-// passes each simulator step to observe. Steps have their number in the path, and those before the
-// start of the search have the number 0. If the path ends with a node's panic, it returns that
-// failure.
+// replayObserved repeats a path of the model in the simulator, and checks that the two agree. It
+// passes each simulator event to the given observer, numbered like the path's transitions; events
+// before the start of the search have the number 0. If the path ends with a node's panic, it
+// returns that failure.
 func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.Failure, error) {
 	w, err := m.buildStartWorld(observe)
 	switch {
@@ -44,11 +44,11 @@ func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.F
 	return m.replayPath(w, path, observe)
 }
 
-// StartWorld returns a new simulator world in the state where the search starts.
+// StartWorld returns a new simulated cluster in the state where the model checker's search starts.
 func (m *Model) StartWorld() (*sim.World, error) { return m.buildStartWorld(ignoreStep) }
 
 // buildStartWorld returns a new simulated cluster in the state where the search starts. It passes
-// the steps that lead there to observe, all with the step number 0.
+// the simulator events that lead there to the given observer, all with the number 0.
 func (m *Model) buildStartWorld(observe observerFunc) (w *sim.World, err error) {
 	if m.config.Prefix != nil {
 		w, _, err = m.simulatePrefix(func(w *sim.World, step *sim.Step) {
@@ -113,10 +113,13 @@ func (m *Model) simClient(w *sim.World, client int) *sim.Client {
 	return &w.Clients[m.config.Clients[client].id-1]
 }
 
-// ReplayStep repeats one step of the model, which label identifies, in the simulator. It calls do
-// with each simulator event or fault that the step consists of, and do must apply it to w. before
-// and after are the model states around the step. after is nil for the steps that lead up to the
-// start of the search, in which fsyncs are steps of their own.
+// ReplayStep repeats one transition of the model, given by its identifier, in the simulator w. It
+// calls the given function with each event or fault that the transition consists of, and that
+// function must apply it to w.
+//
+// The two slices are the model states before and after the transition. The second is nil for the
+// transitions that lead up to the start of the search, in which each fsync is a transition of its
+// own.
 func (m *Model) ReplayStep(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error {
 	if err := m.replayMainPart(w, label, before, do); err != nil {
 		return err
@@ -170,9 +173,9 @@ func (m *Model) replayMainPart(w *sim.World, label explore.Label, before []uint3
 	return err
 }
 
-// replayInstantEvents completes the fsyncs and delivers the replies in the simulator that take no
-// step of their own in the model. words is the model state that results, or nil if fsyncs must stay
-// pending.
+// replayInstantEvents completes, in the simulator, the fsyncs and replies that the model treats as
+// instantaneous. The slice is the model state that should result, or nil if fsyncs must stay
+// pending. The given function applies events to the simulator.
 func (m *Model) replayInstantEvents(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fault)) {
 	if words != nil && m.config.Limits.BlockOnFsync && budgetUsed(words[len(words)-1], usedCrashes) >= m.config.Budgets.Crashes {
 		for i := range w.Nodes {
@@ -190,9 +193,8 @@ func (m *Model) replayInstantEvents(w *sim.World, words []uint32, do func(sim.Ch
 	}
 }
 
-// replayPath repeats a path in a simulator world that is in the path's first state. If the path
-// ends
-// with a node's panic, replayPath returns that failure.
+// replayPath repeats a path of the model in a simulated cluster, which must be in the path's first
+// state. If the path ends with a node's panic, it returns that failure.
 func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFunc) (*sim.Failure, error) {
 	if err := m.compareWithWorld(w, path.States[0]); err != nil {
 		return nil, fmt.Errorf("the model and the simulator disagree at the start: %w", err)
@@ -253,8 +255,9 @@ func (m *Model) hasPanicked(words []uint32) bool {
 const endlessRetries = 1 << 10
 
 // SimulatorAction returns the simulator event, such as a delivery or a crash, that corresponds to
-// the model step which label identifies. For a step that starts or heals a partition it returns a
-// fault instead. It returns an error if no such event is possible in w.
+// the model transition with the given identifier. For a transition that starts or heals a
+// partition, it returns a fault instead. It returns an error if no such event is possible in the
+// simulated cluster w.
 func (m *Model) SimulatorAction(w *sim.World, label explore.Label) (c sim.Choice, fault *sim.Fault, err error) {
 	a, b, detail := operands(label)
 	c.Node, c.Peer = protocols.NodeID(a), protocols.NodeID(b)
@@ -318,8 +321,8 @@ func (m *Model) findPacket(w *sim.World, from, to protocols.NodeID, message uint
 	return 0, errors.New("the message is not in flight")
 }
 
-// compareWithWorld returns an error that names the first difference between a simulator world and a
-// model state, or nil if they are equal.
+// compareWithWorld returns an error that names the first difference between a simulated cluster and
+// a model state, or nil if they are equal.
 func (m *Model) compareWithWorld(w *sim.World, words []uint32) error {
 	s := &mutableState{m: m, words: words}
 	for i, id := range m.ids {

@@ -32,8 +32,8 @@ func (m *Model) preservesBalances(words []uint32) bool {
 }
 
 // resourceOf returns the transactional data (account balances and locks) of a participant in a
-// commit protocol. cell identifies the node's state. It returns nil if the node is down or is not a
-// participant.
+// commit protocol. The argument is the ID of the node's state. It returns nil if the node is down
+// or is not a participant.
 func (m *Model) resourceOf(cell uint32) commit.Resource {
 	if participant, ok := protocols.As[commit.Participant](m.nodeOf(cell).Node); ok {
 		return participant.Resource()
@@ -41,9 +41,9 @@ func (m *Model) resourceOf(cell uint32) commit.Resource {
 	return nil
 }
 
-// queryResource returns the result of calling ask on a participant's transactional data (account
-// balances and locks). It caches the result under cell, which identifies the node's state, the kind
-// of question, and the transaction, which is 0 if the question concerns none.
+// queryResource calls the given function on a commit participant's transactional data (account
+// balances and locks), and caches the result. The other arguments form the cache key: the ID of the
+// node's state, the kind of query, and the transaction, or 0 if the query concerns none.
 func (m *Model) queryResource(cell uint32, question uint32, transaction uint64, ask func(commit.Resource) int64) int64 {
 	return int64(int32(m.resourceCache.GetOrCompute(cell, m.transactions.Intern(transaction)<<2|question, func() uint32 {
 		value := ask(m.resourceOf(cell))
@@ -62,9 +62,9 @@ const (
 	queryLocks
 )
 
-// lockCountOf returns how many locks a transaction holds at the node whose state cell identifies.
-// For a node that manages no data it returns a huge number, so that any check for enough locks
-// passes.
+// lockCountOf returns how many locks a transaction holds at a node, given the ID of the node's
+// state. For a node that manages no data it returns a huge number, so that any check for enough
+// locks passes.
 func (m *Model) lockCountOf(cell uint32, transaction uint64) int {
 	return int(m.queryResource(cell, queryLocks, transaction, func(r commit.Resource) int64 {
 		if r == nil {

@@ -8,7 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Start says in which state the search starts, unless it continues a simulated run.
+// Start selects the cluster state from which the model checker searches, such as just after boot or
+// with an elected leader. It is ignored if the search continues from the end of a simulated run.
 type Start int
 
 // The states in which a search can start. The last two are reached by a warm-up, a single run from
@@ -92,9 +93,9 @@ func (m *Model) electLeader(stepper *explore.Stepper) error {
 	return nil
 }
 
-// nextTimer returns the index in labels, a list of possible steps, of the first step that fires a
-// timer of a node after afterNode, wrapping around to the first node. It returns -1 if no step
-// fires a timer.
+// nextTimer picks a transition that fires a timer, giving the nodes turns. Among the given
+// transitions, it returns the index of the first that fires a timer of a node with an ID above the
+// second argument, wrapping around to the first node. It returns -1 if none fires a timer.
 func nextTimer(labels []explore.Label, afterNode int) int {
 	firstFrom := func(minNode int) int {
 		return slices.IndexFunc(labels, func(l explore.Label) bool {
@@ -153,7 +154,8 @@ func (x *expander) writeBootState(s *mutableState) {
 	}
 }
 
-// Initial adds the only initial state to the batch.
+// Initial adds the model's only initial state, the cluster state where the search starts, to the
+// buffer b.
 func (x *expander) Initial(b *explore.Batch) {
 	x.batch = b
 	words := b.Reserve()

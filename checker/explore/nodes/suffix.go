@@ -10,10 +10,12 @@ import (
 )
 
 // Suffixes configures the checks of properties that need time to pass, such as that replicas
-// converge or that a job is not late. Explored states have no time, so the simulator checks these
-// properties instead. It runs the scenario up to the start of the search, takes the explored steps
-// to a state with nothing in flight, and then runs the rest of the scenario. That last part is
-// called a suffix.
+// converge. The model checker's states have no time, so the simulator checks these properties
+// instead.
+//
+// The simulator runs the test scenario up to the start of the search, and replays the explored
+// transitions to a state with nothing in flight. It then runs the rest of the scenario, and that
+// last part is called a suffix.
 type Suffixes struct {
 	// Properties lists the safety properties that are checked on each run that the simulator
 	// continues from an explored state. It may include invariants of the protocol.
@@ -27,12 +29,13 @@ type Suffixes struct {
 	Simulate func(ctx context.Context, takeSteps StepTaker) ([]verdict.Verdict, error)
 }
 
-// StepTaker leads a simulated cluster from the start of the search to an explored state, by calling
-// do with each event or fault on the way. do must apply its argument to w.
+// StepTaker leads the simulated cluster w from the state where the model checker's search starts to
+// a state that it explored. It calls its second argument with each event or fault on the way, and
+// that function must apply it to w.
 type StepTaker func(w *sim.World, do func(sim.Choice, *sim.Fault)) error
 
-// MaxSuffixes returns the largest number of explored states from which the rest of the scenario is
-// to be simulated.
+// MaxSuffixes returns from how many explored states, at most, a simulation is run onward to check
+// the properties that need time to pass.
 func (m *Model) MaxSuffixes() int { return m.config.Suffixes.MaxCount }
 
 // IsQuiescent reports whether no message, fsync or request is in flight in a state that allows the given
@@ -46,8 +49,9 @@ func completesInFlight(l explore.Label) bool {
 	return kinds[l.Kind()].isRoutine && l.Kind() != kindInvoke
 }
 
-// SimulateSuffix simulates the rest of the scenario from the last state of a path, and returns the
-// verdicts on the whole run. It returns no verdicts if the path ends with a panic.
+// SimulateSuffix replays an explored path in the simulator, and lets the simulation run on to the
+// end of the test scenario. It returns the verdicts on the whole run, or none if the path ends with
+// a panic.
 func (m *Model) SimulateSuffix(ctx context.Context, path *explore.Path) ([]verdict.Verdict, error) {
 	if m.hasPanicked(path.States[len(path.Steps)]) {
 		return nil, nil
@@ -72,8 +76,8 @@ func (m *Model) SimulateSuffix(ctx context.Context, path *explore.Path) ([]verdi
 	})
 }
 
-// isCheckedOnSuffixes reports whether the named property is checked by simulating the rest of the
-// scenario from explored states.
+// isCheckedOnSuffixes reports whether the named property is checked by running a simulation onward
+// from explored states, as properties that need time to pass are.
 func (m *Model) isCheckedOnSuffixes(property string) bool {
 	return slices.ContainsFunc(m.config.Suffixes.Properties, func(p explore.Property) bool { return p.Name == property })
 }

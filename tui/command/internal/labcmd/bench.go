@@ -99,9 +99,10 @@ func (b *bench) completeCommand(measure func(), cmd *cobra.Command) *cobra.Comma
 	return b.WithJSONFlag(cmd)
 }
 
-// measure runs one benchmark as often as --rounds says, by calling the function values, and adds
-// the figures to the results. The i-th number that the function returns is a sample of the i-th
-// figure; surplus numbers are ignored.
+// measure runs one benchmark as often as --rounds says, and adds the measured quantities to the
+// results. The given function runs it once, and the remaining arguments describe the quantities.
+// The i-th number that the function returns is a sample of the i-th quantity; surplus numbers are
+// ignored.
 func (b *bench) measure(values func(round int) ([]float64, error), figures ...measurement) {
 	for round := 0; round < b.rounds && b.err == nil; round++ {
 		b.Progress.Update(fmt.Sprintf("measuring %s: round %d of %d", figures[0].Name, round+1, b.rounds))
@@ -117,9 +118,10 @@ func (b *bench) measure(values func(round int) ([]float64, error), figures ...me
 	}
 }
 
-// measureAlternating benchmarks n variants, at most 3, by calling measure with each index, and
-// returns the results by index. It reverses the order in odd repetitions (rounds), so that a drift
-// in the machine's speed favours no variant.
+// measureAlternating benchmarks n variants, at most 3, by calling the given function with each
+// index. It returns the results by index. The first argument counts the repetitions of the
+// benchmark. In odd ones the order is reversed, so that a drift in the machine's speed favours no
+// variant.
 func measureAlternating(round, n int, measure func(i int) (float64, error)) (values [3]float64, err error) {
 	for k := 0; k < n && err == nil; k++ {
 		i := []int{k, n - 1 - k}[round%2]
@@ -156,8 +158,8 @@ func (b *bench) measureSimulator() {
 	}
 }
 
-// measureCheckedRun benchmarks a simulation with all property checks on, on one core. Of the
-// scenario's runs, it uses the one with the largest cluster.
+// measureCheckedRun benchmarks a simulation with all property checks on, on one core. If the
+// scenario defines several configurations (runs), it uses the one with the largest cluster.
 func (b *bench) measureCheckedRun(scenario *spec.Scenario) {
 	run := slices.MaxFunc(scenario.Runs, func(a, b spec.Run) int { return len(a.Cluster.Nodes) - len(b.Cluster.Nodes) })
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -246,7 +248,7 @@ func (b *bench) measureModel(title string, times int) {
 	}, figures...)
 }
 
-// print writes the report as a table.
+// print writes the benchmark results as a table.
 func (r *benchReport) print(l *lab) {
 	fmt.Fprintf(l.Out, "%s, %s, %d cores; median of n (smallest to largest)\n", r.Go, r.System, r.Cores)
 	widest := 22
@@ -259,7 +261,8 @@ func (r *benchReport) print(l *lab) {
 	}
 }
 
-// summarize computes N, Median, Min and Max from Values, which must not be empty.
+// summarize computes the count, median, minimum and maximum of a benchmark's samples. There must be
+// at least one sample.
 func (f *measurement) summarize() {
 	sorted := slices.Sorted(slices.Values(f.Values))
 	f.N = len(sorted)

@@ -181,7 +181,8 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	return cmp.Or(err, cli.ExitWith(report.exitCode()))
 }
 
-// prepare completes the search options from the flags, and builds the named model.
+// prepare sets up the command `check`. It completes the model checker's options from the flags, and
+// builds the model of the given name, which may also name a scenario.
 func (c *modelCheck) prepare(name string) error {
 	f := &c.flags
 	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
@@ -248,7 +249,7 @@ func (c *modelCheck) writeCounterexample(r *explore.Result) (written bool, err e
 }
 
 // formatSettings formats a model's parameters as "name=value, …", sorted by name. It leaves out
-// empty values and the text of the scenario.
+// empty values, and the parameter that holds a whole scenario file.
 func formatSettings(values map[string]string) string {
 	var set []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -67,8 +67,8 @@ func (l *lab) modelNames() []string {
 	return cli.Map(all, func(e modeldef.Definition) string { return e.Name })
 }
 
-// findModel returns the model checker's model with the given name. Unless mutant is "", the
-// deliberate bug of that name is switched on in it. It returns a usage error if there is no such
+// findModel returns the model checker's model with the given name. The second argument, unless it
+// is "", names a deliberate bug to switch on in it. It returns a usage error if there is no such
 // model, or if the bug does not apply to it.
 func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
 	all, err := l.allModels()
@@ -91,7 +91,7 @@ func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
 }
 
 // explainParameterError turns an error about a model's parameter into a usage error that says what
-// is allowed. The argument flag, such as "--set ", is put before the message. Any other error is
+// is allowed. The first argument, such as "--set ", is put before the message. Any other error is
 // returned unchanged.
 func explainParameterError(flag string, err error) error {
 	if wrong, ok := errors.AsType[*modeldef.ParameterError](err); ok {

@@ -18,9 +18,9 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// isBrief reports whether the model checker's output is shortened: it then shows only violations
-// and the properties that the scenario focuses on, and summarizes counterexamples. That is the case
-// when checking a scenario without --verbose.
+// isBrief reports whether the model checker's output is shortened, which it is when a scenario is
+// checked without --verbose. The output then summarizes counterexamples, and shows only the
+// violated properties and those that the scenario is meant to demonstrate.
 func (c *modelCheck) isBrief() bool { return c.run != nil && !c.lab.Verbose }
 
 // print writes the model checker's report as text.
@@ -168,8 +168,8 @@ func (c *modelCheck) describeCollisions(probability float64) i18n.Message {
 	return i18n.New("command.collisions.unlikely", "Probability", fmt.Sprintf("%.1g", probability), "Seed", c.flags.Seed)
 }
 
-// propertyWithSamePath returns the name of the first violated property among earlier whose
-// counterexample equals that of f. It returns "" if there is none.
+// propertyWithSamePath looks among the results for earlier properties for a violation with the same
+// counterexample as f. It returns the name of the first such property, or "" if there is none.
 func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string {
 	for _, other := range earlier {
 		if f.Path != nil && other.Path != nil && other.Verdict == verdict.Violated && slices.Equal(other.Path.Steps, f.Path.Steps) &&
@@ -180,8 +180,9 @@ func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string 
 	return ""
 }
 
-// describeStatus describes the model checker's result for the report's property with the given
-// index. It includes the length of the counterexample or example, and what the scenario expected.
+// describeStatus describes the model checker's result for one property, selected by its index in
+// the report. It includes the length of the counterexample or example and, if the model comes from
+// a scenario, the result that the scenario expected.
 func describeStatus(report *checkReport, index int) i18n.Message {
 	f, v := &report.Findings[index], &report.Verdicts[index]
 	text := v.Status.Describe()
@@ -240,7 +241,8 @@ func (c *modelCheck) printFinding(report *checkReport, index int) {
 }
 
 // printSteps prints each step of a counterexample with the changes that it makes to the state. If
-// loop is not 0, the steps from that step number to the end repeat forever.
+// the counterexample ends in a cycle, the second argument is the number of the cycle's first step;
+// otherwise it is 0.
 func (l *lab) printSteps(steps []explain.Step, loop int) {
 	for i, step := range steps {
 		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(l.Text(step.Description), maxStepColumns))

@@ -98,7 +98,8 @@ type checkGap struct {
 // reachability goal and liveness.
 var propertyKinds = [...]string{explore.Always: "always", explore.Sometimes: "sometimes", explore.Eventually: "eventually"}
 
-// newReport returns the report on a finished search.
+// newReport converts the result of a finished model-checking search into the report that the
+// command `check` prints.
 func (c *modelCheck) newReport(r *explore.Result) *checkReport {
 	report := &checkReport{
 		Schema: 1, Model: c.name, Parameters: c.values, Result: r, Seconds: r.Elapsed.Seconds(),

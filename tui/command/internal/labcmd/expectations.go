@@ -22,8 +22,8 @@ func (l *lab) markRequiredExpectations(scenario *spec.Scenario, p *scenarioFlags
 }
 
 // refuseUnplayedExpectations returns a usage error if the user gave an expected result with --set
-// that applies only to runs that will not be executed. The first argument holds all the scenario's
-// runs, and played those that will be executed.
+// that would never be checked. That happens if it applies only to runs of the scenario that will
+// not be executed. The arguments are all of the scenario's runs, and those that will be executed.
 func refuseUnplayedExpectations(all, played []spec.Run) error {
 	for _, run := range all {
 		for _, expectation := range run.Required {
@@ -35,8 +35,9 @@ func refuseUnplayedExpectations(all, played []spec.Run) error {
 	return nil
 }
 
-// printUnchecked says which of a scenario's expected results were not checked, and why. It prints
-// one paragraph for each run and reason, and names the run if withRuns is true.
+// printUnchecked says which of a scenario's expected results were not checked, and why. A scenario
+// may consist of several named runs, and there is one paragraph for each run and reason. The second
+// argument says whether to name the run.
 func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 	for len(unchecked) > 0 {
 		first := unchecked[0]

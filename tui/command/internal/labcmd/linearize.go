@@ -21,7 +21,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// linearizeFlags holds the flags of the linearize command.
+// linearizeFlags holds the flags of `linearize`, the command that checks recorded histories of
+// client operations for linearizability or transaction isolation.
 type linearizeFlags struct {
 	model   string
 	initial string
@@ -76,7 +77,8 @@ type levelSummary struct {
 	Explanation    string          `json:"explanation,omitempty"`
 }
 
-// newLinearize returns the linearize command, which checks recorded histories.
+// newLinearize returns the command `linearize`, which checks recorded histories of client
+// operations for linearizability or transaction isolation.
 func newLinearize(l *lab) *cobra.Command {
 	var flags linearizeFlags
 	cmd := &cobra.Command{
@@ -135,8 +137,8 @@ func modelTable() string {
 	return table.String()
 }
 
-// checkOptions converts the flags to options for checking the given files. It returns a usage
-// error if the flags do not fit together.
+// checkOptions converts the flags of `linearize` to the options for checking the given history
+// files. It returns a usage error if the flags do not fit together.
 func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions, error) {
 	options := historyfile.CheckOptions{Initial: f.initial, SessionOrder: f.order == orderSession, Level: f.level, MaxSteps: f.steps}
 	if f.model == "" {
@@ -196,7 +198,8 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 	return cmp.Or(ctx.Err(), inputErr, cli.ExitWith(cli.WorstExitCode(statuses)))
 }
 
-// checkHistoryFile opens and checks one history file. A timeout of 0 means no time limit.
+// checkHistoryFile reads a history of client operations from the named file, and checks it for
+// linearizability or transaction isolation. A timeout of 0 means no time limit.
 func checkHistoryFile(ctx context.Context, name string, options historyfile.CheckOptions, timeout time.Duration) (historyfile.FileResult, error) {
 	if timeout > 0 {
 		var cancel context.CancelFunc

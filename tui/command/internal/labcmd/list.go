@@ -26,7 +26,7 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// listEntry is one item of the output of `list`.
+// listEntry is one item, such as a protocol or a scenario, in the output of the command `list`.
 type listEntry struct {
 	name string
 	text string // The description that follows the name in the text output.
@@ -42,7 +42,8 @@ type invariantSupport struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// listKinds returns the arguments that `list` accepts, in the order of its output.
+// listKinds returns the kinds of built-in item that the command `list` can show, such as
+// "protocols" and "scenarios", in the order of its output.
 func listKinds() []string {
 	return []string{"protocols", "applications", "scenarios", "models", "mutants", "invariants", "rows"}
 }
@@ -160,9 +161,9 @@ func modelEntry(entry modeldef.Definition) listEntry {
 	return listEntry{entry.Name, text + ")", cli.JSONObject{"name": entry.Name, "summary": entry.Summary, "command": "check", "parameters": parameters}}
 }
 
-// rowText formats, for the command `list`, one scenario run that demonstrates a topic of the
-// built-in course. It gives the command line, what the run teaches, and which properties should
-// hold or be violated.
+// rowText formats one demonstration from the built-in course on distributed systems, for the
+// command `list`. A demonstration is a simulated run of a scenario. The text gives its command
+// line, what it teaches, and which properties should hold or be violated.
 func (l *lab) rowText(r course.Row) string {
 	var w strings.Builder
 	fmt.Fprintln(&w, "  "+cli.CommandLine("run", r.Scenario, "--run", r.Run))
@@ -178,8 +179,9 @@ func (l *lab) rowText(r course.Row) string {
 }
 
 // formatSections formats the items of one kind, such as "protocols", as titled sections for the
-// command `list`. Most kinds have one section. Invariants have a second, on which commands check
-// them, and the course's runs (kind "rows") have one for each topic.
+// command `list`. Most kinds have one section. Invariants have a second, which says which
+// subcommands can check them. The demonstrations of the built-in course (kind "rows") have one
+// section for each topic.
 func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 	table := func(title string, text func(listEntry) string) string {
 		lines, widest := l.Paint.Strong(title)+"\n", slices.Max(cli.Map(entries, func(e listEntry) int { return len(e.name) }))
@@ -243,10 +245,10 @@ func (l *lab) commandsChecking(name string) (support []invariantSupport) {
 	return support
 }
 
-// isCheckedByTorture reports whether a protocol's invariants are checked by `torture`, the command
-// that injects faults into real processes. They are not if the protocol runs only in simulation.
-// Nor are those of the ZooKeeper service, which need events that only simulated client applications
-// report.
+// isCheckedByTorture reports whether `torture`, the command that injects faults into real
+// processes, checks the given protocol's invariants. It does not if the protocol runs only in
+// simulation. It also skips the invariants of the ZooKeeper service, which need events that only
+// simulated client applications report.
 func (l *lab) isCheckedByTorture(owner protocols.Protocol) bool {
 	p, err := l.Catalog.Lookup(owner.Name)
 	return err == nil && p.NewMachine == nil && p.LabOnly == ""

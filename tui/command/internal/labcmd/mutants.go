@@ -53,8 +53,8 @@ func tableHeader(columns ...string) []i18n.Message {
 }
 
 // printSweptMutants prints a table of which deliberate bugs (mutants) were detected by simulating
-// many seeds. It then explains each case in which another property than expected failed, or the run
-// without the bug failed.
+// many seeds. It then explains the surprises: a bug that violated a different property than
+// expected, or a test that failed even without the bug.
 func (l *lab) printSweptMutants(report *scenarios.MutationReport) {
 	rows := [][]i18n.Message{tableHeader("mutant", "property", "scenario", "detected", "shrunk", "control")}
 	var statuses []verdict.Status
@@ -174,7 +174,8 @@ func describeControl(control *runner.ControlCheck) i18n.Message {
 }
 
 // printMutationOutcome prints how many deliberate bugs (mutants) were detected. It takes one status
-// for each bug, which is Holds if the bug was detected and the same test passed without it.
+// for each bug. The status verdict.Holds means that the bug was detected, and that the same test
+// passed without it.
 func (l *lab) printMutationOutcome(statuses []verdict.Status) {
 	failed := slices.DeleteFunc(slices.Clone(statuses), func(s verdict.Status) bool { return s == verdict.Holds })
 	partly := i18n.New("command.mutants.some-detected", "Count", len(statuses)-len(failed), "Total", len(statuses))

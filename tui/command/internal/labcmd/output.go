@@ -50,8 +50,9 @@ func (l *lab) printConclusion(status verdict.Status, m i18n.Message) {
 	fmt.Fprintln(l.Out, l.Paint.ForStatus(status, l.Text(m)))
 }
 
-// printWithSymbol prints an indented item such as "✓ agreement: text". The symbol and the label,
-// which may be empty, are in the colour that belongs to the symbol.
+// printWithSymbol prints an indented line such as "✓ agreement: text", made of a status symbol, a
+// label and a text. The label may be empty. The symbol and the label are in the colour of that
+// status.
 func (l *lab) printWithSymbol(symbol string, label, text i18n.Message) {
 	lead, separator := symbol, " "
 	if !label.IsZero() {
@@ -73,8 +74,8 @@ func (l *lab) printVerdict(v verdict.Verdict) {
 	l.printWithSymbol(v.Symbol(), label, v.Describe())
 }
 
-// printVerdicts prints the results of the property checks. Without --verbose it prints only those
-// that the scenario focuses on or that were not as expected.
+// printVerdicts prints the results of the property checks. Without --verbose it prints only the
+// unexpected ones, and those for the properties that the scenario is meant to demonstrate.
 func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	var withinBounds []i18n.Message
 	otherNames := map[verdict.Status][]string{}
@@ -124,7 +125,8 @@ func (l *lab) printHiddenCount(verdicts []verdict.Verdict, total int) {
 	fmt.Fprintln(l.Out, l.Paint.Faint(l.Text(i18n.New("command.verdicts.hidden", "Count", hidden, "Total", total, "Statuses", i18n.List(parts...)))))
 }
 
-// printOutcome prints one line that says whether all verdicts are as expected.
+// printOutcome prints one line that says whether every property check had the result that the
+// scenario expects.
 func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 	passed, vacuous, unknown, unexpected := 0, 0, 0, 0
 	for _, v := range verdicts {
@@ -168,8 +170,9 @@ func (l *lab) printTable(rows [][]i18n.Message) {
 	}
 }
 
-// count returns a translatable message for a number of things, such as "1,024 states". The id
-// selects the wording, in which the placeholder Number stands for n with its digits grouped.
+// count returns a translatable message for a number of things, such as "1,024 states". The first
+// argument is the ID of the message's text, in which the placeholder Number stands for n with its
+// digits grouped.
 func count[N int | uint64](id string, n N) i18n.Message {
 	return i18n.New(id, "Count", n, "Number", cli.GroupDigits(uint64(n)))
 }

@@ -22,13 +22,15 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// exportFlags holds the flags of the export command.
+// exportFlags holds the flags of `export`, the command that converts a recorded run to another
+// format, such as an HTML page.
 type exportFlags struct {
 	site.ExportOptions
 	format, out, run string
 }
 
-// newExport returns the export command, which converts a trace to another format.
+// newExport returns the command `export`, which converts a recorded run (a trace) to another
+// format, such as an HTML page or an SVG diagram.
 func newExport(l *lab) *cobra.Command {
 	var flags exportFlags
 	cmd := &cobra.Command{

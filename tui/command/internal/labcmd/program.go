@@ -55,9 +55,9 @@ func faultNames() []string {
 	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
 }
 
-// register adds to a command the flag --node, which runs an external program as the nodes, and the
-// flags for that test's workload, cluster size and faults. The argument faults is the default of
-// --faults.
+// register adds to a command the flag --node, which runs an external program as the nodes. It also
+// adds the flags for that test's workload, cluster size and faults. The last argument is the
+// default of --faults.
 func (f *programFlags) register(cmd *cobra.Command, faults string) {
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
@@ -73,8 +73,8 @@ func (f *programFlags) register(cmd *cobra.Command, faults string) {
 }
 
 // validateArgs returns a validator for a command's arguments. If --node names an external program
-// to run as the nodes, it allows no arguments and checks the ranges of the related flags. Otherwise
-// it rejects those flags and calls withoutNode.
+// to run as the nodes, it allows no arguments, and checks the ranges of the flags that configure
+// that test. Otherwise it rejects those flags, and calls the given validator.
 func (f *programFlags) validateArgs(withoutNode cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -92,8 +92,8 @@ func (f *programFlags) validateArgs(withoutNode cobra.PositionalArgs) cobra.Posi
 	}
 }
 
-// scenarioYAML returns the text of the scenario that the flags describe. The nodes are named as in
-// Maelstrom, and each has two clients.
+// scenarioYAML generates a scenario file from the flags, for testing the external program that
+// --node names. The nodes are named as in Jepsen's Maelstrom, and each has two clients.
 func (f *programFlags) scenarioYAML() string {
 	names := make([]string, f.nodes)
 	for i := range names {

@@ -34,7 +34,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newReplay returns the command `replay`, which executes a trace again and compares every step.
+// newReplay returns the command `replay`, which executes a recorded run (a trace) again, and checks
+// that every event matches the recording.
 func newReplay(l *lab) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay TRACE…|DIR",
@@ -229,8 +230,9 @@ func clusterTraces(dir string) []string {
 	return names
 }
 
-// checkNodeTraces replays the named trace files of real nodes and checks them, calling each watcher
-// function with every step. It may return a partial report together with an error.
+// checkNodeTraces replays the named trace files of real nodes, and checks the protocol's invariants
+// on them. Each of the given functions is called with every replayed event. It may return a partial
+// report together with an error.
 func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 	var sources []recorded.Source
 	for _, name := range names {
@@ -244,7 +246,8 @@ func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...f
 	return recorded.Check(ctx, l.Catalog, sources, watchers...)
 }
 
-// historyFileName is the name of the file with the client history in the folder of a run.
+// historyFileName is the name of the file that holds the history of client operations, in the
+// folder where the results of a simulation or of a test on real processes are saved.
 const historyFileName = "history.jsonl"
 
 // checkClusterHistory checks the client history that a fault-injection test on real processes left
@@ -312,9 +315,9 @@ func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *rec
 	}
 }
 
-// printStepCommands prints, for each violation found in the named traces, a command line that opens
-// them in the interactive debugger (`step`) at the violating step. The debugger takes one file or a
-// cluster's folder, so nothing is printed for any other set of files.
+// printStepCommands prints, for each violation found in the named trace files, a shell command line
+// that opens them in the interactive debugger at the point of the violation. The debugger takes one
+// file or a cluster's folder, so nothing is printed for any other set of files.
 func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, checked *recorded.Report) {
 	argument := names[0]
 	if len(names) > 1 {

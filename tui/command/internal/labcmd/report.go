@@ -23,7 +23,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// reportFlags holds the flags of `report`.
+// reportFlags holds the flags of `report`, the command that compares how protocols behave under the
+// same faults.
 type reportFlags struct {
 	protocols []string
 	scenario  string
@@ -180,9 +181,9 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 	return reports.ComparisonRows(l.Lab, flags.protocols)
 }
 
-// readRecording reads a file with a history of client operations, transactions or both, for
-// measuring it in a report. The argument initial is the value of --initial, which gives the keys'
-// initial values.
+// readRecording reads a file with a history of client operations, transactions or both, so that the
+// command `report` can measure its consistency and availability. The second argument is the value
+// of --initial, which gives the keys' initial values.
 func readRecording(name, initial string) (reports.Recording, error) {
 	ops, report, err := cli.ReadHistory(name, historyfile.DecodeOptions{})
 	if err != nil {
@@ -203,8 +204,9 @@ func readRecording(name, initial string) (reports.Recording, error) {
 	return r, nil
 }
 
-// prepareReportFolder creates the output folder and checks that it is writable, before minutes are
-// spent on the report. The function undo removes the folder if it was new and is still empty.
+// prepareReportFolder creates the output folder of the command `report`, and checks that it is
+// writable before minutes are spent on simulations. The returned function removes the folder if it
+// was new and is still empty.
 func prepareReportFolder(folder string) (undo func(), err error) {
 	folder = cmp.Or(folder, ".")
 	undo = func() {}

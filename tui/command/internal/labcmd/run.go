@@ -135,8 +135,9 @@ func (l *lab) runWithTrace(ctx context.Context, scenario *spec.Scenario, options
 	return report, err
 }
 
-// exitCodeOf returns the exit code for a report. A node that is not deterministic outranks a
-// violation, which outranks an unknown verdict.
+// exitCodeOf returns the process exit code for the results of executing a scenario. A
+// nondeterministic node takes precedence over a violated property, and that over an inconclusive
+// check.
 func exitCodeOf(report *runner.Report) int {
 	for _, result := range report.Runs {
 		if result.Failure != nil && !result.Failure.Deterministic {
@@ -152,8 +153,9 @@ func exitCodeOf(report *runner.Report) int {
 	return cli.ExitOK
 }
 
-// writeHistories writes the client history of each run. A single run's goes to the named file. With
-// several runs, each file has the run's name inserted before the extension.
+// writeHistories saves the history of client operations from each run of a scenario. If there is
+// only one run, its history goes to the named file. Otherwise each run's name is inserted into the
+// file name, before the extension.
 func writeHistories(file string, report *runner.Report) error {
 	for i := range report.Runs {
 		name := file
@@ -173,8 +175,8 @@ func writeHistory(name string, result *runner.Result) error {
 	return result.WriteHistory(cli.CreateFile, name, cli.InsertBeforeExtension(name, ".transactions"))
 }
 
-// saveReport writes the report as report.json into the given folder. In the parent folder, it
-// points the symbolic link `latest` at that folder.
+// saveReport writes the results of executing a scenario to the file report.json in the given
+// folder. In the parent folder, it points the symbolic link `latest` at that folder.
 func saveReport(folder string, report *runner.Report) error {
 	if err := cli.CreateFile(filepath.Join(folder, "report.json"), func(w io.Writer) error { return render.WriteJSON(w, report) }); err != nil {
 		return err

@@ -56,8 +56,8 @@ func (l *lab) title(name, description string) string {
 	return l.Text(i18n.New("command.labelled", "Label", l.Paint.Strong(name), "Text", description))
 }
 
-// printRuns prints the events and verdicts of each run, and then a summary. The events include the
-// client operations if the run has at most maxOperations of them.
+// printRuns prints the timeline and the verdicts of each run of a scenario, and then a summary. A
+// timeline includes the client operations only if there are at most maxOperations of them.
 func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 	for i := range report.Runs {
 		result := &report.Runs[i]
@@ -82,9 +82,9 @@ func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 	l.printSummary(report)
 }
 
-// mainEvents returns the events of a run that are shown without --verbose. It leaves out the
-// protocol's routine events, quiz questions for students, and commentary that one of the scenario's
-// earlier runs has already shown at the same time.
+// mainEvents filters the timeline of a simulated run down to what is shown without --verbose. It
+// drops the protocol's routine events and the quiz questions for students. It also drops commentary
+// that an earlier run of the same scenario has already shown at the same simulated time.
 func mainEvents(events []runner.Event, earlier []runner.Result) []runner.Event {
 	return slices.DeleteFunc(slices.Clone(events), func(event runner.Event) bool {
 		isSame := func(other runner.Event) bool { return other.At == event.At && other.Text.Equal(event.Text) }
@@ -120,9 +120,9 @@ func eventsWithClients(result *runner.Result) []runner.Event {
 	return events
 }
 
-// printEvents prints each event of a run with its time and kind. The argument cited lists the
-// simulator steps that verdicts refer to. An event at one of these also shows the step's number, so
-// that the reader can find it.
+// printEvents prints the timeline of a run, with the time and kind of each event. The second
+// argument lists the numbers of the simulator steps that the verdicts refer to. An event at one of
+// these also shows that number, so that the reader can find it.
 func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 	printRow := func(at time.Duration, kind string, text i18n.Message) {
 		kind += strings.Repeat(" ", max(0, 8-tui.Columns(kind)))
@@ -177,9 +177,9 @@ func (l *lab) printMeasurements(result *runner.Result) {
 	}
 }
 
-// printRemarks prints the notes that follow a run's verdicts: the requests and faults that were
-// skipped, the expected results that were not checked, and what the protocol sacrificed, such as
-// availability.
+// printRemarks prints the remarks that follow the verdicts on a run of a scenario. They name the
+// scripted requests and faults that were skipped, the expected results that were not checked, and
+// the guarantees that the protocol gave up, such as availability.
 func (l *lab) printRemarks(result *runner.Result) {
 	if result.Work != nil {
 		l.printParagraph(count("command.run.skipped-requests", result.Work.Skipped))
@@ -196,7 +196,8 @@ func (l *lab) printRemarks(result *runner.Result) {
 	}
 }
 
-// printSummary prints the lines that follow the last run of a report, and ends with the overall outcome.
+// printSummary prints the closing lines after all runs of a scenario have been printed. The last
+// says whether every result was as expected.
 func (l *lab) printSummary(report *runner.Report) {
 	fmt.Fprintln(l.Out)
 	runs, steps, duration := count("command.count.runs", len(report.Runs)), count("command.count.steps", report.Steps), fromSeconds(report.VirtualSeconds)

@@ -96,13 +96,14 @@ func (l *lab) readScenario(argument string, p *scenarioFlags) (*spec.Scenario, e
 	return l.Parse(argument, file, p.sets...)
 }
 
-// runNames returns the names of a scenario's runs.
+// runNames returns the names of a scenario's runs, the variants in which it is executed, for
+// example with different protocols.
 func runNames(scenario *spec.Scenario) []string {
 	return cli.Map(scenario.Runs, func(r spec.Run) string { return r.Name })
 }
 
-// runIndex returns the index of the named run in a scenario, or 0 if name is empty. It returns a
-// usage error if there is no such run.
+// runIndex returns the index of the named run, one of the variants in which a scenario is executed.
+// It returns 0 if the name is empty, and a usage error if there is no such run.
 func runIndex(scenario *spec.Scenario, name string) (int, error) {
 	names := runNames(scenario)
 	at := slices.Index(names, name)

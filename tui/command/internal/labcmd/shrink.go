@@ -56,9 +56,9 @@ func newShrink(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// shrink reads the trace of a failing run from the named file, and removes faults and operations as
-// long as the same property fails. It writes the trace of the reduced run to the file named by out,
-// and prints that run.
+// shrink minimizes a failing run: it removes faults and operations as long as the same property
+// still fails, and prints the reduced run. The two strings name the trace file to read, and the
+// file to which the reduced run's trace is written.
 func (l *lab) shrink(ctx context.Context, name, out string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
@@ -99,10 +99,10 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 // seeds, minimizes and saves as traces. The others can be reproduced from their seeds.
 const maxSavedFailures = 10
 
-// shrinkAndSave minimizes some of the failing runs that a test with many seeds found, saves their
-// traces in a folder, and records each file's name in the failure. It returns the minimized runs by
-// their index in failed. If ctx ends, it saves the remaining ones as they are, so that none is
-// lost.
+// shrinkAndSave minimizes some of the failing runs that a test with many seeds found, and saves
+// their traces in a folder. It records each file's name in the given slice, and returns the
+// minimized runs by their index in that slice. If ctx ends, it saves the remaining runs without
+// minimizing them, so that none is lost.
 func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
 	results := map[int]*scenarios.ShrinkResult{}
 	for _, i := range selectFailures(failed, maxSavedFailures) {
@@ -126,9 +126,10 @@ func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, fol
 	return results, nil
 }
 
-// selectFailures returns the indices of at most limit failing runs to save. It prefers variety: the
-// first failure of each combination of scenario, run, violated property, and scripted or random
-// faults comes before all repetitions.
+// selectFailures chooses which failing runs to save, up to the given number, and returns their
+// indices. It prefers variety. Two failures are alike if they have the same scenario, variant
+// (run), violated property and source of faults (scripted or random). The first of each such group
+// comes before all repetitions.
 func selectFailures(failed []scenarios.Failure, limit int) []int {
 	var first, others []int
 	type kind struct{ scenario, run, mode, property string }
@@ -146,9 +147,9 @@ func selectFailures(failed []scenarios.Failure, limit int) []int {
 	return all[:min(len(all), limit)]
 }
 
-// saveFailure reproduces a failing run and writes its trace to the named file. It executes the
-// scenario in document with the failure's seed and deliberate bug, if any. It returns an internal
-// error if the failure does not recur.
+// saveFailure reproduces a failing run, and writes its trace to the named file. It executes the
+// given scenario with the seed of the failure f, and with the deliberate bug that was switched on
+// then, if any. It returns an internal error if the failure does not recur.
 func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
 	report, err := l.runWithTrace(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
 	if err != nil {

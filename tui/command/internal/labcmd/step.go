@@ -30,8 +30,9 @@ type stepFlags struct {
 	svg        bool
 }
 
-// newStep returns the step command, with which the user walks through a run and intervenes in it.
-// Without a terminal, the command prints the steps of the run.
+// newStep returns the command `step`, an interactive debugger. In it the user walks through a
+// simulated run event by event, and can change its course, for example by crashing a node. Without
+// a terminal, the command prints the run's events.
 func newStep(l *lab) *cobra.Command {
 	var flags stepFlags
 	cmd := &cobra.Command{
@@ -78,9 +79,9 @@ func parseStartStep(at string) (int, error) {
 	return int(step), nil
 }
 
-// step opens a scenario, trace or model in the interactive debugger or, without a terminal, prints
-// its steps. If argument is "", it shows the built-in course instead. It is the body of the command
-// `step`.
+// step opens the named scenario, trace or model in the interactive debugger or, without a terminal,
+// prints its events. If the name is "", it shows the built-in course of lessons instead. It is the
+// body of the command `step`.
 func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error {
 	start, err := parseStartStep(flags.at)
 	if err != nil {
@@ -151,8 +152,8 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 	return tui.Show(ctx, options)
 }
 
-// loadProgress returns the lessons that the user has completed, and the function that saves them in
-// the user's configuration directory.
+// loadProgress returns the lessons of the built-in course that the user has completed. It also
+// returns a function that saves an updated list of them in the user's configuration directory.
 func loadProgress() (completed []string, save func([]string) error) {
 	dir, err := os.UserConfigDir()
 	if err != nil {
@@ -184,9 +185,9 @@ func (l *lab) printCourse() error {
 	return nil
 }
 
-// applyBranchFlag makes the run with the given index repeat manual interventions from an earlier
-// debugging session, such as crashing a node. The string branch encodes them, and is the value of
-// --branch.
+// applyBranchFlag makes a simulated run repeat what the user did by hand in an earlier debugging
+// session, such as crashing a node. The second argument is the run's index in the scenario. The
+// third is the value of --branch, which encodes the user's actions.
 func applyBranchFlag(s *stepper.Source, run int, branch string) error {
 	var interventions []trace.Intervention
 	r, err := &s.Scenario.Runs[run], json.Unmarshal([]byte(branch), &interventions)
@@ -200,8 +201,10 @@ func applyBranchFlag(s *stepper.Source, run int, branch string) error {
 	return nil
 }
 
-// printRunSteps executes the runs with the given indices, and prints their steps as text or JSON.
-// It begins at the step with the number start, or at the first violation for stepper.AtViolation.
+// printRunSteps executes some runs of a scenario or trace, selected by their indices, and prints
+// the simulator's events as text or JSON. It replaces the interactive debugger when there is no
+// terminal. The last argument is the number of the first event to print, or stepper.AtViolation to
+// begin at the first violation.
 func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []int, start int) error {
 	printed := stepJSON{Schema: 1, Scenario: source.Scenario.Name, Seed: source.Seed, Mutant: source.Mutant}
 	report := &runner.Report{}
@@ -248,7 +251,8 @@ type stepJSON struct {
 	Runs     []cli.JSONObject `json:"runs"`
 }
 
-// eventJSON is one step in the output of step --json.
+// eventJSON is one simulator event, such as a message delivery or a timer firing, in the output of
+// `step --json`.
 type eventJSON struct {
 	Step  int    `json:"step"`
 	Time  int64  `json:"time"` // Time is the virtual time in nanoseconds.
@@ -259,9 +263,9 @@ type eventJSON struct {
 	Text  string `json:"text"`
 }
 
-// eventsOf returns, in their JSON form, the steps of the execution that the debugger currently
-// shows, beginning with the step whose number is from. The tree holds that execution and its
-// alternatives.
+// eventsOf returns, in their JSON form, the simulator events of the execution that the debugger
+// currently shows. The first argument holds that execution and the alternatives that branch off it.
+// The second is the number of the first event to return.
 func eventsOf(t *stepper.Tree, from int) (events []eventJSON) {
 	branch, name := t.Branch(), t.World().Setup().Name
 	for row := range branch.AllRows() {

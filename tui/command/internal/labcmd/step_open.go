@@ -30,8 +30,9 @@ type openedSource struct {
 	verify func(context.Context) error
 }
 
-// openSource opens what the user wants to step through. The argument names a real cluster's folder,
-// a trace file, a scenario or, if no scenario has that name, one of the model checker's models.
+// openSource loads what the user wants to see in the interactive debugger. The first argument names
+// a real cluster's folder, a trace file, a scenario or, if no scenario has that name, one of the
+// model checker's models.
 func (l *lab) openSource(argument string, p *scenarioFlags) (s openedSource, err error) {
 	file, err := l.openTrace(argument)
 	if err == nil {
@@ -58,7 +59,8 @@ func (l *lab) openSource(argument string, p *scenarioFlags) (s openedSource, err
 	return openedSource{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
 }
 
-// openTraceSource opens a trace of the simulator, of the model checker or of a real node.
+// openTraceSource loads a trace file for the interactive debugger or for export. The trace may come
+// from the simulator, the model checker or a real node.
 func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
 	if file.kind == counterexampleTrace {
 		t, err := tracefile.Read(file)
@@ -96,7 +98,8 @@ func readTraceIntoMemory(r io.Reader) ([]byte, error) {
 	return data, err
 }
 
-// openRecordedSource opens the trace files of the nodes of one real cluster.
+// openRecordedSource loads the trace files of the nodes of one real cluster, for the interactive
+// debugger or for export.
 func (l *lab) openRecordedSource(traces []string) (s openedSource, err error) {
 	files := make([]stepper.TraceFile, len(traces))
 	for i, name := range traces {
@@ -120,8 +123,8 @@ func (l *lab) openModelSource(name string, t *tracefile.Trace) (s openedSource, 
 	return s, cli.InternalError(cli.WithFileName(name, err))
 }
 
-// modelOf builds the model in which a saved counterexample was found. It also fills in, in t, the
-// model parameters that were left at their defaults.
+// modelOf builds the model in which the saved counterexample t was found. It also adds to t the
+// model parameters that were left at their defaults. The name identifies the file in errors.
 func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err error) {
 	var entry *modeldef.Definition
 	if document := t.Parameters["scenario"]; document != "" {
@@ -135,9 +138,9 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 	return model, cli.WithFileName(name, explainParameterError("", err))
 }
 
-// selectRuns returns the indices of the selected runs: the named run, or all runs if name is "". It
-// also returns the run to show first. If start is stepper.AtViolation, that is the first run in
-// which the scenario expects a violation.
+// selectRuns returns the indices of the runs of a scenario or trace that the debugger offers: the
+// named run, or all runs if the name is "". It also returns the run to show first. If the second
+// argument is stepper.AtViolation, that is the first run in which the scenario expects a violation.
 func (s *openedSource) selectRuns(name string, start int) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.Scenario.Runs {

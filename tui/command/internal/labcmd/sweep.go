@@ -151,8 +151,8 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 }
 
 // showSweep prints the report on simulating many seeds (a sweep), followed by a command line that
-// reproduces the first failure. The map shrunk holds the minimized failures by their index in the
-// report, and arguments maps each scenario's name to the argument that selected it.
+// reproduces the first failure. The first map holds the minimized failures by their index in the
+// report. The second maps each scenario's name to the command-line argument that selected it.
 func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
 	l.PrintResult(report, func() { l.printSweep(report, shrunk) })
 	if len(report.Failed) == 0 {
@@ -176,9 +176,9 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 	}
 }
 
-// sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If
-// reachAll is true, the result is inconclusive when some kind of protocol event never occurred, or
-// some check never had anything to check.
+// sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). The second
+// argument demands full coverage. The result is then inconclusive if some milestone of the
+// protocol, such as an election, never occurred, or if some check never had anything to check.
 func sweepExitCode(report *scenarios.SweepReport, reachAll bool) int {
 	switch {
 	case len(report.Failed) > 0:

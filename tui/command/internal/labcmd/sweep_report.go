@@ -33,8 +33,8 @@ func (l *lab) addSweepOutputFlags(cmd *cobra.Command) {
 // faults or both.
 func describeMode(mode scenarios.Mode) i18n.Message { return i18n.New("command.mode." + string(mode)) }
 
-// printSweep prints the report on simulating many seeds (a sweep). The map shrunk holds the
-// minimized failures by their index in report.Failed.
+// printSweep prints the report on simulating many seeds (a sweep). The second argument holds
+// minimized versions of the failing runs, by their index in report.Failed.
 func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult) {
 	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", describeMode(report.Mode))
 	if report.Shard.Of > 1 {
@@ -53,8 +53,8 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	l.printSweepOutcome(report)
 }
 
-// printFailures lists failing runs that all have the given status, each with its seed. The map
-// shrunk holds their minimized versions by index. A panic's stack is printed only with the first
+// printFailures lists failing runs that all have the given status, each with its seed. The last
+// argument holds their minimized versions by index. A panic's stack is printed only with the first
 // failure that has it.
 func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure, shrunk map[int]*scenarios.ShrinkResult) {
 	unlisted := 0
@@ -90,9 +90,9 @@ func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
 	return i18n.Sentences(size, i18n.New("command.shrink.not-minimal"))
 }
 
-// printSweepGaps prints what a test with many seeds gives no evidence about: expected results that
-// were not checked, protocol events that never occurred, and checks that never had anything to
-// check. Without --verbose it only counts them.
+// printSweepGaps prints what a test with many seeds did not cover. That is the expected results
+// that were not checked, the protocol's milestones (such as an election) that never occurred, and
+// the checks that never had anything to check. Without --verbose it only counts them.
 func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 	if unchecked := i18n.New("command.sweep.unchecked", "Count", len(report.Unchecked)); len(report.Unchecked) > 0 && l.Verbose {
 		l.printParagraph(i18n.New("command.sweep.gap-list", "Text", unchecked))

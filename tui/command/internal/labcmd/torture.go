@@ -145,9 +145,9 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 	return cmp.Or(runErr, cli.ExitWith(exitCodeOf(report))) // The error belongs to a run after the reported ones.
 }
 
-// backendOptions converts the flags of `torture` into the options for running a scenario on real
-// processes. The program is the path of the executable that runs the nodes, and originalRuns holds
-// the scenario's runs before the flags changed them.
+// backendOptions converts the flags of `torture`, the fault-injection command, into the options for
+// running a scenario on real processes. The second argument is the path of the executable that runs
+// the nodes. The third holds the scenario's runs as they were before the flags changed them.
 func (l *lab) backendOptions(flags *tortureFlags, program string, originalRuns []spec.Run) cluster.Options {
 	return cluster.Options{
 		Dir: flags.dir, Program: program, Mutant: flags.mutant, Namespaces: flags.netns,
@@ -229,7 +229,8 @@ func (l *lab) uncheckedByTorture(originalRuns, played []spec.Run, f *tortureFlag
 	return unchecked
 }
 
-// resolveDir checks that --dir names an empty or new folder, and makes the path absolute.
+// resolveDir checks that --dir, the folder for the data of the cluster under test, is empty or new.
+// It also makes the path absolute.
 func (f *tortureFlags) resolveDir() error {
 	if f.dir == "" {
 		return cli.UsageError("quorumlab torture --dir /tmp/t", "torture needs --dir DIR")
