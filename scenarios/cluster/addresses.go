@@ -15,8 +15,9 @@ import (
 // A scenario may have application nodes (protocols.Lab.Applications), which use the servers as a
 // coordination service. They are numbered after the servers, and are not part of the supervised cluster.
 
-// A Client sends commands to a cluster. An error that matches tcp.ErrUnknown means that the command
-// may have been executed; after any other error it has had no effect.
+// A Client sends key-value commands to a cluster of real servers. An error that matches
+// tcp.ErrUnknown means that the command may have been executed; after any other error it has had no
+// effect.
 type Client interface {
 	// Do executes a key-value command or transaction, and returns its result.
 	Do(ctx context.Context, command protocols.Command) (protocols.Result, error)
@@ -42,9 +43,9 @@ func (b *backend) serverParameters() map[string]string {
 	return parameters
 }
 
-// applyToApplicationLinks handles those links of a network fault that have a client program at one
-// end: if the fault changes their delay or other conditions, it applies that. It returns the
-// fault's other links, which connect two servers.
+// applyToApplicationLinks handles the part of a network fault that affects links to or from a
+// client program, such as a lock holder. If the fault changes the delay or other qualities of such
+// links, it applies that change. It returns the fault's remaining links, which connect two servers.
 func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 	pairs := f.Pairs
 	if pairs == nil && f.Kind != sim.CutLinks {
@@ -62,9 +63,10 @@ func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 	return betweenServers
 }
 
-// addressesFor returns the addresses at which a client reaches the nodes that it uses. A scenario
-// can locate a client at a node (Client.Place). The client then reaches other nodes through the
-// proxy, and so shares that node's partitions. Any other client is never partitioned.
+// addressesFor returns the addresses that a scenario's client must dial to reach its servers. A
+// scenario can put a client on the same machine as a node. That client reaches the other nodes
+// through a fault-injecting proxy, so it is cut off whenever its node is. Any other client is never
+// partitioned.
 func (b *backend) addressesFor(c *sim.Client) []string {
 	addresses, contacts := b.supervisor.Layout().ClientAddresses(), c.Contacts
 	if b.isApplication(c.Place) {

@@ -46,8 +46,8 @@ type applicationNote struct {
 }
 
 // watchApplications starts checking mutual exclusion and fencing on the events that the scenario's
-// lock clients report. Their processes are started later, by a RestartNode fault, as simulated
-// nodes are.
+// lock clients report. It does not start their processes. As in a simulation, each is started later
+// by an injected restart.
 func (b *backend) watchApplications() (err error) {
 	setup := b.config.Table.World.Setup()
 	var invariants []protocols.Invariant
@@ -151,8 +151,8 @@ const ephemeralGrace = 5 * time.Second
 
 // checkEphemeralsExpire kills the scenario's client programs, and checks that their ephemeral
 // znodes disappear in time. The time limit starts again with each new leader, which resets all
-// session timeouts. If the servers no longer answer, the verdict says that nothing was checked. It
-// is nil if there are no such programs.
+// session timeouts. If the servers no longer answer, the result says that nothing was checked. The
+// result is nil if the scenario has no client programs.
 func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	if len(b.applications.running) == 0 {
 		return nil
@@ -207,9 +207,9 @@ func sortSteps(steps []sim.Step) []sim.Step {
 	return steps
 }
 
-// firstNote returns the kind of event that a lock client has reported in step and, for a fenced
-// write, the version of the written resource. It returns zero values if the step holds no such
-// report.
+// firstNote returns what a lock client has reported in one recorded event: an acquisition, a
+// release, or a write with a fencing token. For a write it also returns the version of the written
+// resource. It returns zero values if the event holds no such report.
 func firstNote(step sim.Step) (protocols.NoteKind, uint64) {
 	if len(step.Effects) == 0 {
 		return "", 0
@@ -218,8 +218,8 @@ func firstNote(step sim.Step) (protocols.NoteKind, uint64) {
 	return note.Kind, note.Slot
 }
 
-// replaceVerdicts returns findings with the replacements added, each in the place of any verdict on
-// the same property.
+// replaceVerdicts merges two lists of verdicts, the results of checking properties. A verdict of
+// the second list replaces any verdict on the same property in the first, and is otherwise added.
 func replaceVerdicts(findings []verdict.Verdict, replacements ...verdict.Verdict) []verdict.Verdict {
 	for _, v := range replacements {
 		findings = slices.DeleteFunc(findings, func(f verdict.Verdict) bool { return f.Property == v.Property })

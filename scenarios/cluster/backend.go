@@ -28,27 +28,31 @@ import (
 
 // Options describe how a scenario is executed on real server processes instead of in the simulator.
 type Options struct {
-	// Dir is the absolute path of the folder in which each run of the scenario gets a subfolder for
-	// its cluster, named after the run.
+	// Dir is the absolute path of the folder that holds the clusters' files. Each execution of the
+	// scenario gets a subfolder there, named after that execution.
 	Dir string
 	// Program is the path of the executable that runs the servers and the scenario's client
 	// programs.
 	Program string
-	// Mutant names the known bug with which all nodes run, or is "".
+	// Mutant names a bug that is deliberately injected into all nodes, to test whether it is
+	// detected. It is "" for none.
 	Mutant string
-	// Namespaces connects the nodes through network namespaces instead of a proxy.
+	// Namespaces puts each node in its own Linux network namespace, so that the kernel cuts the
+	// links between nodes. Otherwise a TCP proxy does.
 	Namespaces bool
-	// CheckTraces replays the traces that the nodes recorded in the cluster's folder dir, and
-	// checks the protocol's invariants on them. It calls watcher with every replayed event.
+	// CheckTraces replays the event traces that the nodes recorded in the given cluster folder, and
+	// checks the protocol's invariants on them. It calls its last argument with every replayed
+	// event.
 	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
-	// OriginalRuns holds the runs as the scenario's author wrote them, before random operations
-	// were added. Clients never skip the operations that these runs list.
+	// OriginalRuns holds the scenario's runs (the variants of it that are executed) as its author
+	// wrote them, before random client operations were added. A client that falls behind skips
+	// random operations, but never the ones listed here.
 	OriginalRuns []spec.Run
 }
 
-// BackendFactory returns the function that makes the scenario runner use real processes instead of
-// the simulator (runner.Options.NewBackend). The clients and waits of those runs end when ctx is
-// canceled.
+// BackendFactory returns the function that makes the scenario runner use real server processes
+// instead of the simulator (runner.Options.NewBackend). Canceling ctx stops the clients of those
+// servers and ends any waiting for them.
 func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
 	return func(config runner.BackendConfig) (runner.Backend, error) {
 		return &backend{
@@ -65,7 +69,8 @@ type backend struct {
 	config  runner.BackendConfig
 	ctx     context.Context
 	dir     string
-	// supervisor runs the node processes. It is nil until the first fault is injected.
+	// supervisor starts and stops the node processes. It is nil until the cluster is started, which
+	// the scenario's first injected fault does.
 	supervisor *supervisor.Supervisor
 	// clientProxy sits between the clients and the nodes, so that a partition also affects the
 	// clients.
@@ -96,10 +101,11 @@ type backend struct {
 	adminResults chan sim.ClientStep
 }
 
-// startTimeout is how long a new cluster may take to become ready.
+// startTimeout is how long a new cluster of real processes may take until all its nodes serve
+// clients.
 const startTimeout = 60 * time.Second
 
-// start starts the cluster and its clients. The run's clock starts once all nodes are ready.
+// start starts the cluster and its clients. The scenario's time begins once all nodes are ready.
 func (b *backend) start() error {
 	ctx, cancel := context.WithTimeout(b.ctx, startTimeout)
 	defer cancel()
@@ -136,7 +142,7 @@ func (b *backend) start() error {
 	return b.clients.start(b)
 }
 
-// maxStartAttempts is how often a cluster is started before the run fails.
+// maxStartAttempts is how many attempts are made to start a cluster before the scenario fails.
 const maxStartAttempts = 3
 
 // startNodes starts a cluster in a new folder, and waits until all nodes serve.
@@ -165,8 +171,9 @@ func (b *backend) startNodes(ctx context.Context) error {
 	}
 }
 
-// initialize applies the run's initial link conditions, disk latencies and clocks, and writes its
-// initial values through the given client addresses.
+// initialize sets up the state in which the scenario begins: the delay and loss of links, the disk
+// latencies and the clocks. It also writes the initial values of the scenario's keys, through the
+// given client addresses.
 func (b *backend) initialize(ctx context.Context, addresses []string) error {
 	run := b.config.Run
 	for _, pair := range network.All(len(run.Cluster.Nodes)) {
@@ -200,7 +207,7 @@ func (b *backend) initialize(ctx context.Context, addresses []string) error {
 	return nil
 }
 
-// now returns the time since the run began.
+// now returns the time since the scenario began.
 func (b *backend) now() time.Duration { return time.Since(b.startTime) }
 
 // InjectFault applies one of the scenario's faults to the real processes or their links, or records
@@ -339,9 +346,9 @@ func (b *backend) applyCuts() error {
 	return b.injectIntoProcesses(sim.Fault{Kind: sim.HealLinks, Pairs: connected})
 }
 
-// RunUntil lets the real cluster run until the scenario's clock shows the given time, or until stop
-// returns true, and reports whether the latter happened. It returns an error if a node exits
-// unexpectedly.
+// RunUntil lets the real cluster run until the given time since the start of the scenario, or until
+// the given function returns true. It reports whether the function ended the wait. It returns an
+// error if a node exits unexpectedly.
 func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	const pollInterval = 10 * time.Millisecond
 	for b.ctx.Err() == nil {
@@ -402,8 +409,9 @@ func (b *backend) checkExits() error {
 // cancellation.
 const faultReactionTimeout = 10 * time.Second
 
-// Finish compares the replicas, stops the clients and the cluster, and checks the traces that the
-// nodes have recorded. It returns the verdicts, and the parts of the scenario that were skipped.
+// Finish ends a scenario on real processes. It compares the replicas, stops the clients and the
+// cluster, and checks the event traces that the nodes have recorded. It returns the results of all
+// checks, and the parts of the scenario that were skipped.
 func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	c := runner.BackendReport{Maintenance: b.maintenance.describe(), UnsupportedFaults: b.skipped}
 	if b.supervisor == nil {

@@ -18,7 +18,8 @@ import (
 // clients holds the state that the goroutines of a scenario's clients share, including those that
 // watch client processes.
 type clients struct {
-	// goroutines counts the goroutines of the clients and applications.
+	// goroutines counts the goroutines that act as the scenario's clients or that watch its client
+	// processes.
 	goroutines sync.WaitGroup
 	ctx        context.Context
 	cancel     context.CancelFunc
@@ -27,9 +28,11 @@ type clients struct {
 	skipped atomic.Int64
 
 	mu sync.Mutex
-	// steps holds what the clients and applications did and observed, in no particular order.
+	// steps holds what the scenario's clients and client processes did and observed, in no
+	// particular order.
 	steps []sim.Step
-	// applicationErr is the error of an application process that ended by itself, or nil.
+	// applicationErr is the error of a client process, such as a lock holder, that ended by itself.
+	// It is nil if none did.
 	applicationErr error
 }
 
@@ -40,7 +43,8 @@ func (c *clients) record(step sim.Step) {
 	c.steps = append(c.steps, step)
 }
 
-// setApplicationErr records that an application process ended with an error.
+// setApplicationErr records that one of the scenario's client processes, such as a lock holder,
+// ended with an error.
 func (c *clients) setApplicationErr(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -105,9 +109,10 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 	}
 }
 
-// isOverdue reports whether it is too late to start an operation. A client that worked off its
-// backlog after a fault would miss the deadline with every later request, however well it was served.
-// Half of the deadline is left for the answer.
+// isOverdue reports whether a client operation is so far behind its scheduled time that it should
+// be skipped. That is so once half of the time allowed for its answer has passed. A client that
+// worked off its backlog after a fault would otherwise be late with every further request, however
+// well it was served.
 func (b *backend) isOverdue(operation *sim.Operation) bool {
 	return b.now()-operation.At > b.config.Run.Deadline/2
 }
@@ -120,8 +125,9 @@ func (b *backend) isScripted(client protocols.ClientID, operation *sim.Operation
 	})
 }
 
-// outcomeOf returns the outcome of an operation that ended with an error, and a one-word reason.
-// The outcome is sim.Fail if the operation certainly had no effect, and sim.Info otherwise.
+// outcomeOf classifies a client operation that ended with an error, and gives a one-word reason.
+// The outcome is sim.Fail if the operation certainly had no effect, and sim.Info (unknown, as in
+// Jepsen) otherwise.
 func outcomeOf(command protocols.Command, err error) (sim.Outcome, string) {
 	apiError, isAPIError := errors.AsType[*adminapi.Error](err)
 	unknown := errors.Is(err, tcp.ErrUnknown)

@@ -21,9 +21,9 @@ const (
 	maxCompareAttempts = 4
 )
 
-// compareReplicas checks that the nodes which the leader reaches hold the same data at the same log
-// position. The verdict is vacuous, with the reason, if the scenario leaves nothing to compare, and
-// unknown if the comparison failed.
+// compareReplicas checks that all nodes that the leader can reach hold the same data at the same
+// log position. If the scenario's faults leave nothing to compare, the result has the status
+// "vacuous" and says why. If the comparison could not be completed, the status is "unknown".
 func (b *backend) compareReplicas(ctx context.Context) verdict.Verdict {
 	if !b.config.Service.SupportsReconfigure {
 		return notCompared(verdict.Vacuous, i18n.New("cluster.copies.no-log"))
@@ -49,7 +49,8 @@ func (b *backend) endsWithQuorum() bool {
 	})
 }
 
-// canCooperate reports whether two nodes work, and messages of any size get through between them.
+// canCooperate reports whether neither of two nodes is disabled by a fault, and messages of any
+// size get through between them.
 func (b *backend) canCooperate(x, y protocols.NodeID) bool {
 	table := b.config.Table
 	works := func(cell *sim.Machine) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }
@@ -90,8 +91,8 @@ func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
 // copiesEqual is the name of the property that all replicas hold the same data at the end of a run.
 const copiesEqual = "copies-equal"
 
-// notCompared returns a verdict on the equality of the replicas that says why they were not
-// compared.
+// notCompared returns the result of the check that all replicas are equal, for the case that they
+// could not be compared. The result has the given status and reason.
 func notCompared(result verdict.Status, reason i18n.Message) verdict.Verdict {
 	return verdict.Verdict{Property: copiesEqual, Status: result, Detail: reason}
 }
@@ -104,9 +105,9 @@ type replicaDigest struct {
 	err    error
 }
 
-// compareDigests returns the verdict on whether the hashes of all nodes' data are equal. The
-// verdict is unknown if they are, but a voting member returned none; a node that was removed need
-// not follow the log.
+// compareDigests checks that the hashes of all nodes' data are equal. If they are, but one of the
+// given voting members returned no hash, the result is "unknown". Other nodes may fail to return
+// one, because a node that was removed need not follow the log.
 func compareDigests(copies []replicaDigest, members []protocols.NodeID) verdict.Verdict {
 	v := verdict.Verdict{Property: copiesEqual, Status: verdict.Holds}
 	var first *replicaDigest

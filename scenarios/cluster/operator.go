@@ -21,8 +21,8 @@ type leaderCache struct {
 	polledAt time.Time
 }
 
-// SendAdminRequest sends a membership change or a leadership transfer to the admin addresses of the
-// nodes in contacts, without waiting for the result.
+// SendAdminRequest sends a membership change or a leadership transfer to the admin API of the given
+// nodes, without waiting for the result.
 func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, _ int, command protocols.Command) {
 	layout := b.supervisor.Layout()
 	var admins []string
@@ -86,13 +86,14 @@ func (b *backend) Leader() protocols.NodeID {
 // maintenanceCounts counts the maintenance operations that were really carried out in a run.
 type maintenanceCounts struct {
 	emptyDisks, rollbacks, memberChanges, transfers, rollingRestarts int
-	// restarted holds the servers of the rolling restart in progress: those restarted most
-	// recently, each while all others were up.
+	// restarted holds the servers that a rolling restart in progress has covered so far. They are
+	// the most recently restarted ones, each of which was restarted while all others were up.
 	restarted []protocols.NodeID
 }
 
-// countFault counts a fault that is a disk replacement or completes a rolling restart, unless it
-// had no effect. The world w is the state after the fault.
+// countFault counts an injected fault as a maintenance operation if it replaces a disk or completes
+// a rolling restart, unless it had no effect. The argument w is the state of the nodes after the
+// fault.
 func (j *maintenanceCounts) countFault(f sim.Fault, w *sim.World, tookEffect bool) {
 	servers := w.Nodes[:w.Setup().Servers()]
 	switch {

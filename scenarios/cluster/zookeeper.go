@@ -25,7 +25,9 @@ import (
 // a partitioned or paused server while the fault lasts.
 const sessionTimeout = 2 * time.Second
 
-// connectZooKeeper returns a ZooKeeper client of the servers (host:port) that closes when ctx is canceled.
+// connectZooKeeper returns a ZooKeeper client of the given servers (host:port), which closes when
+// ctx is canceled. If the last argument is true, the client reads without a preceding sync, and so
+// may see stale values.
 func connectZooKeeper(ctx context.Context, servers []string, localReads bool) *zkclient.Client {
 	return zkclient.Connect(ctx, zkclient.Options{
 		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout, LocalReads: localReads,
@@ -46,14 +48,16 @@ func (c timeoutClient) Do(ctx context.Context, command protocols.Command) (proto
 }
 
 const (
-	// lockPath is the znode of the lock that a scenario's applications take.
+	// lockPath is the znode of the lock for which a scenario's client processes compete.
 	lockPath = "/lock"
-	// fencedKey is the resource that the lock protects. Its value begins with the last writer's fencing token.
+	// fencedKey is the key that a scenario's lock clients write while they hold their lock. Its
+	// value begins with the last writer's fencing token.
 	fencedKey = "fenced"
 )
 
-// lockApplicationArguments returns the command-line arguments that make quorumlab run as a lock
-// client of the given servers, with the holding and waiting times from the scenario's parameters.
+// lockApplicationArguments returns the command-line arguments for a process that repeatedly takes a
+// lock at the given ZooKeeper servers. The scenario's parameters say how long it holds the lock,
+// and how long it pauses afterwards.
 func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
 	duration := func(parameter string) string {
 		ticks, _ := strconv.Atoi(setup.Parameters[parameter]) // The protocol has validated the number.
@@ -63,10 +67,10 @@ func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
 }
 
 // RunLockApplication is the main function of a scenario's lock client process. Until ctx is
-// canceled, it repeatedly acquires a lock at the ZooKeeper servers (host:port), and writes to a
-// resource with its fencing token. The parameter hold is how long it keeps the lock, and rest is
-// how long it waits afterwards. It reports each acquisition, release and write to out as a line of
-// JSON, which the process that runs the scenario checks.
+// canceled, it repeatedly acquires a lock at the given ZooKeeper servers (host:port), and writes to
+// a resource with its fencing token. The two durations are how long it keeps the lock and how long
+// it pauses afterwards. It prints each acquisition, release and write to the given writer as a line
+// of JSON, which the process that runs the scenario checks.
 func RunLockApplication(ctx context.Context, servers []string, hold, rest time.Duration, out io.Writer) {
 	a := &lockApplication{out: out, resource: connectZooKeeper(ctx, servers, false)}
 	lock := &recipes.ZnodeLock{Session: zkclient.NewSession(len(servers), sessionTimeout), Path: lockPath, Kind: "lock"}
@@ -94,13 +98,14 @@ func RunLockApplication(ctx context.Context, servers []string, hold, rest time.D
 // resource with its fencing token.
 type lockApplication struct {
 	out io.Writer
-	// resource is a separate session for the fenced resource. It outlives the lock's session, as a
-	// connection to a database would, so only the token protects the resource from a paused holder.
+	// resource is a second ZooKeeper session, through which the process writes the data that the
+	// lock protects. It outlives the lock's session, as a connection to a database would, so only
+	// the fencing token protects that data from a paused lock holder.
 	resource *zkclient.Client
 }
 
-// report prints a lock event as one line of JSON with the current time. text is the znode's path,
-// term is the fencing token, and slot is the version of the written resource.
+// report prints a lock event as one line of JSON with the current time. The last three arguments
+// are the znode's path, the fencing token, and the version of the written resource.
 func (a *lockApplication) report(kind protocols.NoteKind, text string, term, slot uint64) {
 	json.NewEncoder(a.out).Encode(applicationNote{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
 }

@@ -32,8 +32,9 @@ func CheckReady(ctx context.Context, address string) error {
 // retryPeriod is how long an admin request is retried at nodes that are starting or have no leader.
 const retryPeriod = 5 * time.Second
 
-// sendToAny sends a request that is safe to repeat to one node after another, until one succeeds. It
-// starts no new attempt after retryPeriod, but lets a running attempt finish.
+// sendToAny sends a request to one node after another, until one succeeds. The request must be safe
+// to repeat. After a few seconds (retryPeriod) it starts no new attempt, but lets a running one
+// finish.
 func (r request) sendToAny(ctx context.Context, addresses []string) error {
 	retryCtx, cancel := context.WithTimeout(ctx, retryPeriod)
 	defer cancel()
@@ -74,8 +75,9 @@ func Reconfigure(ctx context.Context, addresses []string, members []protocols.No
 	return err
 }
 
-// TransferLeadership asks the leader at address to hand its leadership to the given node. Unless
-// the error is an *Error whose outcome is known, the transfer may have happened despite the error.
+// TransferLeadership asks the leader, at the given address, to hand its leadership to the given
+// node. The transfer may have happened despite an error, unless that is an *Error which says that
+// the request had no effect.
 func TransferLeadership(ctx context.Context, address string, to protocols.NodeID) error {
 	return request{method: http.MethodPut, path: "/leader", body: Leader{to}}.sendIfAlive(ctx, address, "/healthz")
 }
@@ -87,21 +89,23 @@ func Reload(ctx context.Context, address string) error {
 }
 
 // AppendMark appends a mark, a log entry at which every node hashes its data so that the replicas
-// can be compared. It tries one address after another, and waits up to timeout at each.
+// can be compared. It tries one address after another, and gives each node the given time to
+// answer.
 func AppendMark(ctx context.Context, addresses []string, timeout time.Duration) (mark Mark, err error) {
 	err = request{method: http.MethodPost, path: "/mark?timeout=" + timeout.String(), response: &mark}.sendToAny(ctx, addresses)
 	return mark, err
 }
 
-// GetDigests asks each node for the hash of its data at mark, a log entry that AppendMark has added
-// for comparing replicas. It returns the hashes and the errors in the order of the addresses.
+// GetDigests asks each node for the hash of its data, so that the replicas can be compared. The
+// last argument identifies the log entry, added by AppendMark, at which the hashes were taken. It
+// returns the hashes and the errors in the order of the addresses.
 func GetDigests(ctx context.Context, addresses []string, mark Mark) ([]Digest, []error) {
 	return getFromEach[Digest](ctx, addresses, "/digest?mark="+mark.Name)
 }
 
-// OpenBackup starts to download a backup from the first node that can provide one. If local is true, the
-// node does not need a quorum, and the backup may lack acknowledged writes. The caller must close the
-// result.
+// OpenBackup starts to download a backup from the first node that can provide one. If the last
+// argument is true, the node provides its local data without consulting a quorum, so the backup may
+// lack acknowledged writes. The caller must close the result.
 func OpenBackup(ctx context.Context, addresses []string, local bool) (backup io.ReadCloser, err error) {
 	r := request{method: http.MethodGet, path: "/backup?timeout=5s", response: &backup}
 	if local {

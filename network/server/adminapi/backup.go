@@ -17,7 +17,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// BackupHeader is the first line of a backup. The package documentation describes the other lines.
+// BackupHeader is the first line of a backup file, in JSON. It says where and when the backup was
+// taken, and how recent its data is.
 type BackupHeader struct {
 	// Schema is the version of the format, 1.
 	Schema int `json:"schema"`
@@ -59,7 +60,8 @@ type backupLine struct {
 	SHA256 string `json:"sha256,omitempty"`
 }
 
-// aclEntry is the JSON form of a tree.ACL. The embedded Value is the ID of the identity.
+// aclEntry is one entry of a znode's ACL, as a backup stores it in JSON. The embedded Value holds
+// the ID, such as a user name, to which the permissions are granted.
 type aclEntry struct {
 	Permissions tree.Permissions `json:"perms"`
 	Scheme      string           `json:"scheme"`
@@ -77,8 +79,8 @@ func (e aclEntry) decode() tree.ACL {
 }
 
 const (
-	// partBytes is the size of the lines between two checksums. A restore writes each such part of the
-	// backup as one log entry.
+	// partBytes is how many bytes of a backup's lines lie between two checksums. A restore writes
+	// each such part of the backup as one log entry.
 	partBytes = 128 << 10
 	// maxLineBytes is the length of the longest line of a backup. A znode may be as large as a message
 	// between nodes, and JSON may turn one byte into six.
@@ -105,8 +107,9 @@ func backupLines(machine protocols.StateMachine) iter.Seq[backupLine] {
 	}
 }
 
-// WriteBackup writes the contents of a *kv.Journal or a *tree.Tree to w as a backup. It calls Write
-// once for each checksummed group of lines.
+// WriteBackup writes the contents of a state machine to w as a backup. The state machine must be a
+// key-value store (*kv.Journal) or ZooKeeper's tree (*tree.Tree). It calls w.Write once for each
+// checksummed group of lines.
 func WriteBackup(w io.Writer, header BackupHeader, machine protocols.StateMachine) error {
 	var part bytes.Buffer // Writes to a buffer never fail.
 	encoder := json.NewEncoder(&part)
@@ -136,7 +139,8 @@ func WriteBackup(w io.Writer, header BackupHeader, machine protocols.StateMachin
 
 // BackupPart holds the entries of a backup between two checksums.
 type BackupPart struct {
-	// Puts holds a command for each key, which creates that key if it is absent.
+	// Puts holds the keys in this part of a backup. Each is in the form of a key-value command that
+	// creates the key if it is absent.
 	Puts []kv.Command
 	// Znodes holds the znodes, each after its parent.
 	Znodes []tree.Znode
@@ -146,9 +150,9 @@ type BackupPart struct {
 	IsLast bool
 }
 
-// ReadBackup reads a backup to its end, and returns its header and its number of keys or znodes. If
-// onPart is not nil, it is called with each part once the part's checksum has been verified. The error
-// is that of onPart, or says in which line the backup is damaged.
+// ReadBackup reads a backup to its end, and returns its header and its number of keys or znodes. A
+// backup consists of checksummed parts. The callback, if not nil, gets each part once its checksum
+// has been verified. The error is the callback's, or says in which line the backup is damaged.
 func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (header BackupHeader, count int, err error) {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxLineBytes)
@@ -199,7 +203,8 @@ func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (heade
 	return header, count, damaged("it is cut off after line %d", lineNumber)
 }
 
-// add appends the key or znode of a line to the part. It returns an error if the line is malformed.
+// add adds the key or znode in one line of a backup to p, a checksummed part of that backup. It
+// returns an error if the line is malformed.
 func (p *BackupPart) add(line *backupLine) error {
 	value, err := line.required()
 	if line.Path == "" {

@@ -12,8 +12,9 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// A CommandClient sends commands to POST /v1/command, and moves on to the next node when one fails. It
-// executes one command at a time, so concurrent goroutines should each have their own.
+// A CommandClient sends key-value commands to a cluster over HTTP (POST /v1/command), and moves on
+// to the next node when one fails. It executes one command at a time, so concurrent goroutines
+// should each have their own.
 type CommandClient struct {
 	options RetryOptions
 	// mu is held while a command is executed.
@@ -48,7 +49,7 @@ func (c *CommandClient) Do(ctx context.Context, command protocols.Command) (prot
 // timeout grows toward it with each retry.
 const maxAttemptTimeout = 30 * time.Second
 
-// execute sends a command to one node after another, and returns the first result.
+// execute sends a key-value command to one node after another, and returns the first result.
 func (c *CommandClient) execute(ctx context.Context, command Command) (result Result, err error) {
 	if _, err := command.Decode(); err != nil { // JSON would silently alter a key that is not UTF-8.
 		return result, err

@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// The limits of a Command.
+// The limits on a key-value command that is sent over HTTP.
 const (
 	// maxKeyBytes is the length of the longest key.
 	maxKeyBytes = 1 << 10
@@ -77,7 +77,8 @@ func (v Value) required() (string, error) {
 	return v.optional(), nil
 }
 
-// convertAll returns the result of convert for each item, or nil if there are no items.
+// convertAll applies the given function to each item, and returns the results. It returns nil if
+// there are no items.
 func convertAll[From, To any](items []From, convert func(From) To) (converted []To) {
 	for _, item := range items {
 		converted = append(converted, convert(item))
@@ -94,15 +95,15 @@ type Command struct {
 	Key strictString `json:"key,omitempty"`
 	// Value is the operand of every operation except get and delete.
 	Value
-	// Expect is the value that the key must have for a cas to succeed.
+	// Expect is the value that the key must have for a compare-and-swap to succeed.
 	Expect *strictString `json:"expect,omitempty"`
-	// Absent makes a cas succeed only if the key does not exist.
+	// Absent makes a compare-and-swap succeed only if the key does not exist.
 	Absent bool `json:"absent,omitempty"`
-	// Commands holds the commands of a transaction. It excludes all other fields.
+	// Commands holds the key-value commands of a transaction. If it is set, no other field may be.
 	Commands []Command `json:"commands,omitzero"`
 }
 
-// encodeCommand returns the JSON form of a single command.
+// encodeCommand returns the JSON form of a key-value command that is not a transaction.
 func encodeCommand(c kv.Command) Command {
 	encoded := Command{Op: c.Op, Key: strictString(c.Key), Absent: c.Absent}
 	if c.Op != kv.Get && c.Op != kv.Delete {
@@ -203,7 +204,8 @@ func EncodeResult(result protocols.Result) (Result, error) {
 	return Result{}, fmt.Errorf("the node answers with a %T", result)
 }
 
-// encodeSingleResult returns the JSON form of the result of a single command.
+// encodeSingleResult returns the JSON form of the result of a key-value command that is not a
+// transaction.
 func encodeSingleResult(r kv.Result) Result {
 	encoded := Result{Found: r.Found, Swapped: r.Swapped, Error: r.Error}
 	if r.Value != "" {
@@ -212,7 +214,8 @@ func encodeSingleResult(r kv.Result) Result {
 	return encoded
 }
 
-// decodeSingle returns the kv.Result that r stands for.
+// decodeSingle converts the result of a key-value command that is not a transaction from its JSON
+// form.
 func (r Result) decodeSingle() kv.Result {
 	return kv.Result{Found: r.Found, Swapped: r.Swapped, Value: r.optional(), Error: r.Error}
 }
@@ -254,12 +257,13 @@ type Members struct {
 	Members []protocols.NodeID `json:"members"`
 }
 
-// IdempotencyHeader is the header that identifies all attempts of one PUT /members. Its value is a
-// number from 1 to MaxIdempotencyKey.
+// IdempotencyHeader is the HTTP header that has the same value in all attempts of one membership
+// change (PUT /members), so that the change is made only once. Its value is a number from 1 to
+// MaxIdempotencyKey.
 const IdempotencyHeader = "Idempotency-Key"
 
-// MaxIdempotencyKey is the largest value of IdempotencyHeader. The value serves as a client ID, and
-// the nodes use higher client IDs for themselves.
+// MaxIdempotencyKey is the largest value of the HTTP header Idempotency-Key. That value serves as
+// the request's client ID, and the nodes reserve higher client IDs for themselves.
 const MaxIdempotencyKey = 1<<31 - 1
 
 // Leader is the body of PUT /leader, the request to transfer the leadership.
@@ -329,7 +333,7 @@ type Error struct {
 	Done string `json:"done"`
 	// Message says what went wrong.
 	Message string `json:"message"`
-	// Hint says what the user can do about it. It may be empty.
+	// Hint says what the user can do about the error. It may be empty.
 	Hint string `json:"hint,omitempty"`
 }
 

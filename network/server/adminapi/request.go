@@ -26,7 +26,8 @@ var httpClient = &http.Client{Transport: &http.Transport{
 	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: time.Second, DisableCompression: true,
 }}
 
-// LoginVariable is the environment variable from which commands take the login for the admin address.
+// LoginVariable is the environment variable from which the command-line tools take the login
+// (NAME:PASSWORD) for a node's admin API.
 const LoginVariable = "QUORUMLAB_LOGIN"
 
 // loginKey is the context key under which WithLogin stores the login.
@@ -124,8 +125,9 @@ func (r request) readResponse(response *http.Response) error {
 // probeTimeout is how long a node gets to answer the cheap request that tests whether it is alive.
 const probeTimeout = 2 * time.Second
 
-// sendIfAlive sends the request only if the node first answers a GET of probePath in time. So a request
-// that may take long, or that must not be repeated, is not lost at a paused node.
+// sendIfAlive sends the request only if the node first answers a GET of the given URL path in time.
+// This keeps a request that may take long, or that must not be repeated, from getting stuck at a
+// paused node.
 func (r request) sendIfAlive(ctx context.Context, address, probePath string) error {
 	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -135,7 +137,8 @@ func (r request) sendIfAlive(ctx context.Context, address, probePath string) err
 	return r.send(ctx, address)
 }
 
-// The bounds of the exponential backoff between two rounds of attempts.
+// The bounds of the exponential backoff after a request has failed at every node, before the nodes
+// are tried again.
 const (
 	minBackoff = 5 * time.Millisecond
 	maxBackoff = 200 * time.Millisecond
@@ -153,9 +156,9 @@ type failover struct {
 	singleRound bool
 }
 
-// try calls attempt with one address after another, until an attempt succeeds or fails for a permanent
-// reason, or ctx is canceled. If unsafeToRepeat is true, it also stops at an attempt whose outcome is
-// unknown. It reports whether any failed attempt may have had an effect.
+// try calls the given function with one node's address after another, until a call succeeds or
+// fails for a permanent reason, or ctx is canceled. If unsafeToRepeat is true, it also stops at a
+// call whose outcome is unknown. It reports whether any failed call may have had an effect.
 func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(address string) error) (outcomeUnknown bool, err error) {
 	var cause error // A node's own Error explains more than a connection error, so it takes precedence.
 	for attempts, backoff := 1, minBackoff; ; attempts++ {

@@ -44,10 +44,10 @@ type Config struct {
 	Data string `yaml:"data"`
 	// DataLog is the folder of the node's log, if that is not Data.
 	DataLog string `yaml:"dataLog,omitempty"`
-	// AwaitRestore keeps clients away from a node that starts without data, until a backup has been
+	// AwaitRestore makes a node that starts without data reject clients until a backup has been
 	// restored into its cluster.
 	AwaitRestore bool `yaml:"awaitRestore,omitempty"`
-	// Peers holds the peer address (host:port) of every other node.
+	// Peers holds, for every other node, the address (host:port) at which this node connects to it.
 	Peers map[protocols.NodeID]string `yaml:"peers,omitempty"`
 	// Members holds the nodes that vote when the cluster is new. If it is empty, all nodes do.
 	Members []protocols.NodeID `yaml:"members,omitempty,flow"`
@@ -61,9 +61,11 @@ type Config struct {
 	Log Log `yaml:"log,omitempty"`
 	// Limits bounds the memory that peers and clients can make the node use.
 	Limits Limits `yaml:"limits,omitempty"`
-	// ZooKeeper configures the client port of the protocols zookeeper and zookeeper-*.
+	// ZooKeeper configures the port for ZooKeeper's clients. It applies if the protocol is named
+	// "zookeeper" or begins with "zookeeper-".
 	ZooKeeper ZooKeeper `yaml:"zookeeper,omitempty"`
-	// ZooCfg is nil unless the configuration was read from a zoo.cfg.
+	// ZooCfg holds further details of a configuration that was read from a zoo.cfg, ZooKeeper's
+	// configuration file. It is nil for a YAML configuration.
 	ZooCfg *ZooCfg `yaml:"-"`
 	// servers holds the value of each server.N line of a zoo.cfg.
 	servers map[protocols.NodeID]string
@@ -85,7 +87,8 @@ type Listen struct {
 	Admin string `yaml:"admin,omitempty"`
 }
 
-// TLS names the PEM files of one TLS identity.
+// TLS names the PEM files that a node needs for TLS: its certificate, its key and the trusted
+// certificate authorities.
 type TLS struct {
 	// Certificate is the file with the node's certificate chain.
 	Certificate string `yaml:"certificate"`
@@ -95,8 +98,8 @@ type TLS struct {
 	Authority string `yaml:"authority"`
 }
 
-// HTTP controls access to the admin address and, for protocols other than ZooKeeper, to the client
-// address, which then speaks HTTP.
+// HTTP controls access to a node's HTTP APIs. One is for operators, at the admin address. The other
+// is for clients, unless they use ZooKeeper's protocol.
 type HTTP struct {
 	// Login, if not "", is the NAME:PASSWORD that requests must carry.
 	Login string `yaml:"login,omitempty"`
@@ -105,7 +108,7 @@ type HTTP struct {
 	// Hosts lists the host names, besides localhost and IP addresses, that requests without a login
 	// may use in their Host header. Other names are refused to prevent DNS rebinding.
 	Hosts []string `yaml:"hosts,omitempty,flow"`
-	// DisableMembers makes the admin address refuse changes of the members.
+	// DisableMembers makes the node's admin API refuse to change the cluster's membership.
 	DisableMembers bool `yaml:"disableMembers,omitempty"`
 	// DisableBackup makes the admin address refuse to write backups.
 	DisableBackup bool `yaml:"disableBackup,omitempty"`
@@ -144,9 +147,10 @@ type Problem struct {
 	Column int
 	// Message says what is wrong.
 	Message string
-	// Hint says how to correct it. It may be empty.
+	// Hint says how to correct the configuration error. It may be empty.
 	Hint string // "" if there is none
-	// Excerpt shows the line with a caret below the column. It may be empty.
+	// Excerpt shows the faulty line of the configuration, with a caret below the place of the
+	// error. It may be empty.
 	Excerpt string
 }
 
@@ -166,8 +170,8 @@ func (p *Problem) Error() string {
 	return text
 }
 
-// Read reads and parses the named configuration file. Its errors are those of Parse, and those of
-// reading the file.
+// Read reads, parses and validates the named configuration file. An invalid configuration is
+// reported as one or more *Problem errors.
 func Read(name string) (*Config, error) {
 	source, err := tcp.ReadConfigFile(name)
 	if err != nil {
@@ -202,8 +206,8 @@ func Parse(name string, source []byte) (*Config, error) {
 	return c, c.validate()
 }
 
-// The limits of a YAML configuration. One for a hundred nodes has a fifth of the maximum size, and needs
-// three levels of nesting.
+// The limits on the size and nesting of a YAML configuration. A configuration for a hundred nodes
+// has a fifth of the maximum size, and needs three levels of nesting.
 const (
 	maxFileBytes  = 32 << 10
 	maxNesting    = 16
@@ -249,7 +253,8 @@ func (c *Config) checkSize() error {
 	return nil
 }
 
-// decodeError turns an error from the YAML library into a Problem.
+// decodeError turns an error from the YAML library into a configuration error that gives its
+// position in the file.
 func (c *Config) decodeError(err error) error {
 	p := &Problem{File: c.name, Message: err.Error()}
 	if yamlErr, ok := errors.AsType[yaml.Error](err); ok {
@@ -300,9 +305,9 @@ func yamlKeys(t reflect.Type) []string {
 	return names
 }
 
-// ErrorAt returns a *Problem that points to the setting at a YAML path, such as $.listen.peers, or
-// to the corresponding line of a zoo.cfg. If the setting does not appear, the Problem concerns the
-// whole file.
+// ErrorAt returns a configuration error (*Problem) with the given hint and formatted message. The
+// error points to the setting at a YAML path, such as $.listen.peers, or to the corresponding line
+// of a zoo.cfg. If the setting does not appear, the error concerns the whole file.
 func (c *Config) ErrorAt(path, hint, format string, args ...any) error {
 	p := &Problem{File: c.name, Message: fmt.Sprintf(format, args...), Hint: hint}
 	if origin, ok := c.ZooCfg.origin(path); ok {
@@ -318,9 +323,9 @@ func (c *Config) ErrorAt(path, hint, format string, args ...any) error {
 	return p
 }
 
-// SettingSyntax returns the line that gives a value to the setting at a path, such as http.login,
-// in the syntax of this configuration's file. Hints use it, so that they can be followed in a
-// zoo.cfg, too.
+// SettingSyntax returns the line that an operator would write to give a value to a setting, such as
+// http.login. The line is in YAML or in the syntax of a zoo.cfg, whichever this configuration's
+// file uses. Hints in error messages quote it.
 func (c *Config) SettingSyntax(path, value string) string {
 	if c.ZooCfg != nil {
 		return zooCfgKey(path) + "=" + value
@@ -342,7 +347,8 @@ func (c *Config) SettingSyntax(path, value string) string {
 // secretValue matches a YAML key whose value must not get into a log, with that value.
 var secretValue = regexp.MustCompile(`(?i)(login|superDigest)\w*"?: +("[^"]*"|'[^']*'|[^,}]*)`)
 
-// excerpt returns a line of the file, without secrets, and a caret below a column.
+// excerpt returns the given line of the configuration file, for an error message. It hides any
+// secrets, and adds a caret below the given column.
 func (c *Config) excerpt(line, column int) string {
 	lines := strings.Split(string(c.source), "\n")
 	if line < 1 || line > len(lines) {

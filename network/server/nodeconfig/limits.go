@@ -10,13 +10,14 @@ import (
 )
 
 // Limits bounds the memory that peers and clients can make a node use. A size is written as
-// 16777216, 16384KiB or 16MiB. An empty field stands for the default of package tcp.
+// 16777216, 16384KiB or 16MiB. An empty field stands for that limit's default.
 type Limits struct {
 	// Frame is the size of the largest message between nodes.
 	Frame string `yaml:"frame,omitempty"`
 	// Queue is the total size of the messages that may wait for one peer.
 	Queue string `yaml:"queue,omitempty"`
-	// Mailbox is the total size of the received messages that may wait for the node.
+	// Mailbox limits the total size of the messages from peers that have arrived but that the node
+	// has not handled yet.
 	Mailbox string `yaml:"mailbox,omitempty"`
 	// Requests is the number of HTTP requests that may be in flight.
 	Requests string `yaml:"requests,omitempty"`
@@ -27,8 +28,9 @@ type Limits struct {
 	Unauthenticated string `yaml:"unauthenticated,omitempty"`
 }
 
-// The bounds of the configurable limits. A frame must hold the largest request of a client plus overhead,
-// and a queue or a mailbox must hold at least a few heartbeats.
+// The bounds of the configurable limits. A message between nodes (a frame) must have room for the
+// largest request of a client plus overhead. A queue of messages must hold at least a few
+// heartbeats.
 const (
 	minFrameBytes = 9 << 20
 	minLimitBytes = 1 << 20
@@ -36,7 +38,8 @@ const (
 	maxLimitCount = 1 << 20
 )
 
-// frameOverhead is the room in a frame for what is sent together with the largest request of a client.
+// frameOverhead is the number of bytes that a message between nodes must have room for in addition
+// to the largest request of a client.
 const frameOverhead = 4 << 20
 
 // DriverLimits returns the configuration's limits on message sizes, queues and requests as numbers,
@@ -77,9 +80,10 @@ func (c *Config) parseLimits() (tcp.Limits, error) {
 	return c.fitLargestRequest(l)
 }
 
-// fitLargestRequest enlarges the default frame and queue if clients may send more than these hold, and
-// refuses configured ones that are too small. A request that cannot be passed on would break the
-// connections between the servers.
+// fitLargestRequest makes sure that the largest request that a client may send fits the limits on
+// messages and queues between nodes. It raises limits that were left at their defaults, and returns
+// an error for configured ones that are too small. A request that did not fit would break the
+// connections between the nodes.
 func (c *Config) fitLargestRequest(l tcp.Limits) (tcp.Limits, error) {
 	const hint = "remove this setting, and the limit follows jute.maxbuffer (zookeeper.packet in YAML)"
 	needed := min(c.ZooKeeper.Packet+frameOverhead, maxLimitBytes)

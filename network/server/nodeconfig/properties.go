@@ -14,13 +14,15 @@ type property struct {
 	name, key string
 	// value has no blanks at either end, because ZooKeeper trims them.
 	value string
-	// source is the name of the file or of the environment variable.
+	// source is the name of the file or environment variable in which the setting was written.
 	source string
-	// line counts from 1. It is 0 if the source is an environment variable.
+	// line is the number of the setting's line in its file, from 1. It is 0 if the setting comes
+	// from an environment variable.
 	line int
 }
 
-// newProperty returns the property name=value that was found at a line of a source.
+// newProperty returns the setting name=value. The last two arguments say where it was written: the
+// name of a file or environment variable, and the line.
 func newProperty(name, value, source string, line int) property {
 	name = strings.TrimSpace(name)
 	return property{name: name, key: strings.TrimPrefix(name, "zookeeper."), value: strings.TrimSpace(value), source: source, line: line}
@@ -135,8 +137,9 @@ func parseFlags(variable, text string) (all []property, argumentFiles []string) 
 	return all, argumentFiles
 }
 
-// flagsInScript returns the -D flags that a shell script such as java.env mentions for a server, with
-// their lines. It does not run the script, so a value may still contain variables.
+// flagsInScript returns the JVM flags of the form -Dkey=value that a shell script such as java.env
+// sets for a ZooKeeper server, with their line numbers. It does not run the script, so a value may
+// still contain shell variables.
 func flagsInScript(file string, text []byte) (all []property) {
 	for i, line := range lineEnd.Split(string(text), -1) {
 		if line, _, _ = strings.Cut(" "+strings.TrimSpace(line), " #"); strings.Contains(line, "CLIENT_JVMFLAGS=") {

@@ -16,7 +16,8 @@ type Support string
 const (
 	// Honoured settings take effect.
 	Honoured Support = "honoured"
-	// Harmless settings tune the Java implementation, or have a value that asks for nothing.
+	// Harmless marks a setting of a zoo.cfg that the server can safely ignore. Such a setting only
+	// tunes ZooKeeper's Java implementation, or has a value that requests no special behavior.
 	Harmless Support = "harmless"
 	// Unsupported settings ask for something that the server does not do.
 	Unsupported Support = "unsupported"
@@ -46,11 +47,13 @@ type settingGroup struct {
 	// accepted lists the values with which an unsupported setting is allowed anyway, because the
 	// server already behaves that way.
 	accepted []string
-	// note says what the server does, or what an operator can do instead.
+	// note documents these zoo.cfg settings: it says what the server does with them, or what an
+	// operator can do instead.
 	note string
 }
 
-// Setting is a setting of a zoo.cfg or a -D flag with which the server starts.
+// Setting describes one line of a zoo.cfg, or one JVM flag (-Dkey=value), and says whether it takes
+// effect in this server.
 type Setting struct {
 	// Text is key=value, without secrets.
 	Text string
@@ -62,7 +65,8 @@ type Setting struct {
 	Note string
 }
 
-// lookUpSetting returns the row of settingsTable that has a key, or nil if the key is unknown.
+// lookUpSetting returns the row of the table of known zoo.cfg settings that covers the given key,
+// or nil if the key is unknown.
 func lookUpSetting(key string) *settingGroup {
 	for i := range settingsTable {
 		if slices.ContainsFunc(settingsTable[i].keys, func(pattern string) bool { return matchesKey(pattern, key) }) {
@@ -92,8 +96,9 @@ func (g *settingGroup) accepts(value string) bool {
 	return slices.ContainsFunc(g.accepted, func(accepted string) bool { return strings.EqualFold(accepted, value) })
 }
 
-// An unknown key is refused if it begins with one of guardedPrefixes or contains one of guardedWords,
-// in any case. ZooKeeper itself takes every key that begins with "group" or "weight" for a quorum setting.
+// An unknown key of a zoo.cfg keeps the server from starting if it may concern security or quorums.
+// That is so if it begins with one of guardedPrefixes or contains one of guardedWords, ignoring
+// case. ZooKeeper itself takes every key that begins with "group" or "weight" for a quorum setting.
 var (
 	guardedPrefixes = []string{
 		"ssl", "sasl", "quorum.", "enforce", "auth", "kerberos", "secure", "admin.", "audit.", "client.", "superUser",
@@ -114,8 +119,9 @@ func isForJVM(p property) bool {
 	return p.line == 0 && !strings.HasPrefix(strings.ToLower(p.name), "zookeeper.") && lookUpSetting(p.key) == nil && !hasGuardedPrefix(p.key)
 }
 
-// classify determines whether a setting of a zoo.cfg is honoured, harmless, unsupported or unknown.
-// It returns a Problem if the server must not start with it.
+// classify determines whether a setting of a zoo.cfg takes effect, can safely be ignored, is
+// unsupported, or is unknown. It returns a configuration error if the server must not start with
+// that setting.
 func classify(p property) (Setting, *Problem) {
 	setting := Setting{Text: p.String(), Place: p.place()}
 	switch group := lookUpSetting(p.key); {
@@ -145,8 +151,8 @@ func isUnsafeToIgnore(p property) bool {
 	return problem != nil || setting.Support == Honoured && lookUpSetting(p.key).concern != noConcern
 }
 
-// describeUnknown suggests the key that was probably meant, and reports whether ignoring the unknown
-// key could be dangerous.
+// describeUnknown returns advice for an unknown key of a zoo.cfg, which names the key that was
+// probably meant. It also reports whether ignoring the unknown key could be dangerous.
 func describeUnknown(key string) (advice string, guarded bool) {
 	lower := strings.TrimPrefix(strings.ToLower(key), "zookeeper.")
 	guarded = hasGuardedPrefix(lower) || quorumKey.MatchString(lower) ||
@@ -180,7 +186,8 @@ func isTypoOf(a, b string) bool {
 	return max(len(a), len(b)) <= 2
 }
 
-// referenceIntroduction is the format of the text with which SettingsReference begins.
+// referenceIntroduction is the format string for the introduction to the generated documentation of
+// all zoo.cfg settings.
 const referenceIntroduction = `# The settings of a zoo.cfg
 
 This page is generated from the table that the server uses; "quorumlab serve --settings" prints it.
@@ -229,8 +236,8 @@ func SettingsReference() string {
 	return page.String()
 }
 
-// documentation returns the group's note and accepted values, for a table cell of
-// SettingsReference.
+// documentation returns the description of a group of zoo.cfg settings and the values that they may
+// have, for one table cell of the generated documentation.
 func (g *settingGroup) documentation() string {
 	values := slices.DeleteFunc(slices.Clone(g.accepted), func(value string) bool { return value == "" })
 	if len(values) == 0 {

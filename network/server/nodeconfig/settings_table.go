@@ -134,22 +134,23 @@ var settingsTable = []settingGroup{
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
 }
 
-// honoured returns a row of the table of zoo.cfg settings, for settings that take effect. The
-// parameter about says what is at stake with them, such as security. The keys are separated by
-// spaces.
+// honoured returns a row of the table of zoo.cfg settings, for settings that take effect. The first
+// argument says what is at stake with them, such as security. The keys are separated by spaces, and
+// the note documents them.
 func honoured(about concern, keys, note string) settingGroup {
 	return settingGroup{support: Honoured, concern: about, keys: strings.Fields(keys), note: note}
 }
 
-// harmless returns a row of settingsTable for settings that the server can ignore. The keys are
-// separated by spaces.
+// harmless returns a row of the table of zoo.cfg settings, for settings that the server can safely
+// ignore. The keys are separated by spaces, and the note documents them.
 func harmless(keys, note string) settingGroup {
 	return settingGroup{support: Harmless, keys: strings.Fields(keys), note: note}
 }
 
 // unsupported returns a row of the table of zoo.cfg settings, for settings that the server does not
-// implement. They are allowed only with the values in accepted. The parameter about says what is at
-// stake with them, such as security. The keys are separated by spaces.
+// implement. The first argument says what is at stake with them, such as security. The keys are
+// separated by spaces, and the note advises the operator. The last arguments are the values that
+// are allowed anyway.
 func unsupported(about concern, keys, note string, accepted ...string) settingGroup {
 	return settingGroup{support: Unsupported, concern: about, keys: strings.Fields(keys), note: note, accepted: accepted}
 }

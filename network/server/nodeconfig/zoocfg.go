@@ -22,15 +22,17 @@ type ZooCfg struct {
 	DataDir string
 	// DataLogDir is the folder in which ZooKeeper would keep its log. It equals DataDir unless it is set.
 	DataLogDir string
-	// Settings holds the lines of the zoo.cfg and the -D flags that no later one overrides, ordered
-	// by source and line.
+	// Settings holds the settings from the zoo.cfg and from JVM flags (-Dkey=value), except those
+	// that another one overrides. They are ordered by file or environment variable, and then by
+	// line.
 	Settings []Setting
-	// origins maps a path such as $.listen.clients to the property that gave it its value.
+	// origins maps the YAML path of a setting, such as $.listen.clients, to the zoo.cfg line or JVM
+	// flag that gave the setting its value.
 	origins map[string]property
 }
 
-// origin returns the property that gave its value to the setting at a YAML path. The receiver may
-// be nil.
+// origin returns the zoo.cfg line or JVM flag that gave its value to the setting at a YAML path,
+// and reports whether there is one. The receiver may be nil.
 func (z *ZooCfg) origin(path string) (property, bool) {
 	if z == nil {
 		return property{}, false
@@ -151,8 +153,9 @@ func (r *zooCfgParser) checkStartScripts() {
 	}
 }
 
-// CheckFlags returns a Problem for each -D flag in the environment that a ZooKeeper server with a YAML
-// configuration would ignore, although it concerns security, quorums or where data lives.
+// CheckFlags checks the JVM flags (-Dkey=value) in the environment of a server that has a YAML
+// configuration and serves ZooKeeper's clients. Such a server ignores these flags. So CheckFlags
+// returns an error for each one that concerns security, quorums or the location of data.
 func (c *Config) CheckFlags() error {
 	if c.ZooCfg != nil || !IsZooKeeper(c.Protocol) {
 		return nil
@@ -170,10 +173,10 @@ func (c *Config) CheckFlags() error {
 	return errors.Join(problems...)
 }
 
-// add adds the properties of one file or of the environment, which override those of earlier
-// sources. If a name is repeated within a source, the last value counts, as in Java. Any other
-// disagreement about security, quorums or the location of data is refused, because one of the two
-// values may be a protection that the operator believes to be in force.
+// add adds the settings from one file or from the environment, which override those that were added
+// earlier. If a name is repeated within one source, the last value counts, as in Java. Any other
+// conflict between values that concern security, quorums or the location of data is an error,
+// because the operator may be relying on the value that would lose.
 func (r *zooCfgParser) add(properties []property) {
 	last := map[string]property{}
 	for _, p := range properties {
@@ -191,8 +194,9 @@ func (r *zooCfgParser) add(properties []property) {
 	}
 }
 
-// classifyAll records for every setting whether it is honoured, harmless, unsupported or unknown,
-// or else the reason why the server must not start with it.
+// classifyAll records for every setting of a zoo.cfg whether it takes effect, can safely be
+// ignored, is unsupported, or is unknown. It records an error for each setting with which the
+// server must not start.
 func (r *zooCfgParser) classifyAll() {
 	for _, p := range slices.SortedFunc(maps.Values(r.properties), func(a, b property) int {
 		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.line, b.line), cmp.Compare(a.key, b.key))
@@ -205,15 +209,17 @@ func (r *zooCfgParser) classifyAll() {
 	}
 }
 
-// reject records a Problem at the position of a key, or for the whole file if the key is not set.
+// reject records a configuration error with the given hint and formatted message. The error points
+// to where the given key is set, or concerns the whole file if the key is not set.
 func (r *zooCfgParser) reject(key, hint, format string, args ...any) {
 	p := r.properties[key]
 	p.source = cmp.Or(p.source, r.config.name)
 	r.problems = append(r.problems, p.problem(hint, format, args...))
 }
 
-// text returns the value of a key, or "" if it is not set. It also makes later errors about the
-// given YAML paths point to that key.
+// text returns the value of a zoo.cfg key, or "" if it is not set. The other arguments are the
+// paths of the equivalent settings in a YAML configuration. Later errors about those settings will
+// point to this key.
 func (r *zooCfgParser) text(key string, paths ...string) string {
 	p, set := r.properties[key]
 	for _, path := range paths {
@@ -237,8 +243,8 @@ func (r *zooCfgParser) boolean(key string, byDefault bool) bool {
 	return strings.EqualFold(p.value, "true")
 }
 
-// number returns the integer value of a key, or byDefault if it is not set. It records a Problem if
-// the value is below minimum.
+// number returns the integer value of a zoo.cfg key, or the given default if it is not set. It
+// records a configuration error if the value is below the given minimum.
 func (r *zooCfgParser) number(key string, byDefault, minimum int) int {
 	text := r.text(key)
 	if text == "" {
@@ -252,7 +258,9 @@ func (r *zooCfgParser) number(key string, byDefault, minimum int) int {
 	return int(number)
 }
 
-// port returns the value of a key that is a TCP port, or "" if it is not set.
+// port returns the value of a zoo.cfg key that holds a TCP port, or "" if it is not set. The second
+// argument is the path of the equivalent YAML setting, so that later errors about that setting
+// point to this key.
 func (r *zooCfgParser) port(key, path string) string {
 	text := r.text(key, path)
 	if _, err := strconv.ParseUint(text, 10, 16); text != "" && err != nil {
@@ -261,8 +269,9 @@ func (r *zooCfgParser) port(key, path string) string {
 	return text
 }
 
-// clientPort returns the value of a key that is a port for clients, or "" if it is not set. As in
-// ZooKeeper, 0 means that the port is closed.
+// clientPort returns the value of a zoo.cfg key that holds a port for clients. It returns "" if the
+// key is not set or is 0, which in ZooKeeper closes the port. The second argument is the path of
+// the equivalent YAML setting, so that later errors about that setting point to this key.
 func (r *zooCfgParser) clientPort(key, path string) string {
 	if port := r.port(key, path); strings.Trim(port, "0") != "" {
 		return port
@@ -276,7 +285,8 @@ func (r *zooCfgParser) list(key string) []string {
 	return append([]string(nil), items...)
 }
 
-// withPrefix returns the sorted suffixes of all keys that begin with prefix.
+// withPrefix finds the zoo.cfg keys that begin with the given prefix, and returns the rest of each,
+// sorted.
 func (r *zooCfgParser) withPrefix(prefix string) []string {
 	var names []string
 	for key := range r.properties {

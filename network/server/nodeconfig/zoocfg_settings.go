@@ -20,7 +20,9 @@ import (
 
 // This file gives effect to the settings that settingsTable lists as honoured.
 
-// ownFolder is the subfolder of dataDir and dataLogDir that the server uses, beside ZooKeeper's version-2.
+// ownFolder is the name of the subfolder in which this server keeps its files, inside the folders
+// that a zoo.cfg gives as dataDir and dataLogDir. ZooKeeper's own subfolder there is named
+// version-2.
 const ownFolder = "quorumlab"
 
 // readFolders sets the node's data folders from dataDir and dataLogDir.
@@ -60,7 +62,8 @@ type serverLine struct {
 	clients string
 }
 
-// serverAddress matches the host, the port and the role of a server.
+// serverAddress matches the value of a server.N line of a zoo.cfg, and captures its host, port and
+// role.
 var serverAddress = regexp.MustCompile(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?(.*)`)
 
 // readServerLine parses the value of the key server.N, and records a Problem if it is malformed.
@@ -128,7 +131,8 @@ func (r *zooCfgParser) readServers() {
 	}
 }
 
-// readMyID returns the number of this server, or 0 after recording why it is not known.
+// readMyID returns this server's ID from ZooKeeper's file myid. The argument holds the server.N
+// lines of the zoo.cfg. If the ID cannot be determined, readMyID records an error and returns 0.
 func (r *zooCfgParser) readMyID(lines map[protocols.NodeID]serverLine) protocols.NodeID {
 	if zero, ok := lines[0]; ok {
 		r.reject(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
@@ -227,7 +231,9 @@ func (r *zooCfgParser) readClientTLS() {
 	}
 }
 
-// readStore returns the file of a key store or trust store, or "" if there is none that can be read.
+// readStore returns the file name of a TLS key store or trust store. The argument is the common
+// prefix of the store's keys in a zoo.cfg, such as ssl.keyStore. It returns "" if the store is not
+// configured. It also returns "", and records an error, if the store is not in PEM format.
 func (r *zooCfgParser) readStore(store string) string {
 	file, format := r.text(store+".location"), r.text(store+".type")
 	if store == "ssl.keyStore" {
@@ -258,8 +264,8 @@ func (r *zooCfgParser) readAdmin() {
 	}
 }
 
-// readTimes converts ZooKeeper's timeouts, which are in milliseconds or in ticks of tickTime, to
-// ticks of DefaultTick.
+// readTimes reads the timeouts of a zoo.cfg, which are in milliseconds or in multiples of
+// ZooKeeper's tickTime. It converts them to this server's own unit of time, DefaultTick.
 func (r *zooCfgParser) readTimes() {
 	r.config.Log.FsyncWarning = time.Duration(max(1, r.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
 	tick := r.number("tickTime", 3000, 1)
@@ -329,12 +335,14 @@ func (r *zooCfgParser) readAuthentication() {
 	}
 }
 
-// reservedParameters are the parameters of the protocol that ZooKeeper's own settings control.
+// reservedParameters lists the protocol parameters whose values are derived from ZooKeeper's own
+// settings, so that a zoo.cfg may not set them directly.
 var reservedParameters = []string{
 	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "servers",
 }
 
-// readOwnSettings reads the keys that consist of "quorumlab." and a path of quorumlab's own configuration.
+// readOwnSettings reads the zoo.cfg keys that are specific to this server. Each is "quorumlab."
+// followed by the path of a setting in the YAML configuration, as in quorumlab.http.login.
 func (r *zooCfgParser) readOwnSettings() {
 	c := r.config
 	own := func(path string) string { return r.text(zooCfgKey(path), path) }

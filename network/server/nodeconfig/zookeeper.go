@@ -35,14 +35,15 @@ type ZooKeeper struct {
 	// Audit is the file of the audit log, which records who changed what. If it is "", there is no
 	// audit log.
 	Audit string `yaml:"audit,omitempty"`
-	// TLS, if not nil, makes the client address require TLS, unless Unified or Secure is set.
+	// TLS, if not nil, holds the certificate files for clients' connections. All clients must then
+	// use TLS, unless the field Unified or Secure provides for plain connections too.
 	TLS *TLS `yaml:"tls,omitempty"`
 	// Unified makes the client address accept connections both with and without TLS.
 	Unified bool `yaml:"unified,omitempty"`
 	// Secure, if not "", is a separate address for clients that use TLS.
 	Secure string `yaml:"secure,omitempty"`
-	// ClientAuth says whether clients present a certificate from the authority: need (the
-	// default), want or none.
+	// ClientAuth says whether TLS clients must present a certificate from a trusted authority:
+	// "need" (the default), "want" or "none".
 	ClientAuth string `yaml:"clientAuth,omitempty"`
 }
 

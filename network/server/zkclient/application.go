@@ -26,7 +26,8 @@ import (
 // Application sends its messages over TCP, and runs its timers on the real clock. The exported
 // fields must not change once Run has been called.
 type Application struct {
-	// Clock returns the time that the node sees. The default is the time since the machine was booted.
+	// Clock returns the time that the client program sees. The default is the time since the
+	// machine was booted.
 	Clock func() time.Duration
 	// OnNote, if not nil, is called with each report that the client program makes about itself, in
 	// order.
@@ -40,10 +41,10 @@ type Application struct {
 	// goroutines counts the readers and writers of the connections.
 	goroutines sync.WaitGroup
 
-	// mu guards the remaining fields, and is held while the node takes a step.
+	// mu guards the remaining fields, and is held while the client program handles an event.
 	mu      sync.Mutex
 	stopped bool
-	// deadlines holds the time at which each of the node's timers fires.
+	// deadlines holds the time at which each of the client program's timers fires.
 	deadlines map[protocols.Timer]time.Time
 	// nextWakeup is when the client program's earliest timer is due. The Go timer wakeup fires
 	// then.
@@ -82,8 +83,9 @@ const maxResponseBytes = 16 * jute.DefaultMaxPacketBytes
 // sessionTimer is the timer with which a zookeeper.Session schedules its pings and reconnections.
 var sessionTimer = protocols.Timer{Name: "session"}
 
-// NewSession returns a session that requests the given timeout, and knows its servers by the IDs 1 to
-// servers. It starts with a random server, which spreads many clients over the cluster.
+// NewSession returns the client's side of a ZooKeeper session that requests the given timeout. The
+// first argument is the number of servers, which the session knows by IDs counted from 1. It starts
+// with a random server, which spreads many clients over the cluster.
 func NewSession(servers int, timeout time.Duration) zookeeper.Session {
 	session := zookeeper.Session{Self: protocols.NodeID(rand.Uint32()), Timeout: int32(timeout.Milliseconds())}
 	for i := range servers {
@@ -114,8 +116,8 @@ func newApplication(node protocols.Node, addressOf func(protocols.NodeID) string
 	return a
 }
 
-// Run runs the node until ctx is canceled. It then closes the session, so that the session's ephemeral
-// znodes disappear at once. Run must be called only once.
+// Run runs the ZooKeeper client program until ctx is canceled. It then closes the session, so that
+// the session's ephemeral znodes disappear at once. Run must be called only once.
 func (a *Application) Run(ctx context.Context) {
 	a.withLock(func() { a.step(protocols.Recovered{}) })
 	<-ctx.Done()
@@ -134,8 +136,9 @@ func (a *Application) Run(ctx context.Context) {
 	a.goroutines.Wait()
 }
 
-// Do calls f while the client program handles no event, and then sends the messages and sets the
-// timers that f adds to out. It does nothing once the Application has stopped.
+// Do calls f between two events of the client program, so that f may use the program's state. It
+// then sends the messages and sets the timers that f has added to its second argument. It does
+// nothing once the Application has stopped.
 func (a *Application) Do(f func(now time.Duration, out *protocols.Effects)) {
 	a.withLock(func() { a.apply(f) })
 }
@@ -215,7 +218,7 @@ func (a *Application) step(event protocols.Event) {
 }
 
 // apply calls f with the client program's current time, and then sends the messages and sets the
-// timers that f adds to out.
+// timers that f has added to its second argument.
 func (a *Application) apply(f func(now time.Duration, out *protocols.Effects)) {
 	a.effects = a.effects[:0]
 	f(a.Clock(), &a.effects)
@@ -263,7 +266,8 @@ func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 	}
 }
 
-// disconnect closes the connection to a server, if there is one, without telling the node.
+// disconnect closes the connection to a server, if there is one, without telling the client
+// program.
 func (a *Application) disconnect(server protocols.NodeID) {
 	if c := a.connections[server]; c != nil {
 		c.close()
@@ -271,8 +275,8 @@ func (a *Application) disconnect(server protocols.NodeID) {
 	}
 }
 
-// runConnection dials a server, sends the session handshake, and passes each packet that arrives to the
-// node. When the connection breaks, the node gets a Disconnected event.
+// runConnection dials a server, sends the session handshake, and passes each packet that arrives to
+// the client program. When the connection breaks, the program gets a Disconnected event.
 func (a *Application) runConnection(ctx context.Context, server protocols.NodeID, address string, c *connection, hello zookeeper.ConnectRequest) {
 	defer c.close()
 	defer a.withLock(func() {
@@ -314,9 +318,9 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 	}
 }
 
-// decode returns the message in a packet from the server. The first packet is the ConnectResponse.
-// The wire format lacks the secret by which the session matches that to its ConnectRequest, so
-// decode fills it in.
+// decode returns the message in a packet from the server. The first packet of a connection is the
+// response to the session handshake. The client's session matches that response to its request by a
+// secret that the wire format lacks, so decode copies the given secret into it.
 func (c *connection) decode(socket net.Conn, packet []byte, secret string) (protocols.Message, error) {
 	if c.socket == nil {
 		c.socket = socket

@@ -24,7 +24,8 @@ type Options struct {
 	// ReconnectDelay is the pause after all servers were tried in vain. The default is a twentieth of the
 	// session timeout.
 	ReconnectDelay time.Duration
-	// LocalReads makes Do read without a preceding sync, so that it may return stale values.
+	// LocalReads makes the client's key-value commands read without a preceding ZooKeeper sync, so
+	// that they may return stale values.
 	LocalReads bool
 }
 
@@ -86,8 +87,9 @@ func (c *Client) Call(ctx context.Context, operation tree.Operation) (tree.Resul
 	return result, err
 }
 
-// call implements Call, and also sets a watch if watch is true. It reports whether an attempt went
-// unanswered, and so may have been executed.
+// call executes a ZooKeeper operation, and sends it again if the connection breaks. If the last
+// argument is true, the operation also sets a watch. The result lostAttempt is true if an attempt
+// went unanswered, and so may have been executed too.
 func (c *Client) call(ctx context.Context, operation tree.Operation, watch bool) (result tree.Result, lostAttempt bool, err error) {
 	for ctx.Err() == nil {
 		response, sent := make(chan tree.Result, 1), false
@@ -135,7 +137,8 @@ type clientNode struct {
 	// pending holds, by xid, the channel that gets the result of each unanswered call. The channel is closed
 	// if the connection breaks first.
 	pending map[int32]chan<- tree.Result
-	// connected is closed while the session is attached to a server, and replaced when it loses that server.
+	// connected is a channel that is closed as soon as the session is attached to a server. It is
+	// replaced by an open channel when the session loses that server.
 	connected chan struct{}
 	// changed is closed and replaced when a watch fires, or when the watches are lost with the session.
 	changed chan struct{}

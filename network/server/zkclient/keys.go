@@ -45,9 +45,9 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 	}
 }
 
-// ReadAll executes a batch of reads, as zookeeper.ReadOperation builds it, and returns the result
-// of each. It reads one by one, after a sync unless Options.LocalReads is set. The Code of each
-// result is OK or NoNode.
+// ReadAll executes a batch of ZooKeeper reads, as built by zookeeper.ReadOperation, and returns the
+// result of each. It sends the reads one by one. Unless the client allows stale reads
+// (Options.LocalReads), it first sends a sync. The Code of each result is OK or NoNode.
 func (c *Client) ReadAll(ctx context.Context, read tree.Operation) ([]tree.Result, error) {
 	if !c.options.LocalReads {
 		if err := c.sync(ctx, read.Parts[0].Path); err != nil {

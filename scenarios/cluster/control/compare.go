@@ -21,14 +21,15 @@ type Replica struct {
 	Digest adminapi.Digest
 	// Err says why the node returned no hash of its data.
 	Err error
-	// Differs is true if the hashes of the nodes' data are not all equal, and no majority of the
-	// nodes shares this node's.
+	// Differs is true if this node may have diverged: the nodes' hashes of their data are not all
+	// equal, and this node's hash is not that of a majority.
 	Differs bool
 }
 
-// CompareReplicas has every node that was not removed compute a digest of its data at the same log position,
-// and returns the results. It also returns an OperationError if two digests differ, and an inconclusive
-// one if they are equal but a voting member returned none.
+// CompareReplicas has every node that was not removed hash its data at the same log position, and
+// returns the results. It also returns an OperationError if two hashes differ. If they are all
+// equal but a voting member returned none, it returns an OperationError that is marked as
+// inconclusive.
 func (c Cluster) CompareReplicas(ctx context.Context) ([]Replica, error) {
 	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n supervisor.NodeLayout) bool { return n.Removed })
 	mark, err := adminapi.AppendMark(ctx, c.AdminAddresses(), 5*time.Second)

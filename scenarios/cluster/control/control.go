@@ -26,16 +26,17 @@ type Cluster struct {
 	SupportsReconfigure bool
 }
 
-// Open returns a handle on the cluster that is kept in the folder dir. The parameter known is the
-// catalog in which its protocol is looked up. The error matches fs.ErrNotExist if the folder has no
-// cluster.
+// Open returns a handle on the cluster that is kept in the given folder. The last argument is the
+// catalog of known protocols, in which the cluster's protocol is looked up. The error matches
+// fs.ErrNotExist if the folder has no cluster.
 func Open(dir string, known catalog.Catalog) (Cluster, error) {
 	layout, err := supervisor.ReadLayout(dir)
 	protocol, _ := known.Lookup(layout.Protocol) // An unknown protocol counts as one without reconfiguration.
 	return Cluster{Dir: dir, Layout: layout, SupportsReconfigure: protocol.SupportsReconfigure}, err
 }
 
-// Remote returns a cluster without a folder or a supervisor, of which only some admin addresses are known.
+// Remote returns a handle on a cluster that is known only by the admin addresses of some nodes. It
+// has no local folder, and no local process that manages its nodes.
 func Remote(adminAddresses []string) (c Cluster) {
 	for _, address := range adminAddresses {
 		c.Nodes = append(c.Nodes, supervisor.NodeLayout{Admin: address})
@@ -59,7 +60,8 @@ func (c Cluster) Send(ctx context.Context, request supervisor.Request) error {
 type OperationError struct {
 	// Err says what went wrong.
 	Err error
-	// Inconclusive is true if the cluster could not decide the operation now, so that a retry may succeed.
+	// Inconclusive is true if the cluster could not give a definite answer for now, so that a retry
+	// may succeed.
 	Inconclusive bool
 }
 
@@ -77,13 +79,15 @@ func failed(err error) error {
 	return &OperationError{Err: err}
 }
 
-// inconclusive wraps err in an OperationError that is marked as inconclusive.
+// inconclusive wraps err in an OperationError which says that the cluster gave no definite answer,
+// so that a retry may succeed.
 func inconclusive(err error) error { return &OperationError{Err: err, Inconclusive: true} }
 
 // pollInterval is the pause between two checks of a condition that is being waited for.
 const pollInterval = 20 * time.Millisecond
 
-// retry calls attempt until it returns nil. If ctx is canceled first, it returns the last error.
+// retry calls the given function until it returns nil. If ctx is canceled first, it returns the
+// function's last error.
 func retry(ctx context.Context, attempt func() error) error {
 	err := attempt()
 	for err != nil && tcp.Sleep(ctx, pollInterval) {

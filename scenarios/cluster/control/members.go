@@ -68,8 +68,9 @@ func (c Cluster) statusWithLeader(ctx context.Context) (Status, error) {
 	return status, failed(errors.New("there is no leader"))
 }
 
-// AddNode starts one more node, makes the others reload their peers one by one, the leader last, and gives
-// the new node a vote once it is ready. It calls warn for each existing node that fails along the way.
+// AddNode starts one more node, and makes it a voting member once it is ready. Before that, it has
+// the other nodes reload their lists of peers one by one, the leader last. It calls the given
+// function with the error of each existing node that fails along the way.
 func (c Cluster) AddNode(ctx context.Context, warn func(error)) error {
 	lock, err := c.lockMembers()
 	if err != nil {
@@ -160,7 +161,9 @@ func (c Cluster) TransferLeadership(ctx context.Context, to protocols.NodeID) er
 	})
 }
 
-// transferRemoteLeadership sends the transfer to one node after another, until it reaches the leader.
+// transferRemoteLeadership makes the given node the leader of a cluster that is known only by its
+// admin addresses. It sends the request to one address after another, until it reaches the current
+// leader.
 func (c Cluster) transferRemoteLeadership(ctx context.Context, to protocols.NodeID) (err error) {
 	for _, address := range c.AdminAddresses() {
 		err = adminapi.TransferLeadership(ctx, address, to)

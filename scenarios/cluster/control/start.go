@@ -23,9 +23,10 @@ const (
 	majorityTimeout = 10 * time.Second
 )
 
-// Start starts the supervisor, the background process that runs the nodes of the cluster in dir,
-// and waits until the cluster is ready. commandLine is the supervisor's program path and arguments.
-// If a minority of the nodes exits, Start calls warn with their errors, and still succeeds.
+// Start starts the supervisor, the background process that runs the nodes of the cluster in the
+// given folder, and waits until the cluster is ready. The command line consists of the supervisor's
+// program path and arguments. If a minority of the nodes exits, Start passes their errors to the
+// given function, and still succeeds.
 func Start(ctx context.Context, dir string, commandLine []string, warn func(error)) error {
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {
@@ -47,8 +48,10 @@ func Start(ctx context.Context, dir string, commandLine []string, warn func(erro
 	return failed(Cluster{Dir: dir}.awaitReady(ctx, exited, warn))
 }
 
-// awaitReady waits until every node of a starting cluster is ready or has exited. It gives up if half of
-// the nodes exit, if too few can vote, or if supervisorExited receives an error.
+// awaitReady waits until every node of a starting cluster is ready or has exited. It gives up if
+// half of the nodes exit, or if too few can vote. It also gives up if the given channel reports
+// that the process which supervises the nodes has exited. If only a minority of the nodes exits,
+// their error is passed to the given function.
 func (c Cluster) awaitReady(ctx context.Context, supervisorExited <-chan error, warn func(error)) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()

@@ -45,7 +45,8 @@ type NodeStatus struct {
 // statusTimeout is how long a node may take to report its status.
 const statusTimeout = time.Second
 
-// Status asks the supervisor and all running nodes for their state. A cluster that is down is no error.
+// Status collects the state of the cluster from all running nodes and from the process that
+// supervises them. A cluster that is down is not an error.
 func (c Cluster) Status(ctx context.Context) (Status, error) {
 	s := Status{Schema: 1, Dir: c.Dir, Cuts: []network.Pair{}}
 	layout, err := supervisor.ReadLayout(c.Dir) // Nodes may have been added since Open.
@@ -76,9 +77,9 @@ func (c Cluster) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// MembersAndLeader returns the voting members and the leader according to the nodes with the highest
-// epoch. Either is nil if no node reports it. A node that is recovering may have forgotten membership
-// changes, so any other node is believed first.
+// MembersAndLeader returns the voting members and the leader, according to the nodes with the
+// highest epoch. Either is nil if no node reports it. A node that is recovering from a lost disk
+// may have forgotten membership changes, so any other node is believed first.
 func (s *Status) MembersAndLeader() (members []protocols.NodeID, leader *NodeStatus) {
 	epoch := uint64(0)
 	for i := range s.Nodes {
@@ -99,8 +100,8 @@ func (s *Status) MembersAndLeader() (members []protocols.NodeID, leader *NodeSta
 	return slices.Clone(members), leader
 }
 
-// CheckMajority returns an error if too few members answer with an intact disk to elect a leader, even
-// without a partition.
+// CheckMajority returns an error if the members could not elect a leader even without a partition,
+// because too few of them are answering and have an intact disk.
 func (s *Status) CheckMajority() error {
 	members, _ := s.MembersAndLeader()
 	reachable, recovering := 0, 0

@@ -26,20 +26,22 @@ type Options struct {
 	Warmup time.Duration
 	// Duration is how long the measurement lasts.
 	Duration time.Duration
-	// Requests, if not 0, ends the run after that number of requests.
+	// Requests, if not 0, ends the load test after that number of requests.
 	Requests uint64
 	// Processes holds the process IDs of the servers under test, if they run on this machine. Their
 	// processor time and memory are measured.
 	Processes []int
-	// Do carries out request number n (from 0, across all clients) as the given client.
+	// Do sends one request and waits for its answer. It is told which of the concurrent clients it
+	// acts as, and the request's number, counted from 0 across all clients.
 	Do func(ctx context.Context, client int, n uint64) error
 }
 
-// Result holds the measurements of a run.
+// Result holds the measurements of a load test.
 type Result struct {
 	// Done is the number of requests that succeeded during the measurement.
 	Done uint64
-	// Failed is the number of requests that returned an error, or that were overdue at the end.
+	// Failed is the number of requests that returned an error, or that had been waiting too long
+	// for an answer when the load test ended.
 	Failed uint64
 	// Elapsed is the time from the start of the measurement to the end of the last counted request.
 	Elapsed time.Duration
@@ -47,16 +49,16 @@ type Result struct {
 	FirstError error
 	// Latencies are the latencies of the answered requests, sorted.
 	Latencies []time.Duration
-	// Late is how many requests, in an open loop, were due and not yet sent when
-	// the time was up.
+	// Late is how many requests were due but not yet sent when the load test ended. It applies only
+	// to a test with a fixed request rate.
 	Late uint64
-	// ServiceCPU is the processor time that the service's processes used during the measurement, or
+	// ServiceCPU is the processor time that the servers under test used during the measurement, or
 	// 0 if that is unknown.
 	ServiceCPU time.Duration
 	// GeneratorCPU is the processor time that this process used during the measurement, or 0 if
 	// that is unknown.
 	GeneratorCPU time.Duration
-	// Resident is the resident memory of the service's largest process after the run, in bytes.
+	// Resident is the resident memory of the largest server process after the load test, in bytes.
 	Resident int64
 }
 
@@ -124,7 +126,8 @@ func Run(ctx context.Context, options Options) *Result {
 // Otherwise a stall that lasts until the end would not show in the result.
 const overdueAfter = time.Second
 
-// errOverdue is the error of a request that was overdue at the end of the run.
+// errOverdue is the error of a request that had been waiting too long for an answer when the load
+// test ended.
 var errOverdue = errors.New("no answer when the time was up")
 
 // runClient sends the requests of one client, one after the other, until the run ends.
@@ -152,7 +155,8 @@ func (r *run) runClient(ctx context.Context, client int) {
 	}
 }
 
-// record adds a request that was due at one time and ended at another to the result.
+// record adds one request to the measurements of the load test. The arguments are when it was due
+// to be sent, when it ended, and its error.
 func (r *run) record(due, ended time.Time, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -167,8 +171,9 @@ func (r *run) record(due, ended time.Time, err error) {
 	}
 }
 
-// awaitDue waits until request n is due, and returns the time at which it was. In a closed loop
-// every request is due at once. It reports false if the run ends first.
+// awaitDue waits until the request with the number n is due to be sent, and returns its scheduled
+// time. Without a fixed request rate, every request is due at once. It reports false if the load
+// test ends first.
 func (r *run) awaitDue(ctx context.Context, n uint64) (time.Time, bool) {
 	now := time.Now()
 	if r.Rate == 0 {

@@ -21,9 +21,9 @@ import (
 // Further packets are lost, as from a full queue.
 const maxDelayedPackets = 4096
 
-// copyPackets copies one direction of a connection frame by frame, and treats each frame as a
-// packet. It returns when the sender has closed the connection and its last frame has been
-// delivered.
+// copyPackets forwards one direction of a proxied connection so that it behaves like a datagram
+// link: each length-prefixed frame is a packet that may be delayed, lost or duplicated on its own.
+// It returns when the sender has closed the connection and its last frame has been delivered.
 func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to net.Conn) {
 	var delayed sync.WaitGroup
 	defer delayed.Wait()

@@ -36,13 +36,14 @@ type Mesh struct {
 type link struct {
 	// address is the proxy's listening address that the sender dials to reach the receiver.
 	address string
-	// healed is closed when the current cut ends. It is nil if the link is not cut.
+	// healed is a channel that is closed when the link, which is now cut, is restored. It is nil if
+	// the link is not cut.
 	healed chan struct{}
 	// corruptNext is true if one bit is to be flipped in the next data that the proxy reads on this
 	// link.
 	corruptNext bool
 	conditions  network.Conditions
-	// changed, if not nil, is closed when the conditions change.
+	// changed, if not nil, is closed when the link's delay, loss or other conditions change.
 	changed chan struct{}
 	// busyUntil is when the link will have transmitted all data that it has accepted.
 	busyUntil time.Time
@@ -60,9 +61,10 @@ type connection struct {
 	from, to net.Conn
 }
 
-// New returns a mesh in front of the targets, which are the nodes' own addresses (host:port). It
-// opens a loopback listener for each ordered pair of nodes. Datagram links must carry the frames of
-// package network; stream links may carry any bytes.
+// New returns a fault-injecting proxy between the nodes that listen at the given addresses
+// (host:port). It opens a loopback listener for each ordered pair of nodes. If the proxy is to
+// imitate datagram links, the nodes must send the length-prefixed frames of package network. Stream
+// links may carry any bytes.
 func New(links protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, error) {
 	m := &Mesh{kind: links, targets: map[protocols.NodeID]string{}, links: map[network.Pair]*link{}, connections: map[*connection]struct{}{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
@@ -93,8 +95,8 @@ func (m *Mesh) Add(id protocols.NodeID, address string) error {
 	return nil
 }
 
-// Address returns what one node has to dial to reach another, "" if there are no
-// such nodes.
+// Address returns the proxy's address that one node must dial to reach another. It returns "" if
+// either node is unknown.
 func (m *Mesh) Address(from, to protocols.NodeID) (address string) {
 	m.forEachLink([]network.Pair{{From: from, To: to}}, func(w *link) { address = w.address })
 	return address
@@ -135,8 +137,8 @@ func (m *Mesh) Corrupt(pairs ...network.Pair) {
 	m.forEachLink(pairs, func(w *link) { w.corruptNext = true })
 }
 
-// forEachLink calls change, with m.mu held, for the link of each given direction, or for all links
-// if none is given.
+// forEachLink calls the given function, with m.mu held, for each of the given one-way links between
+// nodes, or for all links if none is given.
 func (m *Mesh) forEachLink(pairs []network.Pair, change func(*link)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -176,8 +178,8 @@ func (m *Mesh) Close() {
 	m.goroutines.Wait()
 }
 
-// acceptLoop accepts the connections that pair.From dials to reach pair.To, and forwards each to
-// target.
+// acceptLoop accepts the connections that the node pair.From dials to reach pair.To. It forwards
+// each to the given address, at which pair.To really listens.
 func (m *Mesh) acceptLoop(pair network.Pair, listener net.Listener, target string) {
 	context.AfterFunc(m.ctx, func() { listener.Close() })
 	for {
@@ -189,8 +191,8 @@ func (m *Mesh) acceptLoop(pair network.Pair, listener net.Listener, target strin
 	}
 }
 
-// forward dials target for an accepted connection, and copies data in both directions until one end
-// closes.
+// forward proxies one accepted connection between two nodes. It dials the given address of the
+// receiving node, and copies data in both directions until one end closes.
 func (m *Mesh) forward(pair network.Pair, from net.Conn, target string) {
 	dialer := net.Dialer{Timeout: 5 * time.Second}
 	to, err := dialer.DialContext(m.ctx, "tcp", target)
@@ -285,8 +287,8 @@ type unseededSource struct{}
 // Uint64 returns a random number.
 func (unseededSource) Uint64() uint64 { return rand.Uint64() }
 
-// awaitDelivery waits until the delivery time that the parameter due gives, and then for as long as
-// the link is cut. It reports false if ctx is canceled meanwhile.
+// awaitDelivery holds back data on a one-way link until the given time, and then for as long as the
+// link is cut. It reports false if ctx is canceled meanwhile.
 func (m *Mesh) awaitDelivery(ctx context.Context, direction network.Pair, due time.Time) bool {
 	if delay := time.Until(due); delay > 0 {
 		tcp.Sleep(ctx, delay)
@@ -300,8 +302,8 @@ func (m *Mesh) awaitDelivery(ctx context.Context, direction network.Pair, due ti
 	return ctx.Err() == nil
 }
 
-// currentCut returns a channel that is closed when the direction is healed, or nil if the direction
-// is not cut.
+// currentCut returns a channel that is closed when the given one-way link is no longer cut. It
+// returns nil if the link is not cut now.
 func (m *Mesh) currentCut(direction network.Pair) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -311,8 +313,9 @@ func (m *Mesh) currentCut(direction network.Pair) <-chan struct{} {
 // packetOverhead is the size in bytes of the headers of IP and TCP.
 const packetOverhead = 40
 
-// exceedsMTU returns nil if a payload of the given size fits into one packet of the direction.
-// Otherwise it returns a channel that is closed when the conditions of that direction change.
+// exceedsMTU returns nil if a payload of the given size fits the MTU of the given one-way link.
+// Otherwise it returns a channel that is closed when that link's settings change, so that the
+// caller can check again.
 func (m *Mesh) exceedsMTU(direction network.Pair, bytes int) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -324,8 +327,8 @@ func (m *Mesh) exceedsMTU(direction network.Pair, bytes int) <-chan struct{} {
 	return w.changed
 }
 
-// awaitMTU blocks for as long as a chunk of the given size exceeds the direction's MTU, as TCP does
-// while it retransmits in vain. It reports false if ctx is canceled meanwhile.
+// awaitMTU blocks for as long as data of the given size exceeds the MTU of the given one-way link,
+// as TCP does while it retransmits in vain. It reports false if ctx is canceled meanwhile.
 func (m *Mesh) awaitMTU(ctx context.Context, direction network.Pair, bytes int) bool {
 	for changed := m.exceedsMTU(direction, bytes); changed != nil; changed = m.exceedsMTU(direction, bytes) {
 		select {

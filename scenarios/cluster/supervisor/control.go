@@ -23,11 +23,13 @@ import (
 	"quorumlab/sim"
 )
 
-// A Request asks a supervisor for at most one action. The zero value only asks for its status.
+// A Request asks a supervisor, the process that runs a cluster's nodes, for at most one action. The
+// zero value only asks for the status of the nodes.
 type Request struct {
-	// Dir is the folder of the intended cluster. Send fills it in.
+	// Dir is the folder of the cluster for which the request is meant. The function Send fills it
+	// in.
 	Dir string `json:"dir"`
-	// Fault, if not nil, is to be injected.
+	// Fault, if not nil, is a fault to inject into the cluster, such as a crash or a partition.
 	Fault *sim.Fault `json:"fault,omitempty"`
 	// Named holds the nodes that the user mentioned when asking for the fault. If one of them does
 	// not exist, the fault is not injected.
@@ -74,8 +76,9 @@ func (s *Supervisor) execute(request Request) error {
 	return nil
 }
 
-// Serve accepts requests on a loopback port until ctx is canceled or a request has Down set, and
-// then closes the supervisor. Anyone who can read cluster.json can send requests.
+// Serve accepts requests to control the cluster on a loopback port, until ctx is canceled or a
+// request shuts the cluster down. It then stops all nodes. Anyone who can read the file
+// cluster.json in the cluster's folder can send requests.
 func (s *Supervisor) Serve(ctx context.Context) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -119,11 +122,11 @@ func sameFile(a, b string) bool {
 	return err == nil && otherErr == nil && os.SameFile(one, other)
 }
 
-// ErrDown reports that no supervisor is running for a cluster's folder.
+// ErrDown reports that a cluster is not running: no process is supervising the nodes in its folder.
 var ErrDown = errors.New("the cluster is down")
 
-// Send sends a request to the supervisor of the cluster in dir, and returns its response. The error
-// matches ErrDown if no supervisor is running.
+// Send sends a request to the supervisor, the process that runs the nodes of the cluster in the
+// given folder, and returns its response. The error matches ErrDown if no supervisor is running.
 func Send(ctx context.Context, dir string, request Request) (Response, error) {
 	var report Response
 	layout, err := ReadLayout(dir)
@@ -147,7 +150,9 @@ func Send(ctx context.Context, dir string, request Request) (Response, error) {
 	return report, err
 }
 
-// post sends a JSON request to a supervisor's control address, and decodes the response into report.
+// post sends a JSON request to the process that supervises a cluster's nodes, at the given address.
+// The token is the secret that authorizes the request. The response is decoded into the last
+// argument.
 func post(ctx context.Context, address, token string, body []byte, report *Response) error {
 	httpRequest, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address, bytes.NewReader(body))
 	if err != nil {

@@ -66,14 +66,15 @@ func (s *Supervisor) InjectFault(f sim.Fault) error {
 	return s.injectInsideNode(f)
 }
 
-// dataDirs returns a node's data folder, and the folder that holds the copy from the node's last
-// start.
+// dataDirs returns a node's data folder, and the folder with the copy of that data that was made at
+// the node's last start. The copy serves to inject a disk rollback.
 func (s *Supervisor) dataDirs(id protocols.NodeID) (disk, copied string) {
 	return filepath.Join(s.nodeDir(id), "data"), filepath.Join(s.nodeDir(id), "data.before")
 }
 
-// copyDisk copies the data folder of a node that is about to start, if it has one and
-// Options.KeepDiskCopies is set.
+// copyDisk copies the data folder of a node that is about to start, so that a later fault can roll
+// its disk back. It does nothing if the node has no data yet, or if Options.KeepDiskCopies is not
+// set.
 func (s *Supervisor) copyDisk(id protocols.NodeID) error {
 	disk, copied := s.dataDirs(id)
 	if _, err := os.Stat(disk); err != nil || !s.options.KeepDiskCopies {
@@ -82,9 +83,9 @@ func (s *Supervisor) copyDisk(id protocols.NodeID) error {
 	return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(disk)))
 }
 
-// replaceDisk gives a stopped node an empty disk or, if the fault asks for a rollback, the copy of
-// its disk from its last start. That is the only copy, whatever age the fault asks for. When two
-// nodes exchange disks, each gets the other's.
+// replaceDisk injects a fault that replaces the disk of a stopped node. The node gets an empty
+// disk, or swaps disks with another node, or gets an older copy of its own. That copy is always the
+// one made at the node's last start, whatever age the fault asks for.
 func (s *Supervisor) replaceDisk(f sim.Fault) error {
 	disk, copied := s.dataDirs(f.Node)
 	if f.Kind == sim.ExchangeDisks {
@@ -152,8 +153,9 @@ func (s *Supervisor) injectLinkFault(f sim.Fault) error {
 	return nil
 }
 
-// injectInsideNode sends a fault of the clock, disk or speed to the node's process, which applies
-// it itself, if the node is up. It also remembers the fault if that outlasts restarts.
+// injectInsideNode injects a fault that affects a node's clock, disk or speed. If the node is up,
+// the fault is sent to its process, which applies it to itself. A fault that outlasts restarts is
+// also remembered for the node's later processes.
 func (s *Supervisor) injectInsideNode(f sim.Fault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

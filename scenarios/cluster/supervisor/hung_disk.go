@@ -2,7 +2,8 @@ package supervisor
 
 import "quorumlab/network/wal"
 
-// FS returns the machine's file system, with an fsync that does not return while the disk hangs.
+// FS returns the machine's file system, wrapped so that fsyncs block while an injected fault makes
+// the disk hang.
 func (i *Injector) FS() wal.FS { return hangingFS{injector: i} }
 
 // awaitDisk blocks for as long as an injected fault makes the disk hang.
@@ -14,7 +15,8 @@ func (i *Injector) awaitDisk() {
 	}
 }
 
-// hangingFS is the real file system, except that its fsyncs block while the injector's disk hangs.
+// hangingFS is the real file system, except that its fsyncs block while an injected fault makes the
+// disk hang.
 type hangingFS struct {
 	wal.OS
 	injector *Injector
@@ -41,7 +43,7 @@ func (f hangingFS) SyncFolder(name string) error {
 	return f.OS.SyncFolder(name)
 }
 
-// hangingFile is a file whose Sync blocks while the injector's disk hangs.
+// hangingFile is a file whose Sync blocks while an injected fault makes the disk hang.
 type hangingFile struct {
 	wal.File
 	injector *Injector

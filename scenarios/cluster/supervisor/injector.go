@@ -32,13 +32,13 @@ type Injector struct {
 	// pendingCrashes holds the crashes that are scheduled for a later fsync. The Count of each is
 	// the number of fsyncs until the crash.
 	pendingCrashes []sim.Fault
-	// hung is true while no fsync returns.
+	// hung is true while an injected fault makes every fsync block.
 	hung bool
-	// resumed is signaled when hung changes.
+	// resumed wakes the blocked fsyncs when the disk starts or stops hanging.
 	resumed sync.Cond
 }
 
-// NewInjector returns an Injector that does nothing yet.
+// NewInjector returns a fault injector for use inside a node's process. No fault is active yet.
 func NewInjector() *Injector {
 	i := &Injector{startTime: time.Now()}
 	i.resumed.L = &i.mu
@@ -127,9 +127,10 @@ func (i *Injector) AfterSync() {
 	i.crashIfDue(false, 0)
 }
 
-// crashIfDue kills the process with SIGKILL if a crash is scheduled for this point. The parameter
-// before says whether the caller is just before an fsync or just after one, and remaining is the
-// value that the crash's countdown of fsyncs must have.
+// crashIfDue kills the process with SIGKILL if an injected crash is due now. Such a crash is
+// scheduled for just before or just after a later fsync, and counts down the fsyncs until then. The
+// first argument is true if the caller is just before an fsync, and false if just after. The second
+// is the value that the countdown must have reached.
 func (i *Injector) crashIfDue(before bool, remaining uint64) {
 	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == before && f.Count == remaining }) {
 		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)

@@ -30,10 +30,11 @@ type Layout struct {
 	Protocol string `json:"protocol"`
 	// Nodes holds the nodes in the order of their IDs, which start at 1.
 	Nodes []NodeLayout `json:"nodes"`
-	// Control is the address at which the supervisor accepts requests, or "" if the cluster is
-	// down.
+	// Control is the address at which the supervisor, the process that runs the cluster's nodes,
+	// accepts requests. It is "" if the cluster is down.
 	Control string `json:"control,omitempty"`
-	// Token is the secret that a request to Control must carry.
+	// Token is the secret that must accompany every request to the process that supervises the
+	// cluster's nodes.
 	Token string `json:"token,omitempty"`
 }
 
@@ -111,7 +112,7 @@ func (l Layout) AdminAddresses() []string {
 }
 
 // CheckReady returns nil if all nodes are ready to serve, and otherwise the reason why one is not.
-// It ignores removed nodes, and those listed in except.
+// It ignores nodes that were removed from the cluster, and the nodes given as arguments.
 func (l Layout) CheckReady(ctx context.Context, except ...protocols.NodeID) error {
 	for _, node := range l.Nodes {
 		if node.Removed || slices.Contains(except, node.ID) {
@@ -124,13 +125,14 @@ func (l Layout) CheckReady(ctx context.Context, except ...protocols.NodeID) erro
 	return nil
 }
 
-// portReservations holds one otherwise unused listener for each node, for as long as its cluster
-// runs. Other clusters skip the addresses of a node whose reservation is held. Without that, a node
-// that is down might lose its addresses, and its clients might reach another cluster.
+// portReservations keeps other clusters on this machine from taking a cluster's ports. It holds one
+// idle listener for each node, at a port that other clusters test before they use that node's
+// ports. Without it, a node that is down might lose its ports, and its clients might reach another
+// cluster.
 type portReservations []net.Listener
 
-// reserve reserves the addresses of all the given nodes if they are all free, and reports whether
-// it did.
+// reserve keeps other clusters on this machine from taking the ports of the given nodes. It reports
+// false, and reserves nothing, unless all those ports are free.
 func (c *portReservations) reserve(nodes []NodeLayout) bool {
 	var reserved portReservations
 	for _, node := range nodes {
@@ -151,14 +153,15 @@ func (c *portReservations) reserve(nodes []NodeLayout) bool {
 	return true
 }
 
-// close releases all reservations.
+// close lets other clusters on this machine use this cluster's ports again.
 func (c portReservations) close() {
 	for _, listener := range c {
 		listener.Close()
 	}
 }
 
-// reservationAddress returns the address whose listener marks the node's other addresses as taken.
+// reservationAddress returns the address at which an idle listener tells other clusters on this
+// machine that this node's ports are taken.
 func (n *NodeLayout) reservationAddress() string {
 	host, port := n.clientHostPort()
 	return net.JoinHostPort(host, strconv.Itoa(port+300))
@@ -172,7 +175,8 @@ func (n *NodeLayout) clientHostPort() (host string, port int) {
 	return host, port
 }
 
-// requireLogin puts a login into the admin address, and into the clients' if they speak HTTP.
+// requireLogin prefixes the node's admin address with the given NAME:PASSWORD. It does the same to
+// the client address if clients use HTTP.
 func (n *NodeLayout) requireLogin(login string, clientsSpeakHTTP bool) {
 	if n.Admin = login + "@" + n.Admin; clientsSpeakHTTP {
 		n.Clients = login + "@" + n.Clients
@@ -220,14 +224,15 @@ func (s *Supervisor) loadOrCreateLayout() error {
 // ephemeral range, where an outgoing connection could take the port of a node that is down.
 const firstPort = 4101
 
-// HasDefaultPort reports whether node 1's client address has the port that the README names.
+// HasDefaultPort reports whether an address has the default client port of a cluster's first node,
+// 4101.
 func HasDefaultPort(address string) bool {
 	return strings.HasSuffix(address, ":"+strconv.Itoa(firstPort))
 }
 
-// allocateAddresses finds and reserves free addresses for count nodes with consecutive IDs, of
-// which the parameter first is the lowest. It prefers the default ports, or those next to node 1's,
-// because people can remember them.
+// allocateAddresses finds and reserves free addresses for the given number of nodes, whose IDs are
+// consecutive from the given one. It prefers the default ports, or those next to node 1's, because
+// people can remember them.
 func (s *Supervisor) allocateAddresses(first protocols.NodeID, count int) ([]NodeLayout, error) {
 	base := firstPort
 	if first > 1 {

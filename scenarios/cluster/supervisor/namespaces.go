@@ -96,9 +96,9 @@ func (n *namespaces) injectLinkFault(f sim.Fault) (err error) {
 	return err
 }
 
-// delayOutgoing delays all packets that leave the network namespace named sender by the given
-// duration. If the kernel lacks netem, it limits the bandwidth instead, so that packets queue for
-// up to that delay.
+// delayOutgoing delays all packets that leave the named network namespace by the given duration. If
+// the kernel lacks netem, it limits the bandwidth instead, so that packets queue for up to that
+// delay.
 func delayOutgoing(sender string, by time.Duration) error {
 	const queue = "netns exec %s tc qdisc replace dev eth0 root "
 	if by < time.Millisecond { // The machine's own latency is close enough.
@@ -109,9 +109,9 @@ func delayOutgoing(sender string, by time.Duration) error {
 	return nil
 }
 
-// resetConnections closes all TCP connections from the sender's namespace to a host, as a
-// firewall's reset would. The tool ss reports no error if the kernel cannot do that, so the
-// function compares the connections before and after.
+// resetConnections closes all TCP connections from the named network namespace to the given host,
+// as a firewall's reset would. It uses the tool ss(8), which reports no error if the kernel cannot
+// do that, so it compares the connections before and after.
 func resetConnections(sender, receiver string) error {
 	ss := func(how string) ([]byte, error) {
 		return exec.Command("ip", "netns", "exec", sender, "ss", "--no-header", "--tcp", how, "state", "established", "dst", receiver).Output()

@@ -35,7 +35,7 @@ type process struct {
 func (p *process) isAlive() bool { return p != nil && (p.state == Running || p.state == Paused) }
 
 // restart starts a new process for a node that is down. For a node that is up, it only cancels any
-// crash or failure that is scheduled for a later fsync.
+// injected crash or disk error that is scheduled for a later fsync.
 func (s *Supervisor) restart(id protocols.NodeID) error {
 	if err := s.updateLayout(func(l *Layout) { l.Nodes[id-1].Removed = false }); err != nil {
 		return err
@@ -167,7 +167,8 @@ func copyExecutable(from, to string) error {
 	return os.WriteFile(to, code, 0o755)
 }
 
-// TraceFileName is the name of the trace that a node writes into its folder if Options.Trace is set.
+// TraceFileName is the name of the file, in a node's folder, in which the node records every event
+// that it handles. It is written only if Options.Trace is set.
 const TraceFileName = "trace.jsonl"
 
 // stateAfter returns the state of a process that has just received a signal.

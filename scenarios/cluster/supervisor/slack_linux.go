@@ -6,12 +6,14 @@ import (
 	"syscall"
 )
 
-// timerSlack is how late a node's timers may be, in nanoseconds; the system default is 50
-// µs. Go's runtime checks on threads in system calls, such as a node's fsync, every 20 µs
-// while there are any: that would take a seventh of the node's processor time.
+// timerSlack is how late Linux may fire the timers of a node's process, in nanoseconds. The
+// system's default is 50 µs. While any thread is in a system call such as fsync, Go's runtime wakes
+// up every 20 µs to check on it. With the default slack, that would take a seventh of the node's
+// processor time.
 const timerSlack = 1_000_000
 
-// startProcess starts a node's process. On Linux the process gets a timer slack of timerSlack.
+// startProcess starts a node's process. It lets Linux fire that process's timers up to a
+// millisecond late, which saves processor time.
 func startProcess(command *exec.Cmd) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -29,14 +29,17 @@ type Options struct {
 	Dir string
 	// Program is the path of the executable whose command `serve` runs each node.
 	Program string
-	// Trace makes each node record its steps in the file TraceFileName of its folder.
+	// Trace makes each node record every event that it handles, in the file trace.jsonl in its
+	// folder.
 	Trace bool
-	// Mutant names the known bug with which all nodes run, or is "".
+	// Mutant names a bug that is deliberately injected into all nodes, to test whether it is
+	// detected. It is "" for none.
 	Mutant string
 	// Namespaces gives each node a network namespace, so that the kernel, not a proxy, cuts the traffic
 	// between them. CheckNamespaces says whether that is possible.
 	Namespaces bool
-	// Direct connects the nodes without a proxy, which is faster but rules out faults of links.
+	// Direct connects the nodes to each other without a fault-injecting proxy. That is faster, but
+	// network faults cannot be injected.
 	Direct bool
 	// Nodes is the number of nodes, from 1 to MaxNodes.
 	Nodes int
@@ -44,7 +47,8 @@ type Options struct {
 	Members []protocols.NodeID
 	// Protocol is the name of the protocol that the nodes run.
 	Protocol string
-	// Links is the kind of link that the protocol is designed for, which the proxy imitates.
+	// Links says whether the protocol is designed for streams or for datagrams. The proxy between
+	// the nodes imitates that kind of link.
 	Links protocols.LinkKind
 	// Parameters holds the protocol's parameters that differ from their defaults.
 	Parameters map[string]string
@@ -110,7 +114,8 @@ func Start(options Options) (*Supervisor, error) {
 	return s, nil
 }
 
-// setUp creates the network, the layout and the certificates of the cluster, and starts its nodes.
+// setUp prepares the cluster's addresses, the network between its nodes and their TLS certificates,
+// and starts the nodes.
 func (s *Supervisor) setUp() error {
 	var err error
 	if s.options.Namespaces {
@@ -155,9 +160,10 @@ func (s *Supervisor) addNode() error {
 	return s.startNodes(added)
 }
 
-// startNodes connects the given nodes to the proxy, rewrites the configurations of all nodes, and
-// starts those of the given nodes that are not removed. A node whose folder cannot be used counts
-// as exited, because its disk may not be mounted and the others can serve without it.
+// startNodes connects the given nodes to the proxy that carries the traffic between nodes, and
+// rewrites the configuration files of all nodes. It then starts the given nodes, except any that
+// were removed from the cluster. A node whose folder cannot be used counts as exited rather than as
+// an error, because its disk may not be mounted and the others can serve without it.
 func (s *Supervisor) startNodes(nodes []NodeLayout) (err error) {
 	for _, node := range nodes {
 		if s.mesh != nil {
@@ -249,8 +255,8 @@ func (s *Supervisor) writeConfig(node NodeLayout) error {
 // LogFile returns the name of a node's log.
 func (s *Supervisor) LogFile(id protocols.NodeID) string { return filepath.Join(s.nodeDir(id), "log") }
 
-// LastLines returns the last count lines of a log file, or the text of the error if the file cannot
-// be read.
+// LastLines returns the given number of lines from the end of a log file, or the text of the error
+// if the file cannot be read.
 func LastLines(name string, count int) string {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -283,9 +289,9 @@ const (
 	NotStarted = "not started"
 	Running    = "running"
 	Paused     = "paused"
-	// Killed is the state after the supervisor has sent SIGKILL.
+	// Killed is the state of a node's process after it was deliberately ended with SIGKILL.
 	Killed = "killed"
-	// Exited is the state of a process that has ended for any other reason.
+	// Exited is the state of a node's process that has ended without being killed on purpose.
 	Exited = "exited"
 	// Removed is the state of a node that is no longer started with its cluster.
 	Removed = "removed"

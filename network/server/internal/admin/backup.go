@@ -38,7 +38,7 @@ func (s *Service) serveBackup(r *request) (any, error) {
 	return responseWritten{}, nil
 }
 
-// deadlineWriter gives each Write of a long response a new deadline of ioTimeout.
+// deadlineWriter writes a long HTTP response, and renews the write deadline before each Write.
 type deadlineWriter struct{ w http.ResponseWriter }
 
 // Write implements io.Writer.
@@ -47,9 +47,9 @@ func (d deadlineWriter) Write(b []byte) (int, error) {
 	return d.w.Write(b)
 }
 
-// CaptureLocalBackup captures a node's data, including uncommitted log entries, and returns a function
-// that writes it as a backup. CaptureLocalBackup must be called between two steps of the node; the
-// function that it returns may run concurrently with later steps.
+// CaptureLocalBackup captures a node's data, including uncommitted log entries, and returns a
+// function that writes it as a backup. CaptureLocalBackup must be called while the node is not
+// handling an event. The function that it returns may run at any time.
 func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer) error) {
 	materialize := s.captureState(node, true)
 	return func(w io.Writer) error {
@@ -59,7 +59,8 @@ func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer)
 }
 
 // copyState returns a copy of the node's state machine, and the header for a backup of that copy.
-// If local is true, the copy also includes the uncommitted entries of the node's log.
+// If the last argument is true, the backup is one taken without a quorum, and the copy also
+// includes the uncommitted entries of the node's log.
 func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeader, machine protocols.StateMachine, err error) {
 	var materialize func() (adminapi.BackupHeader, protocols.StateMachine)
 	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
@@ -69,9 +70,9 @@ func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeade
 	return header, machine, nil
 }
 
-// captureState takes a cheap snapshot of a node between two steps. The function that it returns builds a
-// state machine from that snapshot, outside the event loop. If local is true, the readable uncommitted
-// entries of the node's log are applied to the result as well.
+// captureState takes a cheap snapshot of a node, which must not be handling an event. The function
+// that it returns builds a state machine from that snapshot, outside the event loop. If the last
+// argument is true, that function also applies the readable uncommitted entries of the node's log.
 func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi.BackupHeader, protocols.StateMachine) {
 	header := adminapi.BackupHeader{
 		Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(),
@@ -137,8 +138,8 @@ func (s *Service) serveRestore(r *request) (any, error) {
 }
 
 // restoreKeys writes the keys of the backup in the request's body, with one transaction for each
-// checksummed part of the backup. The parameter existing holds the keys that the cluster has
-// already. They are skipped, and must be the first keys of the backup.
+// checksummed part of the backup. The last argument holds the keys that the cluster already has
+// from an earlier attempt. They are skipped, and must be the first keys of the backup.
 func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi.RestoreResult, err error) {
 	const foreignKeys = "the cluster has keys that are not from this backup"
 	nextExisting, stop := iter.Pull2(existing.Values.All())
@@ -176,7 +177,7 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 }
 
 // restoreTree writes the znodes of the backup in the request's body, with one log entry for each
-// checksummed part of the backup. The parameter progress says which parts an earlier attempt has
+// checksummed part of the backup. The last argument says which parts an earlier attempt has
 // written, and those are skipped. The cluster accepts no clients until it has all parts.
 func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result adminapi.RestoreResult, err error) {
 	var load tree.Load
@@ -210,7 +211,8 @@ func notEmptyError(message string) error {
 	return adminapi.NewError(protocols.Conflict, message, "restore it into a new cluster, which clients do not use yet")
 }
 
-// wrongStoreError returns the error for restoring keys into a cluster of znodes, or the reverse.
+// wrongStoreError returns the error for restoring a backup of key-value pairs into a cluster that
+// stores znodes, or the reverse. The arguments name the kind of data in each.
 func wrongStoreError(inBackup, inCluster string) error {
 	return adminapi.NewError(adminapi.BadRequest, "the backup has "+inBackup+", and this cluster keeps "+inCluster,
 		"`cluster up --protocol` decides what a new cluster keeps")

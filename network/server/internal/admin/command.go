@@ -37,12 +37,13 @@ func (s *Service) serveCommand(r *request) (any, error) {
 	return adminapi.EncodeResult(result)
 }
 
-// A submitFunc passes a command to the node, and waits for the answer until ctx is canceled. The
-// implementations differ in when they submit the command again.
+// A submitFunc passes a state machine command to the consensus node, and waits for the answer until
+// ctx is canceled. The implementations differ in when they retry.
 type submitFunc func(ctx context.Context, command protocols.Command) tcp.Response
 
-// execute submits a command within the request's timeout, and returns the result or the error for
-// the client. It records the latency in the Prometheus metrics, under the name given as operation.
+// execute passes a state machine command to the node by means of the given function, and waits for
+// at most the HTTP request's timeout. It returns the result, or the error to send to the client. It
+// records the latency in the Prometheus metrics, under the given name of the operation.
 func (s *Service) execute(r *request, operation string, submit submitFunc, command protocols.Command) (protocols.Result, error) {
 	ctx, cancel, err := r.withTimeout()
 	if err != nil {
@@ -64,8 +65,8 @@ func (s *Service) execute(r *request, operation string, submit submitFunc, comma
 	return answer.Result, nil
 }
 
-// answerError returns the error that the client gets for an answer without a result, or nil if the
-// answer has a result.
+// answerError converts the consensus node's answer to a request into the error for the HTTP client.
+// It returns nil if the answer holds a result.
 func answerError(answer tcp.Response) error {
 	const checkOutcome = "check whether the request took effect before you send it again"
 	switch {
@@ -92,9 +93,9 @@ var refusalMessages = map[string]string{
 	protocols.Unsupported: "the protocol cannot execute such a command",
 }
 
-// submitOnce submits a command to the node a single time, without retries. If the protocol has a
-// replicated log, the command is not deduplicated, so it must be harmless if the network duplicates
-// it.
+// submitOnce submits a state machine command to the node a single time, without retries. Protocols
+// with a replicated log do not deduplicate a command that is submitted this way, so it must be
+// harmless if the network duplicates it.
 func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp.Response {
 	if s.config.Store == OpaqueStore { // Such a protocol need not support client 0.
 		return s.submitWrite(ctx, command)
@@ -102,15 +103,15 @@ func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp
 	return s.driver.Load().Request(ctx, 0, s.lastRequest.Add(1), command)
 }
 
-// submitIdempotent submits a command that is harmless to execute twice, and submits it again whenever
-// the leader changes.
+// submitIdempotent submits a state machine command that is harmless to execute twice, and submits
+// it again whenever the leader changes.
 func (s *Service) submitIdempotent(ctx context.Context, command protocols.Command) tcp.Response {
 	return s.submitAcrossEpochs(ctx, 0, s.lastRequest.Add(1), command)
 }
 
-// submitWrite submits a command so that it takes effect at most once, under one of this node's own
-// client IDs. Protocols with a log discard duplicates by client ID and request number, so for them it
-// also submits the command again whenever the leader changes.
+// submitWrite submits a state machine command so that it takes effect at most once. It uses one of
+// the client IDs that are reserved for this node. Protocols with a log discard duplicates by client
+// ID and request number, so for them it also submits the command again whenever the leader changes.
 func (s *Service) submitWrite(ctx context.Context, command protocols.Command) tcp.Response {
 	select {
 	case client := <-s.idleClients:
@@ -165,8 +166,9 @@ type localClient struct {
 	lastRequest uint64
 }
 
-// newLocalClients returns a channel that holds a node's client IDs, which no other node uses. Their
-// request numbers start at the wall-clock time, and so exceed those of the node's earlier processes.
+// newLocalClients returns a pool, in the form of a channel, of the client IDs under which a node
+// submits the writes that arrive over HTTP. No other node uses these IDs. Their request numbers
+// start at the wall-clock time, and so exceed those that the node used before a restart.
 func newLocalClients(node protocols.NodeID) chan localClient {
 	idle := make(chan localClient, localClientsPerNode)
 	for i := range protocols.ClientID(localClientsPerNode) {

@@ -39,9 +39,9 @@ func (s *Service) serveMark(r *request) (any, error) {
 // newMarkName returns a unique name for a mark, a log entry at which every node hashes its data.
 func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
 
-// markCommand returns the command for a mark, a log entry at which every node hashes its data. The
-// text is the mark's name, optionally followed by " NAME=SHA256", which is the leader's hash at an
-// earlier mark.
+// markCommand returns the state machine command for a mark, a log entry at which every node hashes
+// its data. The argument is the new mark's name. It may be followed by " NAME=SHA256", which gives
+// the name of an earlier mark and the leader's hash at that mark.
 func (s *Service) markCommand(text string) protocols.Command {
 	if s.config.Store == TreeStore {
 		return tree.Mark{Name: text}
@@ -86,9 +86,10 @@ func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	}
 }
 
-// startDigest hashes a snapshot of the node's keys or znodes in a new goroutine, and records the
-// result in s.digests. text comes from the log entry that requested the hash. It is that entry's
-// name, optionally followed by the leader's previous hash, which is then compared with this node's.
+// startDigest starts a goroutine that hashes a snapshot of the node's keys or znodes, for comparing
+// replicas. The first argument is the text of the log entry that requested the hash: a name,
+// optionally followed by the leader's previous hash, which is compared with this node's. The
+// revision says how recent the snapshot is.
 func (s *Service) startDigest(text string, revision uint64, entries iter.Seq2[string, string]) {
 	mark, leaderDigest, _ := strings.Cut(text, " ")
 	digest := &pendingDigest{Digest: adminapi.Digest{Mark: mark, Revision: revision}, done: make(chan struct{})}
@@ -110,8 +111,8 @@ func (s *Service) startDigest(text string, revision uint64, entries iter.Seq2[st
 }
 
 // compareWithLeader logs and counts a mismatch if the hash of the leader's data differs from this
-// node's at the same log entry. leaderDigest has the form NAME=SHA256, where NAME identifies the
-// entry.
+// node's hash at the same log entry. The leader's hash is given in the form NAME=SHA256, where NAME
+// identifies the entry.
 func (s *Service) compareWithLeader(own *pendingDigest, leaderDigest string) {
 	mark, sum, _ := strings.Cut(leaderDigest, "=")
 	if own == nil || own.Mark != mark {

@@ -20,7 +20,7 @@ import (
 type reportedEvents struct {
 	// MembersSlot is the position in the replicated log of the latest membership change.
 	MembersSlot uint64 `json:"membersSlot"`
-	// Restore identifies the latest restore that was completed.
+	// Restore identifies the backup whose restore was most recently logged as complete.
 	Restore string `json:"restore"`
 }
 
@@ -44,8 +44,8 @@ func (s *Service) saveReported() {
 	}
 }
 
-// reportMembers logs and counts the membership change that the node reports in note, unless the
-// members stay the same or the change was logged before.
+// reportMembers logs and counts a membership change that the consensus node has reported. It does
+// nothing if the members stay the same or the change was logged before.
 func (s *Service) reportMembers(note protocols.Note) {
 	before, after := s.roles.get().members, note.Value.(protocols.Reconfigure).Members
 	if note.Slot <= s.reported.MembersSlot || slices.Equal(before, after) {
@@ -62,8 +62,9 @@ func (s *Service) reportMembers(note protocols.Note) {
 // without it.
 const restoreMarkPrefix = "restore-"
 
-// reportRestore logs the start, failure or completion of a restore, based on the node's state machine
-// after a step. fromSnapshot is true if a snapshot replaced the state machine in that step.
+// reportRestore logs when the restore of a backup starts, fails or completes. It finds out by
+// looking at the node's state machine after an event. The last argument is true if that event
+// replaced the state machine by a snapshot.
 func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool) {
 	switch m := state.(type) {
 	case *kv.Journal:
@@ -91,8 +92,9 @@ func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool)
 	}
 }
 
-// reportRestored logs and counts the completed restore of a backup, once. A restore that arrives inside a
-// snapshot may be years old, so it is logged but not counted.
+// reportRestored logs and counts the completed restore of the identified backup, unless it has done
+// so before. If fromSnapshot is true, the node learned of the restore from a snapshot. The restore
+// may then be years old, so it is logged but not counted.
 func (s *Service) reportRestored(backup string, fromSnapshot bool, details ...any) {
 	if backup == s.reported.Restore {
 		return

@@ -18,8 +18,8 @@ import (
 // in such a person's browser: its script may send requests to any address, and through a name that
 // the page's owner points at the node (DNS rebinding) it could even read the answers.
 
-// GuardClients passes on requests that do not come from a web page and that carry the login, if there is one.
-// It is for the clients' address; the admin address uses GuardAdmin.
+// GuardClients wraps the HTTP handler for a node's clients. It rejects requests that come from a
+// web page, and those that lack the login if one is configured.
 func (s *Service) GuardClients(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if rejection := s.checkAccess(r, s.config.Login != "", s.isOwnLogin(loginOf(r))); rejection != nil {
@@ -30,24 +30,27 @@ func (s *Service) GuardClients(next http.Handler) http.Handler {
 	})
 }
 
-// Access says who may do what at the admin address.
+// Access says who may do what through a node's admin API.
 type Access struct {
-	// NeedsLogin is true if everything but health and metrics needs a login, even without Config.Login.
-	// It must be true unless the listener is on loopback.
+	// NeedsLogin is true if every admin request except for health and metrics needs a login, even
+	// if the node's own login (Config.Login) is not set. It must be true unless the admin API
+	// listens only on loopback.
 	NeedsLogin bool
-	// IsAdministrator, if not nil, reports whether a login (NAME:PASSWORD) other than Config.Login is valid.
+	// IsAdministrator, if not nil, reports whether a login (NAME:PASSWORD) gives access to the
+	// admin API. It allows for logins besides the one in the node's configuration.
 	IsAdministrator func(login string) bool
 	// IsPublic, if not nil, reports whether a URL path that another package serves needs no login,
 	// because it only shows health or metrics.
 	IsPublic func(path string) bool
-	// Disabled maps an operation (OperationMembers, OperationBackup or OperationRestore) that is
-	// refused to a hint on how to enable it.
+	// Disabled has an entry for each admin operation that is turned off (OperationMembers,
+	// OperationBackup or OperationRestore). The value tells the operator how to turn it on.
 	Disabled map[string]string
 	// LoginHint tells an operator how to configure a login.
 	LoginHint string
-	// HostHint tells an operator how to allow another host name.
+	// HostHint tells an operator how to allow another name in the Host header of admin requests.
 	HostHint string
-	// Audit, if not nil, records a request in the audit log. The result is invoked, success or failure.
+	// Audit, if not nil, records an admin request in the audit log. Its last argument is "invoked",
+	// "success" or "failure".
 	Audit func(user, address, operation, result string)
 }
 
@@ -58,9 +61,9 @@ const (
 	OperationRestore = "restore"
 )
 
-// GuardAdmin protects the handlers of the admin address. Health and metrics are served under any
-// host name and without a login. A request for any other path, including one added later, must
-// satisfy the rules in access, and is audited.
+// GuardAdmin wraps the HTTP handler of the admin API with access control. Health and metrics are
+// served without a login, whatever the Host header. A request for any other path must satisfy the
+// given rules, and is recorded in the audit log.
 func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		login, path := loginOf(r), r.URL.Path
@@ -100,8 +103,9 @@ type authorizedKey struct{}
 // The handler of a path that needs no login uses it to decide how much to show.
 func IsAuthorized(r *http.Request) bool { return r.Context().Value(authorizedKey{}) != nil }
 
-// serveAudited serves a request, or answers it with rejection if that is not nil. It records the outcome
-// in the log and the audit log.
+// serveAudited serves an admin request, and records its outcome in the server's log and the audit
+// log. If the last argument is not nil, the request is answered with that error instead of being
+// served.
 func (s *Service) serveAudited(w http.ResponseWriter, r *http.Request, next http.Handler, access Access, user string, rejection *adminapi.Error) {
 	user, operation := user[:min(len(user), maxAuditTextBytes)], operationOf(r)
 	audit := func(result string) {
@@ -131,7 +135,7 @@ func (s *Service) serveAudited(w http.ResponseWriter, r *http.Request, next http
 // maxAuditTextBytes bounds the length of a user name or path that a caller can put into the logs.
 const maxAuditTextBytes = 128
 
-// operationOf returns the name of a request in the audit log.
+// operationOf returns the name under which the audit log records an admin request.
 func operationOf(r *http.Request) string {
 	switch path := r.URL.Path; {
 	case path == "/members":
@@ -160,8 +164,9 @@ func (s *statusRecorder) WriteHeader(status int) {
 // Unwrap lets an http.ResponseController set deadlines.
 func (s *statusRecorder) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
-// checkAccess returns why a request is refused, or nil. A valid login is accepted under any host
-// name, because a page that rebinds its name to the node does not know the login.
+// checkAccess returns the reason why an HTTP request is refused, or nil. A request with a valid
+// login is accepted whatever its Host header says, because a web page that attacks by DNS rebinding
+// does not know the login.
 func (s *Service) checkAccess(r *http.Request, needsLogin, loggedIn bool) *adminapi.Error {
 	switch origin := r.Header.Get("Origin"); {
 	case origin != "" && !sameHost(origin, r.Host):
@@ -201,7 +206,8 @@ func loginOf(r *http.Request) string {
 	return ""
 }
 
-// isOwnLogin reports whether a login is Config.Login. It takes constant time.
+// isOwnLogin reports whether the given NAME:PASSWORD is the login in the node's configuration. The
+// comparison takes constant time.
 func (s *Service) isOwnLogin(login string) bool {
 	given, want := sha256.Sum256([]byte(login)), sha256.Sum256([]byte(s.config.Login))
 	return subtle.ConstantTimeCompare(given[:], want[:]) == 1 && s.config.Login != ""

@@ -45,9 +45,9 @@ const (
 	largeSlotTimeout = 10 * time.Second
 )
 
-// acquireLargeSlot limits how many large requests and responses are handled at once. If size, in
-// bytes, is large or unknown (-1), it waits for a semaphore, which is released when the response
-// has been written.
+// acquireLargeSlot limits how many large HTTP requests and responses are handled at once. If the
+// given size in bytes is large or unknown (-1), it waits for a semaphore, which is released when
+// the response has been written.
 func (s *Service) acquireLargeSlot(r *request, size int64) error {
 	if r.holdsLargeSlot || size >= 0 && size < minLargeBytes {
 		return nil
@@ -179,7 +179,8 @@ const (
 	maxTimeout     = time.Minute
 )
 
-// withTimeout returns the request's context, limited by the query parameter timeout.
+// withTimeout returns the request's context, with the time limit that the URL's query parameter
+// "timeout" asks for, or a default one.
 func (r *request) withTimeout() (context.Context, context.CancelFunc, error) {
 	text := cmp.Or(r.URL.Query().Get("timeout"), defaultTimeout.String())
 	timeout, err := time.ParseDuration(text)
@@ -191,7 +192,8 @@ func (r *request) withTimeout() (context.Context, context.CancelFunc, error) {
 	return ctx, cancel, nil
 }
 
-// plainTextHandler returns a handler that calls f. It responds "ok", or with f's error and errorStatus.
+// plainTextHandler returns an HTTP handler that calls f and responds "ok". If f fails, the response
+// is the error's text, with the given HTTP status.
 func plainTextHandler(f func(context.Context) error, errorStatus int) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := f(r.Context()); err != nil {

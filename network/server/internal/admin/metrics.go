@@ -12,15 +12,17 @@ import (
 	"quorumlab/protocols"
 )
 
-// metrics holds a node's counters and histograms for Prometheus. The library is VictoriaMetrics', because
-// Prometheus' own client depends on protocol buffers, which would add a tenth to the first build.
+// metrics holds a node's counters and histograms for Prometheus. They use the library of
+// VictoriaMetrics, because Prometheus' own client depends on protocol buffers, which would make
+// compiling the program from scratch take a tenth longer.
 type metrics struct {
 	requestLatency, persistLatency, fsyncLatency *family
 	requestErrors, roleChanges, electionsWon     *family
 	digestMismatches, restores, memberChanges    *family
 
-	// persistHistogram and fsyncHistogram are the only series of persistLatency and fsyncLatency. They are
-	// cached because every write updates them.
+	// persistHistogram measures how long the node's disk writes take to become durable, and
+	// fsyncHistogram how long fsyncs take. They are cached here, rather than looked up in their
+	// metric families, because every write updates them.
 	persistHistogram, fsyncHistogram *prometheus.PrometheusHistogram
 
 	// pendingPersists holds the node's disk writes that are not durable yet, the oldest first. Only
@@ -28,8 +30,8 @@ type metrics struct {
 	pendingPersists []pendingPersist
 }
 
-// pendingPersist records when the node requested a disk write, for measuring its latency. mark is
-// the write's sequence number.
+// pendingPersist records when the node requested a disk write, for measuring its latency. The field
+// mark is the write's sequence number.
 type pendingPersist struct {
 	mark  uint64
 	start time.Time
@@ -42,7 +44,8 @@ type family struct {
 	set              *prometheus.Set
 }
 
-// newFamily returns a family without series. The kind is "counter" or "histogram".
+// newFamily returns a Prometheus metric family of the given node, without any time series yet. The
+// kind is "counter" or "histogram".
 func newFamily(node protocols.NodeID, kind, name, help string) *family {
 	return &family{kind, name, help, node, prometheus.NewSet()}
 }
@@ -56,15 +59,15 @@ func (f *family) series(label ...string) string {
 	return fmt.Sprintf(`%s{node="%d",%s=%q}`, f.name, f.node, label[0], label[1])
 }
 
-// increment adds one to a Prometheus counter of the family. label is empty, or a label's name
-// followed by its value.
+// increment adds one to a counter of this Prometheus metric family. The arguments, if any, select
+// the counter by a label's name and value.
 func (f *family) increment(label ...string) { f.set.GetOrCreateCounter(f.series(label...)).Inc() }
 
 // latencyBuckets are the upper bounds of the histograms' buckets, in seconds, from 50 µs to 13 s.
 var latencyBuckets = prometheus.ExponentialBuckets(50e-6, 2, 19)
 
-// histogram returns a Prometheus histogram of the family. label is empty, or a label's name
-// followed by its value.
+// histogram returns a histogram of this Prometheus metric family. The arguments, if any, select it
+// by a label's name and value.
 func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
 	return f.set.GetOrCreatePrometheusHistogramExt(f.series(label...), latencyBuckets)
 }
@@ -96,8 +99,8 @@ func newMetrics(node protocols.NodeID) *metrics {
 	return m
 }
 
-// observePersisted records the latency of each pending disk write up to the sequence number mark,
-// which has just become durable.
+// observePersisted records the latency of each pending disk write up to the given sequence number.
+// Those writes have just become durable.
 func (m *metrics) observePersisted(mark uint64) {
 	for now := time.Now(); len(m.pendingPersists) > 0 && m.pendingPersists[0].mark <= mark; m.pendingPersists = m.pendingPersists[1:] {
 		m.persistHistogram.Update(now.Sub(m.pendingPersists[0].start).Seconds())

@@ -18,7 +18,7 @@ type role struct {
 	epoch uint64
 	// elections counts how often the node has seen a higher epoch.
 	elections uint64
-	// epochCtx is canceled when the node sees an epoch above epoch.
+	// epochCtx is canceled when the node sees a higher epoch than its current one.
 	epochCtx context.Context
 	// members holds the nodes that vote.
 	members []protocols.NodeID
@@ -28,7 +28,8 @@ type role struct {
 type roleTracker struct {
 	mu      sync.Mutex
 	current role
-	// endEpoch cancels current.epochCtx.
+	// endEpoch cancels the context that stands for the node's current epoch. It is called when the
+	// node sees a higher epoch.
 	endEpoch context.CancelFunc
 }
 

@@ -37,7 +37,7 @@ const (
 	TreeStore
 )
 
-// Config describes the node that a Service belongs to.
+// Config describes the node whose HTTP API a Service provides.
 type Config struct {
 	// ID is the node's ID.
 	ID protocols.NodeID
@@ -54,9 +54,11 @@ type Config struct {
 	Hosts []string
 	// Login is the NAME:PASSWORD that requests must carry, or "" if none is configured.
 	Login string
-	// Gauges, if not nil, reports further gauges for /metrics, under ZooKeeper's names.
+	// Gauges, if not nil, supplies further gauges for /metrics, under ZooKeeper's names. It calls
+	// its argument once for each gauge.
 	Gauges func(report func(name string, value float64))
-	// Counters, if not nil, reports further counters for /metrics. A label is a name followed by a value.
+	// Counters, if not nil, supplies further Prometheus counters for /metrics. It calls its
+	// argument once for each counter, optionally with a label's name and value.
 	Counters func(report func(name, help string, value float64, label ...string))
 	// Disk, if not nil, knows how long the current fsync has been outstanding.
 	Disk *wal.Monitor
@@ -66,7 +68,8 @@ type Config struct {
 	// ReportedFile, if not "", is the file in which the Service remembers the last restore and the last
 	// membership change that it has logged, so that a restart does not log them again.
 	ReportedFile string
-	// OnRestored, if not nil, is called by the node's event loop when the tree holds a complete backup.
+	// OnRestored, if not nil, is called by the node's event loop when a backup has been completely
+	// restored into the tree of znodes.
 	OnRestored func()
 	// AwaitsRestore, if not nil, reports whether the node rejects clients until a backup is restored.
 	AwaitsRestore func() bool
@@ -76,9 +79,9 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// A Service serves the HTTP requests of one node: commands, status, metrics, backups and membership
-// changes. It observes every event that the node handles, and it outlives restarts of the node
-// within one process.
+// A Service serves the HTTP requests of one node: key-value commands, status, metrics, backups and
+// membership changes. It observes every event that the node handles, and it outlives restarts of
+// the node within one process.
 type Service struct {
 	config  Config
 	metrics *metrics
@@ -98,7 +101,7 @@ type Service struct {
 	// digests holds the last two hashes of the node's data, the latest first. Replicas are compared
 	// by them.
 	digests atomic.Pointer[[2]*pendingDigest]
-	// restoring is true while the tree holds only a part of a backup.
+	// restoring is true while only a part of a backup has been restored into the tree of znodes.
 	restoring atomic.Bool
 
 	// Only the node's event loop uses the remaining fields.
@@ -112,7 +115,8 @@ type Service struct {
 	restoreProgress tree.LoadStatus
 }
 
-// New returns a Service that answers "stopped" to requests for the node until SetDriver is called.
+// New returns the HTTP service of a node. It answers requests that need the node with the error
+// "stopped" until SetDriver connects it to the running node.
 func New(config Config) *Service {
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)
@@ -128,8 +132,8 @@ func New(config Config) *Service {
 	return s
 }
 
-// SetInitialMembers records the nodes that voted when the cluster was new. It must be called before the
-// node's first step.
+// SetInitialMembers records the nodes that voted when the cluster was new. It must be called before
+// the node handles its first event.
 func (s *Service) SetInitialMembers(members []protocols.NodeID) {
 	s.trackRole(protocols.Note{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{Members: members}})
 }
@@ -182,8 +186,8 @@ func stateMachineOf(node protocols.Node) protocols.StateMachine {
 	return nil
 }
 
-// ClientHandler returns the handler of the client address of a protocol other than ZooKeeper. It must be
-// wrapped by GuardClients.
+// ClientHandler returns the HTTP handler for the clients of a protocol other than ZooKeeper's. It
+// does no access control, so it must be wrapped by GuardClients.
 func (s *Service) ClientHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("POST /v1/command", s.handle(s.serveCommand))
@@ -194,7 +198,8 @@ func (s *Service) ClientHandler() http.Handler {
 	return mux
 }
 
-// AdminHandler returns the handler of the admin address. It must be wrapped by GuardAdmin.
+// AdminHandler returns the HTTP handler of the node's API for operators. It does no access control,
+// so it must be wrapped by GuardAdmin.
 func (s *Service) AdminHandler() http.Handler {
 	mux := http.NewServeMux()
 	hasLog, reconfigures := s.config.Store != OpaqueStore, s.config.SupportsReconfigure
@@ -221,7 +226,8 @@ func (s *Service) AdminHandler() http.Handler {
 	return mux
 }
 
-// ifSupported returns serve if the protocol supports a feature, and otherwise an endpoint that says so.
+// ifSupported returns the given endpoint if the first argument is true. Otherwise it returns one
+// that answers that the protocol does not support the named feature.
 func (s *Service) ifSupported(supported bool, feature string, serve endpoint) endpoint {
 	if supported {
 		return serve

@@ -15,8 +15,8 @@ const (
 	directionReceived = "received"
 )
 
-// resendWindow is how long after the first chunk of a snapshot the same chunk counts as a
-// retransmission, and not as the beginning of another transfer.
+// resendWindow is the time within which a repetition of a snapshot's first chunk counts as a
+// retransmission. A later repetition counts as the start of another transfer.
 const resendWindow = 5 * time.Second
 
 // transfers logs and counts the snapshots that a node sends and receives. It recognizes them by the
@@ -39,7 +39,7 @@ type transfer struct {
 	// series identifies the snapshot that is being transferred.
 	series uint64
 	// chunks is how many chunks of the snapshot have been transferred in order, and total is how
-	// many it has. bytes is the size of those transferred.
+	// many it has. The field bytes is the size of those transferred.
 	chunks, total uint32
 	bytes         int
 	// began is the time of the first chunk, and updated that of the latest.

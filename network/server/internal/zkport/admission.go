@@ -20,7 +20,8 @@ const (
 	// maxQueuedRequests is how many requests of a connection may wait for the node before reading
 	// from the socket pauses. It is also the most that are queued in one batch.
 	maxQueuedRequests = 128
-	// maxSmallRequestBytes is the size above which a request counts as large.
+	// maxSmallRequestBytes is the size above which a client's request counts as large. Large
+	// requests have a lower priority, and their memory is limited separately.
 	maxSmallRequestBytes = 16 << 10
 	// maxLargeInFlightBytes bounds the total size of the large requests in flight. Writes are
 	// replicated in order, so a small write waits for all of these. A few batches suffice to keep
@@ -35,8 +36,9 @@ const (
 	readSlotTimeout = time.Second
 )
 
-// budget counts bytes against a limit. The limit may be exceeded, because the size of an answer is
-// not known in advance. Connections then wait until the count is below the limit again.
+// budget counts the bytes of memory that clients' requests or responses take, against a limit. The
+// limit may be exceeded, because the size of a response is not known in advance. Client connections
+// then wait until the count is below the limit again.
 type budget struct {
 	limit int64
 	used  atomic.Int64
@@ -59,8 +61,9 @@ type waiter struct {
 // isExhausted reports whether the counted bytes have reached the limit.
 func (b *budget) isExhausted() bool { return b.used.Load() >= b.limit }
 
-// add adds bytes to the count, or releases them if the number is negative. When the count falls
-// below the limit, it resumes all waiters.
+// add adds the given number of bytes to the memory in use, or releases them if the number is
+// negative. When the total falls below the limit, it resumes all client connections that wait for
+// memory.
 func (b *budget) add(bytes int) {
 	if used := b.used.Add(int64(bytes)); used >= b.limit || used-int64(bytes) < b.limit {
 		return
@@ -74,8 +77,8 @@ func (b *budget) add(bytes int) {
 	b.waiters, b.isWaiting = nil, nil
 }
 
-// admit reports whether the budget has room. If not, it registers the connection to be resumed when
-// there is. The caller holds c.mu.
+// admit reports whether the memory in use is below the limit. If not, it registers the client
+// connection to be resumed when it is. The caller holds c.mu.
 func (b *budget) admit(c *connection) bool {
 	if !b.isExhausted() {
 		return true
@@ -95,18 +98,21 @@ func (b *budget) admit(c *connection) bool {
 	return false
 }
 
-// hasWaiters reports whether a connection waits for room.
+// hasWaiters reports whether any client connection is waiting for the memory in use to fall below
+// the limit.
 func (b *budget) hasWaiters() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.waiters) > 0
 }
 
-// partBytes is about the memory that each operation of a multi takes once it is decoded.
+// partBytes is the approximate memory that each operation of a ZooKeeper multi request takes once
+// it is decoded.
 const partBytes = 256
 
-// requestBytes returns the size of a request for all limits. A short packet may hold a multi of
-// hundreds of operations, which costs as much time and memory as a large request.
+// requestBytes returns the size with which a client's request counts against the server's limits.
+// That is more than the packet's length for a ZooKeeper multi: a short packet may hold hundreds of
+// operations, which cost as much time and memory as a large request.
 func requestBytes(packet []byte, call *zookeeper.Request) int {
 	return len(packet) + partBytes*len(call.Operation.Parts)
 }
@@ -114,8 +120,8 @@ func requestBytes(packet []byte, call *zookeeper.Request) int {
 // isLarge reports whether the request exceeds maxSmallRequestBytes.
 func (r *pendingRequest) isLarge() bool { return r.bytes > maxSmallRequestBytes }
 
-// hasUnboundedAnswer reports whether the request's size does not bound the time and the memory that
-// it takes, or the number of messages that answer it.
+// hasUnboundedAnswer reports whether the request may be expensive however small it is: it may take
+// much time or memory, or be answered by many messages.
 func (r *pendingRequest) hasUnboundedAnswer() bool {
 	return r.op.IsListing() || r.op == zookeeper.SetWatches || r.op == zookeeper.SetWatches2
 }
@@ -123,7 +129,8 @@ func (r *pendingRequest) hasUnboundedAnswer() bool {
 // costEstimator is implemented by a node that can say in advance whether a read is expensive.
 type costEstimator interface {
 	protocols.Node
-	// IsExpensive reports whether executing op on path would take much time or memory.
+	// IsExpensive reports whether executing the given operation on the given znode would take much
+	// time or memory.
 	IsExpensive(op tree.Op, path string) bool
 }
 
@@ -203,8 +210,8 @@ func (c *connection) mayExecute(r *pendingRequest, priority tcp.Priority) bool {
 	return p.output.admit(c)
 }
 
-// countInFlight adds a request to the counts of requests in flight if sign is 1, and removes it if
-// sign is -1.
+// countInFlight adds a request to the counts of requests in flight if the last argument is 1, and
+// removes it if that is -1.
 func (p *Port) countInFlight(r *pendingRequest, sign int) {
 	p.inFlight.Add(int64(sign))
 	if r.isLarge() {
@@ -227,9 +234,9 @@ func (c *connection) hasRoom() bool {
 	return len(c.pending)-c.admitted < maxQueuedRequests && c.queuedBytes <= maxSmallRequestBytes
 }
 
-// awaitRoom waits until more requests may be read from the socket, or the connection is closed. By
-// then any large request has been passed to the node, so it also returns the connection's permit to
-// read a large request.
+// awaitRoom waits until so few of the client's requests are queued that more may be read from the
+// socket, or until the connection is closed. If the connection held one of the few permits to read
+// a large request, awaitRoom gives it back, because that request has reached the node by then.
 func (c *connection) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -255,8 +262,8 @@ func (c *connection) acquireReadSlot() bool {
 	}
 }
 
-// releaseReadSlot returns the connection's permit to read a large request, if it has one. The
-// caller holds c.mu.
+// releaseReadSlot gives back the connection's permit to read a large request, if it has one. Only a
+// few such permits exist, to bound memory. The caller holds c.mu.
 func (c *connection) releaseReadSlot() {
 	if !c.readSlotSince.IsZero() {
 		c.readSlotSince = time.Time{}

@@ -142,8 +142,9 @@ func (p *Port) auditServer(operation, result string) {
 	p.writeAudit(a)
 }
 
-// audit writes to the audit log the requests that the messages in out answer, and the requests that
-// will never be answered.
+// audit records a client's requests in the audit log. The first argument holds outgoing messages,
+// whose requests are logged with their results. The second holds requests that will never be
+// answered.
 func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	if c.port.config.Audit == nil {
 		return
@@ -164,8 +165,8 @@ func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	c.port.writeAudit(a)
 }
 
-// addAuditUsers adds the user names of some identities to those by which the audit log identifies
-// the client. The caller holds c.mu.
+// addAuditUsers adds the user names of the given authenticated identities to the names by which the
+// audit log identifies the client. The caller holds c.mu.
 func (c *connection) addAuditUsers(who []tree.Identity) {
 	for _, identity := range who {
 		if name := identity.User(); name != "" && !slices.Contains(c.users, name) {

@@ -22,7 +22,8 @@ func digestOf(login string) string {
 // isSameDigest compares two digests in a time that does not depend on where they differ.
 func isSameDigest(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// IsSuperuser reports whether user:password is the login of Config.SuperDigest.
+// IsSuperuser reports whether the given user:password is that of ZooKeeper's superuser, as
+// configured in Config.SuperDigest.
 func (p *Port) IsSuperuser(login string) bool {
 	return isSameDigest(digestOf(login), p.config.SuperDigest)
 }
@@ -52,17 +53,20 @@ func (c *connection) recordLogin(proved []tree.Identity) {
 	c.loggedIn = c.loggedIn || slices.ContainsFunc(proved, func(who tree.Identity) bool { return slices.Contains(c.port.config.RequireAuth, who.Scheme) })
 }
 
-// lacksLogin reports whether a request must be refused because of Config.RequireAuth. As in
-// ZooKeeper, that includes pings, and a login ends with its connection.
+// lacksLogin reports whether a request must be refused because the server requires a login and the
+// client has not logged in. As in ZooKeeper, that includes pings, and a login ends with its
+// connection.
 func (c *connection) lacksLogin(op tree.Op) bool {
 	return len(c.port.config.RequireAuth) > 0 && !c.loggedIn && op != tree.Authenticate
 }
 
-// refuseWithoutLogin refuses the request of a client that has not logged in. It first queues the
-// earlier requests of the same batch, and then a ping in the place of the refused one, so that the
-// refusal is answered in order. It reads nothing more, and returns when the refusal has been sent
-// and the connection closed. As in ZooKeeper, the session lasts until its timeout, so that its
-// owner can reconnect and log in.
+// refuseWithoutLogin refuses a request, given as the last argument, because the client has not
+// logged in. The other arguments are the requests that were read before it in the same batch: their
+// messages, their bookkeeping and their total size. It queues those for the node, followed by a
+// ping in the place of the refused request, so that the refusal is answered in order.
+//
+// It reads nothing more, and returns when the refusal has been sent and the connection closed. As
+// in ZooKeeper, the session lasts until its timeout, so that its owner can reconnect and log in.
 func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []pendingRequest, bytes int, refused pendingRequest) error {
 	refused.code = tree.AuthRequired
 	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}

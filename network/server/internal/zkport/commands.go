@@ -15,7 +15,7 @@ import (
 type jsonObject = map[string]any
 
 // commands implements the commands of ZooKeeper's AdminServer, with the same names and JSON fields.
-// Its commands snapshot and restore are replaced by /backup.
+// The commands "snapshot" and "restore" are missing, because the endpoint /backup replaces them.
 var commands = map[string]func(portStatus) jsonObject{
 	"ruok":         func(portStatus) jsonObject { return nil },
 	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == "read-only"} },
@@ -50,7 +50,8 @@ var commands = map[string]func(portStatus) jsonObject{
 	},
 }
 
-// aliases maps the short names of commands, mostly four-letter words, to their full names.
+// aliases maps the short names of the commands of ZooKeeper's AdminServer, mostly four-letter
+// words, to their full names.
 var aliases = map[string]string{
 	"conf": "configuration", "config": "configuration", "cons": "connections", "crst": "connection_stat_reset", "env": "environment",
 	"envi": "environment", "isro": "is_read_only", "lead": "leader", "mntr": "monitor", "srst": "stat_reset", "srvr": "server_stats",
@@ -85,8 +86,8 @@ func (q portStatus) serverStats() jsonObject {
 	}}
 }
 
-// connectionStats returns the statistics of each open connection, for the AdminServer command
-// connections.
+// connectionStats returns the statistics of each open client connection, for the command
+// "connections" of ZooKeeper's AdminServer.
 func (p *Port) connectionStats() []jsonObject {
 	all := []jsonObject{}
 	p.forEachConnection(func(c *connection) {
@@ -104,14 +105,16 @@ func (p *Port) connectionStats() []jsonObject {
 // show no paths or sessions.
 var publicCommands = []string{"ruok", "is_read_only", "leader", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary"}
 
-// IsPublicCommand reports whether a path is that of a command which needs no login.
+// IsPublicCommand reports whether a URL path names a command of ZooKeeper's AdminServer that needs
+// no login.
 func IsPublicCommand(path string) bool {
 	name, ok := strings.CutPrefix(path, "/commands/")
 	return ok && slices.Contains(publicCommands, cmp.Or(aliases[name], name))
 }
 
-// Commands answers GET /commands/NAME as ZooKeeper's AdminServer does, in JSON. The command stats
-// lists the connections only if the request is authorized.
+// Commands returns a handler that answers GET /commands/NAME as ZooKeeper's AdminServer does, in
+// JSON. The command "stats" lists the client connections only if the given function says that the
+// request is authorized.
 func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := strings.TrimPrefix(r.URL.Path, "/commands/")

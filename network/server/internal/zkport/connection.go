@@ -59,7 +59,7 @@ type connection struct {
 	wake chan struct{}
 
 	// sessionless is the connection's entry in the list of connections that have not requested a
-	// session, or nil. The port's mu guards it.
+	// session, or nil. Port.mu guards it.
 	sessionless *list.Element
 	// awaitsReadSlot is true while the connection waits for a permit to read a large request.
 	awaitsReadSlot atomic.Bool
@@ -89,11 +89,11 @@ type connection struct {
 	// ownBytes is the part of unsentBytes that is held in memory for this client alone. The data of
 	// a znode does not count, because it belongs to the tree.
 	ownBytes int
-	// released is true once the connection is closed and no longer counts against the port's
-	// limits.
+	// released is true once the connection is closed and no longer counts against the limits that
+	// all clients share.
 	released bool
-	// closeReason is the reason why the last queued message closes the connection, or "" if it does
-	// not.
+	// closeReason is set once a message has been queued that ends the connection, and says why it
+	// ends. Until then it is "".
 	closeReason zookeeper.Reason
 	session     int64
 	// users holds the names by which the audit log identifies the client.
@@ -115,7 +115,8 @@ type pendingRequest struct {
 	// code, if not OK, is the error with which the request is rejected before it reaches the node.
 	// The node then gets a ping in its place, so that the error is sent in the right order.
 	code tree.Code
-	// wasHeldBack is true if the request was counted as throttled.
+	// wasHeldBack is true if a limit has delayed the request, and it has been counted in the
+	// statistics of throttled requests.
 	wasHeldBack bool
 	// isAnswered is true for a ping that was answered early, while it was still queued behind other
 	// requests.
@@ -132,7 +133,7 @@ type outgoingMessage struct {
 	request *pendingRequest
 }
 
-// newConnection returns the state for a socket that the port has just accepted.
+// newConnection returns the state for a client's socket that has just been accepted.
 func newConnection(p *Port, conn net.Conn) *connection {
 	address, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 	c := &connection{
@@ -218,8 +219,9 @@ func (c *connection) run(transport Transport) {
 	c.audit(out, unanswered) // These responses will never be sent.
 }
 
-// explainHandshakeError converts the error that ended a connection before it had a session into a
-// dropError, if the server was the cause. Otherwise it returns the error unchanged.
+// explainHandshakeError classifies the error that ended a connection before it had a session. If
+// the server decided to end it, the result is a dropError, which gives the reason for logs and
+// metrics. Any other error is returned unchanged.
 func (c *connection) explainHandshakeError(err error) error {
 	_, isDrop := errors.AsType[*dropError](err)
 	tlsConn, isTLS := c.conn.(*tls.Conn)
@@ -250,8 +252,9 @@ type bufferedConn struct {
 // Read implements net.Conn.
 func (b bufferedConn) Read(into []byte) (int, error) { return b.reader.Read(into) }
 
-// handshake reads the client's request for a session, adds the identities that the connection
-// proves, and passes it to the node.
+// handshake reads the client's request for a session and passes it to the node. It adds the
+// identities that the connection itself proves: the client's IP address and the subject of its TLS
+// certificate.
 func (c *connection) handshake() error {
 	// A Hello has about 50 bytes. The low limit keeps connections without a session from taking memory.
 	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(maxSmallRequestBytes, c.port.config.Limits.Packet) {
@@ -381,7 +384,9 @@ var (
 	errConnectionClosed = net.ErrClosed
 )
 
-// deliver queues requests for the node. The sum of their sizes is bytes.
+// deliver queues a client's requests for the node. Each request has an element in both slices: the
+// message for the node, and the record that is kept until it is answered. The last argument is
+// their total size.
 func (c *connection) deliver(messages []protocols.Message, requests []pendingRequest, bytes int) {
 	c.mu.Lock()
 	c.pending = append(c.pending, requests...)

@@ -68,14 +68,15 @@ func (e *eventCounter) record(attributes ...any) {
 	e.log.Log(attributes...)
 }
 
-// dropCounters counts dropped clients by reason.
+// dropCounters counts the client connections that the server has closed or refused, by reason.
 type dropCounters struct {
 	log      *slog.Logger
 	mu       sync.Mutex
 	byReason map[zookeeper.Reason]*eventCounter
 }
 
-// newDropCounters returns counters for all known reasons, so that their metrics exist from the start.
+// newDropCounters returns counters of the client connections that the server closes or refuses. It
+// creates one for each known reason, so that their metrics exist from the start.
 func newDropCounters(log *slog.Logger) *dropCounters {
 	d := &dropCounters{log: log, byReason: map[zookeeper.Reason]*eventCounter{}}
 	for _, reason := range slices.Concat(portReasons, zookeeper.Reasons()) {
@@ -84,7 +85,8 @@ func newDropCounters(log *slog.Logger) *dropCounters {
 	return d
 }
 
-// counter returns the counter for a reason, and creates it if necessary.
+// counter returns the counter of the client connections that were closed or refused for the given
+// reason, and creates it if necessary.
 func (d *dropCounters) counter(reason zookeeper.Reason) *eventCounter {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -98,7 +100,7 @@ func (d *dropCounters) counter(reason zookeeper.Reason) *eventCounter {
 	return d.byReason[reason]
 }
 
-// all returns a copy of the map of counters.
+// all returns the counters of closed or refused client connections, by reason, in a new map.
 func (d *dropCounters) all() map[zookeeper.Reason]*eventCounter {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -113,8 +115,9 @@ func (d *dropCounters) total() (total int64) {
 	return total
 }
 
-// reportClose logs and counts the closing of a connection. If the node asked to close it, the
-// node's reason is reported instead of the error cause, which is then only a consequence.
+// reportClose logs and counts the closing of a client's connection, which ended with the given
+// error. If the replicated node had asked to close it, the node's reason is reported instead,
+// because the error is then only a consequence.
 func (c *connection) reportClose(cause error) {
 	c.mu.Lock()
 	session, bye := c.session, c.closeReason
@@ -139,7 +142,8 @@ func (c *connection) reportClose(cause error) {
 	c.port.drops.counter(drop.reason).record(attributes...)
 }
 
-// Observe logs and counts the sessions that expire. It is to be called after every step of the node.
+// Observe logs and counts the ZooKeeper sessions that expire. It must be called after every event
+// that the node handles.
 func (p *Port) Observe(step tcp.Step) {
 	for _, effect := range step.Effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == zookeeper.SessionExpired {
@@ -148,7 +152,8 @@ func (p *Port) Observe(step tcp.Step) {
 	}
 }
 
-// Counters reports the port's own counters for Prometheus. A label is given as its name and its value.
+// Counters calls the given function once for each Prometheus counter of the server's client port,
+// optionally with a label's name and value.
 func (p *Port) Counters(report func(name, help string, value float64, label ...string)) {
 	report("quorumlab_sessions_expired_total", "Sessions that expired while this server was the leader.", float64(p.expiries.count.Load()))
 	drops := p.drops.all()

@@ -9,15 +9,18 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// outputHardLimitFactor is the multiple of the memory limit for queued responses (Limits.Queue) at
-// which even clients that still read are disconnected. Only watch events can take that much memory,
-// because holding back requests does not stop them.
+// outputHardLimitFactor sets a hard limit on the memory of the messages queued for clients, as a
+// multiple of the ordinary limit (Limits.Queue). Above it, even clients that still read are
+// disconnected. Only watch events can take that much memory, because holding back requests does not
+// stop them.
 const outputHardLimitFactor = 4
 
-// checkInterval is how often connections are checked, and how often a blocked write is retried.
+// checkInterval is how often client connections are checked for stalls, and how often a blocked
+// write to a client is retried.
 func (l *Limits) checkInterval() time.Duration { return l.StallTimeout / 8 }
 
-// runHousekeeping checks all connections periodically, until the port is closed.
+// runHousekeeping periodically checks all client connections for held-back pings and for clients
+// that have stopped reading. It returns when the port is closed.
 func (p *Port) runHousekeeping() {
 	ticker := time.NewTicker(p.config.Limits.checkInterval())
 	defer ticker.Stop()
@@ -48,9 +51,9 @@ func (p *Port) runHousekeeping() {
 }
 
 // checkBacklog reports whether the client's pings are stuck behind requests that the server is
-// holding back. If so, it tells the node to keep the session alive. A client that has stopped
-// reading gets no such help. checkBacklog also takes back a permit to read a large request if the
-// client has held it too long.
+// holding back. If so, it tells the node to keep the session alive, unless the client has stopped
+// reading. It also takes away the connection's permit to read a large request, of which only a few
+// exist, if the connection has held it too long.
 func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()
@@ -69,9 +72,10 @@ func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	return isBacklogged
 }
 
-// answerQueuedHeartbeats answers the heartbeats that have waited long behind a request that is held
-// back, so that the client library does not give up the connection. A client sends one after a third
-// of its session timeout, and gives up after another third. The node's own answer is discarded later.
+// answerQueuedHeartbeats answers a client's pings directly if they have waited long behind a
+// request that flow control holds back. Otherwise the client library would give up the connection:
+// it sends a ping after a third of its session timeout, and gives up after another third. The
+// node's own answer to such a ping is discarded later.
 func (c *connection) answerQueuedHeartbeats(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,9 +94,10 @@ func (c *connection) answerQueuedHeartbeats(now time.Time) {
 	}
 }
 
-// reclaimOutput drops clients when the memory for responses is exhausted. If any connection waits
-// for that memory, it drops the clients that have stopped reading, before their session timeout.
-// Beyond the hard limit, it also drops the clients with the longest queues.
+// reclaimOutput disconnects clients when the memory for queued responses is exhausted. If any
+// connection waits for that memory, it disconnects the clients that have stopped reading, without
+// waiting for their session timeout. If the memory is at several times its limit, it also
+// disconnects the clients with the longest queues.
 func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
 	excess := p.output.used.Load() - outputHardLimitFactor*p.output.limit
 	if excess < 0 && !p.output.hasWaiters() {

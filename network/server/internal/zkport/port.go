@@ -24,10 +24,10 @@ import (
 	"quorumlab/protocols/zookeeper/jute"
 )
 
-// Config configures a Port.
+// Config configures a Port, which serves ZooKeeper's clients for one node.
 type Config struct {
-	// TLS is used by the listeners whose Transport is not Plain. The subject of a client's
-	// certificate becomes one of its identities.
+	// TLS is the TLS configuration for client connections that are encrypted. The subject of a
+	// client's certificate becomes one of the identities that ACLs are checked against.
 	TLS *tls.Config
 	// SuperDigest is the user:digest of the superuser, or "" if there is none.
 	SuperDigest string
@@ -42,7 +42,8 @@ type Config struct {
 	Settings string
 	// Data is the node's data folder, whose size the four-letter word dirs reports.
 	Data string
-	// DataLog is the folder of the log, whose size is reported, or "" if the log is in Data.
+	// DataLog is the folder of the write-ahead log, whose size the four-letter word dirs reports.
+	// It is "" if the log is in the node's data folder.
 	DataLog string
 	// Audit, if not nil, receives a line for each change that a client requests.
 	Audit io.Writer
@@ -57,8 +58,8 @@ type Config struct {
 type Limits struct {
 	// Packet is the maximum packet size in bytes (jute.maxbuffer).
 	Packet int32
-	// Connections is the maximum number of connections with a session (maxCnxns). The port has at
-	// most SpareConnections further sockets.
+	// Connections is the maximum number of client connections with a session (maxCnxns). A few more
+	// (SpareConnections) are accepted, but get no session.
 	Connections int
 	// PerAddress is the maximum number of connections from one IP address, or -1 for no limit
 	// (maxClientCnxns).
@@ -72,16 +73,18 @@ type Limits struct {
 	// Unsent is the size, in bytes, of one client's queued responses above which its further
 	// requests wait.
 	Unsent int
-	// Queue is the size, in bytes, of all clients' queued responses above which further requests
-	// wait, unless their response is small and the only one of its connection.
+	// Queue limits the total size, in bytes, of the responses that are queued for all clients.
+	// Above it, further requests wait. The exception is a request whose response is small and would
+	// be the only one queued for its client.
 	Queue int
-	// StallTimeout is how long a client may read nothing while other clients wait for the memory
-	// that its queued responses take. At other times the limit is its session timeout.
+	// StallTimeout is how long a client may read nothing before it is disconnected, if other
+	// clients are waiting for the memory that its queued responses take. If none is waiting, the
+	// client's session timeout applies instead.
 	StallTimeout time.Duration
 }
 
-// SpareConnections is how many connections a full port accepts beyond Limits.Connections. They get no
-// session, but a health check by a four-letter word is answered.
+// SpareConnections is how many client connections are accepted beyond the configured maximum. They
+// get no session, but a health check by one of ZooKeeper's four-letter words is answered.
 const SpareConnections = 32
 
 // withDefaults returns the limits with each zero field replaced by its default.
@@ -120,13 +123,14 @@ type Port struct {
 	// that several clients share.
 	output budget
 	bodies sharedBodies
-	// encodingBuffer holds the one buffer in which large answers are encoded. Hundreds of writers that
-	// encode at once would leave the node's loop no processor.
+	// encodingBuffer holds the one buffer in which large responses are encoded, so only one is
+	// encoded at a time. Hundreds of goroutines that encoded at once would leave no processor for
+	// the node's event loop.
 	encodingBuffer chan []byte
 
-	// statuses, listings and wordAnswers let concurrent monitoring requests share one computation:
-	// of the node's status, of its sessions and watches, and of the answer to each four-letter
-	// word.
+	// These three fields let concurrent monitoring requests share one computation. The field
+	// statuses is for the node's status, listings is for its sessions and watches, and wordAnswers
+	// is for the answer to each of ZooKeeper's four-letter words.
 	statuses    coalescer[zookeeper.Status]
 	listings    coalescer[zookeeper.Dump]
 	wordAnswers map[string]*coalescer[[]byte]
@@ -141,7 +145,8 @@ type Port struct {
 	closed bool
 }
 
-// New returns a Port that rejects sessions until SetDriver is called. The caller must close it.
+// New returns a server for ZooKeeper's clients. It rejects sessions until SetDriver connects it to
+// a running node. The caller must close it.
 func New(config Config) *Port {
 	config.Limits = config.Limits.withDefaults()
 	if config.Log == nil {
@@ -177,14 +182,16 @@ func (p *Port) SetDriver(driver *tcp.Driver) { p.driver.Store(driver) }
 // Transport says whether the clients of a listener use TLS.
 type Transport uint8
 
-// The transports. Unified is ZooKeeper's port unification, for the time in which clients move to TLS.
+// The ways in which a listener can use TLS. Unified is ZooKeeper's port unification, which is meant
+// for the period in which clients migrate to TLS.
 const (
 	Plain   Transport = iota // No client uses TLS.
 	Secure                   // All clients use TLS.
 	Unified                  // Each client chooses.
 )
 
-// Serve accepts connections from listener until that is closed, and then returns nil.
+// Serve accepts ZooKeeper clients at the given listener until it is closed, and then returns nil.
+// The last argument says whether they use TLS.
 func (p *Port) Serve(listener net.Listener, transport Transport) error {
 	for pause := time.Duration(0); ; {
 		conn, err := listener.Accept()
@@ -250,8 +257,8 @@ func (p *Port) register(c *connection) (displaced *connection, err error) {
 	return displaced, nil
 }
 
-// promote counts a connection as one with a session. It returns an error if the maximum number of
-// such connections is reached already.
+// promote moves a client's connection into the count of connections that have a session. It returns
+// an error if the maximum number of such connections is reached already.
 func (p *Port) promote(c *connection) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -263,15 +270,16 @@ func (p *Port) promote(c *connection) error {
 	return nil
 }
 
-// remove removes a connection from the port's counts.
+// remove stops counting a client's connection against the limits on open connections.
 func (p *Port) remove(c *connection) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.unregister(c)
 }
 
-// unregister removes a connection from the port's counts. It does nothing if register has already
-// evicted the connection to make room. The caller holds p.mu.
+// unregister stops counting a client's connection against the limits on open connections. It does
+// nothing if the connection has already been evicted to make room for another. The caller holds
+// p.mu.
 func (p *Port) unregister(c *connection) {
 	if _, counted := p.conns[c]; !counted {
 		return
@@ -293,8 +301,8 @@ func (p *Port) connections() []*connection {
 	return slices.Collect(maps.Keys(p.conns))
 }
 
-// forEachConnection calls do for each open connection, the oldest first, with that connection's mu
-// held.
+// forEachConnection calls the given function for each open client connection, the oldest first,
+// with that connection's mutex held.
 func (p *Port) forEachConnection(do func(*connection)) {
 	for _, c := range slices.SortedFunc(slices.Values(p.connections()), func(a, b *connection) int { return a.acceptedAt.Compare(b.acceptedAt) }) {
 		c.mu.Lock()

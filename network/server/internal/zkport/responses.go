@@ -66,15 +66,16 @@ func (c *connection) enqueue(r outgoingMessage) int {
 // writeTimePerByte is roughly the processor time that encoding and writing an answer take.
 const writeTimePerByte = time.Nanosecond
 
-// chargeMemory adds bytes to the memory that is counted for this client's queued responses, and to
-// the total for all clients. A negative number releases them. The caller holds c.mu.
+// chargeMemory adds the given number of bytes to the memory that is counted for this client's
+// queued responses, and to the total for all clients. A negative number releases them. The caller
+// holds c.mu.
 func (c *connection) chargeMemory(bytes int) {
 	c.ownBytes += bytes
 	c.port.output.add(bytes)
 }
 
-// moveHeartbeatFirst moves the oldest unanswered heartbeat to the front of the requests, because the
-// node may answer it ahead of them. The caller holds mu.
+// moveHeartbeatFirst moves the client's oldest unanswered ping to the front of its unanswered
+// requests, because the node may answer a ping ahead of earlier requests. The caller holds c.mu.
 func (c *connection) moveHeartbeatFirst() {
 	at := slices.IndexFunc(c.pending[:c.admitted], func(r pendingRequest) bool {
 		// The node has got a ping in the place of a request that the port refuses.
@@ -109,12 +110,13 @@ func (c *connection) Flush() {
 	}
 }
 
-// eventBytes is the approximate memory of a queued message, without its path. All watchers of a
-// change share one event.
+// eventBytes is the approximate memory that a message queued for a client takes, not counting a
+// znode's path. All watchers of a change share one watch event.
 const eventBytes = 100
 
-// messageSizes returns the approximate size of a message in bytes, and how much of that is memory
-// of its own. A znode's data is not, because it is shared with the server's tree.
+// messageSizes returns the approximate size of a message to a client, in bytes, and how much memory
+// queuing that message takes. The second number excludes a znode's data, which the message shares
+// with the server's tree.
 func messageSizes(message protocols.Message) (all, own int) {
 	switch m := message.(type) {
 	case zookeeper.Response:
@@ -127,8 +129,8 @@ func messageSizes(message protocols.Message) (all, own int) {
 }
 
 const (
-	// flushBytes is the amount of encoded data at which the writer flushes, even if more messages
-	// are queued.
+	// flushBytes is how many bytes of encoded responses are collected before they are written to
+	// the client's socket, even if more messages are queued.
 	flushBytes = 64 << 10
 	// maxReusedMessages is the capacity of the largest slice of outgoing messages that the writer
 	// keeps for its next batch.
@@ -177,8 +179,8 @@ func (c *connection) writeLoop() error {
 	}
 }
 
-// writer encodes and writes the messages of a connection. Its own memory is a small multiple of
-// flushBytes, however large the answers are.
+// writer encodes the messages for one client and writes them to its socket. It writes large
+// responses in pieces or from shared buffers, so its own memory stays small.
 type writer struct {
 	*connection
 	// packets holds the encoded bytes that have yet to be written.
@@ -226,8 +228,9 @@ func (w *writer) flush() error {
 	return err
 }
 
-// writeResponse encodes a response. A large response is written at once, except perhaps for its
-// end, which stays in w.packets like a small response.
+// writeResponse encodes a response to the client. A small one is only added to the writer's buffer.
+// A large one is written to the socket at once, except perhaps for its last bytes, which stay in
+// that buffer.
 func (w *writer) writeResponse(a *zookeeper.Response) error {
 	switch size := a.Result.Size(); {
 	case size <= flushBytes:
@@ -256,8 +259,8 @@ func (w *writer) writeData(a *zookeeper.Response) error {
 }
 
 // writeShared writes a large response from a buffer that it shares with equal responses to other
-// clients. size is the size of the response's Result in bytes. It clears the response, so that its
-// memory can be freed.
+// clients. The last argument is the size of the response's Result in bytes. It clears the response,
+// so that its memory can be freed.
 func (w *writer) writeShared(a *zookeeper.Response, size int) error {
 	p := w.port
 	var buffer []byte

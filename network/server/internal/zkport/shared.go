@@ -29,8 +29,8 @@ type sharedBody struct {
 	writers int
 }
 
-// acquire returns a shared buffer that holds content, and creates one unless an equal response is
-// being written already. The caller must release it.
+// acquire returns a shared copy of the given encoded response. It makes a new copy only if no equal
+// response is being written to another client. The caller must release the copy.
 func (s *sharedBodies) acquire(content []byte) *sharedBody {
 	hash := maphash.Bytes(s.seed, content)
 	s.mu.Lock()
@@ -70,14 +70,15 @@ type coalescer[T any] struct {
 	next *computation[T]
 }
 
-// computation is one call of a coalescer's function, whose result several callers may share.
+// computation is one call of a function whose result several concurrent callers share.
 type computation[T any] struct {
 	// done is closed when value is set.
 	done  chan struct{}
 	value T
 }
 
-// get returns the result of compute, or of the function that a concurrent caller gave.
+// get returns a freshly computed value. Concurrent callers share one computation, so the value may
+// come from another caller's function instead of the given one.
 func (c *coalescer[T]) get(compute func() T) T {
 	c.mu.Lock()
 	if shared := c.next; shared != nil {

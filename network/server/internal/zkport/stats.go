@@ -30,8 +30,8 @@ type latencySum struct {
 // add counts one request with the given latency.
 func (l *latencySum) add(latency time.Duration) { l.count, l.sum = l.count+1, l.sum+latency }
 
-// add counts the messages in out, and the latencies of the requests that they answer. now is when
-// they are written.
+// add counts the given outgoing messages, and the latencies of the requests that they answer. The
+// last argument is the time at which they are written.
 func (f *requestStats) add(out []outgoingMessage, now time.Time) {
 	f.sent += uint64(len(out))
 	for i := range out {
@@ -68,8 +68,8 @@ type portStats struct {
 	requests  requestStats
 }
 
-// count adds the given number of received requests, and the outgoing messages in out, to the
-// statistics. now is when those messages are written.
+// count adds the given number of received requests, and the given outgoing messages, to the
+// statistics. The last argument is the time at which those messages are written.
 func (s *portStats) count(received int, out []outgoingMessage, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,8 +96,8 @@ func (p *Port) resetConnectionStats() {
 	p.forEachConnection(func(c *connection) { c.stats = requestStats{} })
 }
 
-// Gauges reports the metrics of the port and its node, under the names that ZooKeeper exports to
-// Prometheus. Latencies are in milliseconds.
+// Gauges calls the given function once for each gauge of the server, under the name that ZooKeeper
+// exports to Prometheus. Latencies are in milliseconds.
 func (p *Port) Gauges(report func(name string, value float64)) {
 	p.monitor(report)
 	f := p.stats.snapshot()
@@ -107,7 +107,8 @@ func (p *Port) Gauges(report func(name string, value float64)) {
 	report("updatelatency_sum", float64(f.updates.sum.Microseconds())/1000)
 }
 
-// monitor reports the metrics of the four-letter word mntr, without their prefix zk_.
+// monitor calls the given function once for each metric that ZooKeeper's four-letter word mntr
+// shows. The names lack their prefix zk_.
 func (p *Port) monitor(report func(name string, value float64)) {
 	f, s := p.stats.snapshot(), p.status()
 	files, _ := os.ReadDir("/proc/self/fd") // Without /proc the count is 0.

@@ -20,8 +20,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// version is the ZooKeeper version that this server reports. Tools parse the number, and the build
-// time in this format.
+// version is the ZooKeeper version that this server reports. It must keep this format, because
+// tools parse both the number and the build time.
 const version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
 
 // notServing is the response to most four-letter words while the node serves no requests.
@@ -129,11 +129,12 @@ type inspectableServer interface {
 	Voters(zookeeper.ReconfigRequest) []protocols.NodeID
 }
 
-// inspectTimeout is how long the port waits for the node's event loop to run an inspection.
+// inspectTimeout is how long a monitoring request waits for the node's event loop to let it read
+// the node's state.
 const inspectTimeout = 2 * time.Second
 
-// inspect calls f with the node between two of its steps, and reports whether that happened within
-// inspectTimeout.
+// inspect has the event loop call f with the node between two events, so that f can read the node's
+// state. It reports false if that did not happen within a short timeout.
 func (p *Port) inspect(f func(inspectableServer)) bool {
 	driver := p.driver.Load()
 	if driver == nil {
@@ -177,8 +178,9 @@ func (q portStatus) statsLines() string {
 		len(q.connections()), q.outstanding(), q.Zxid, q.Role, q.Nodes)
 }
 
-// connectionLines returns a line for each connection, followed by an empty line: in the short
-// format of stat if brief is true, and otherwise in that of cons.
+// connectionLines returns a line of text for each client connection, followed by an empty line. If
+// the argument is true, the lines have the short format of ZooKeeper's four-letter word "stat", and
+// otherwise that of "cons".
 func (p *Port) connectionLines(brief bool) string {
 	var to strings.Builder
 	p.forEachConnection(func(c *connection) {
@@ -213,8 +215,8 @@ var operationNames = map[tree.Op]string{
 	zookeeper.SetWatches: "SETW", zookeeper.SetWatches2: "SETW",
 }
 
-// groupLines formats a map in the order of its keys: each key with the format head, followed by one
-// indented line for each of its values.
+// groupLines formats a map in the order of its keys. Each key is printed with the given format
+// string, and is followed by one indented line for each of its values.
 func groupLines[G cmp.Ordered, M any](groups map[G][]M, head string) string {
 	var to strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
