@@ -46,6 +46,7 @@ type TimerBug struct {
 func (n *TimerBug) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if _, ok := event.(protocols.TimerFired); ok {
 		var missing map[int]int
+		//lint:ignore SA5000 This is the bug that the test plants.
 		missing[0] = 1
 	}
 	n.Node.Step(now, event, out)
