@@ -19,9 +19,9 @@ import (
 // single registers (prepare.go, narrow.go) do not apply to such an object, so its search is
 // slower, but equally exact.
 
-// accounts is the sequential specification of a set of bank accounts: keys that transfers connect,
-// and that must therefore be checked together. A state is a number that stands for the values of
-// all the keys.
+// accounts is the sequential specification of a set of bank accounts, for checking linearizability.
+// The accounts are keys that transfers connect, and that must therefore be checked together. Each
+// state is represented by one number, which stands for the values of all the keys.
 type accounts struct {
 	register *register               // register interns the values and executes single-key operations.
 	keys     []string                // keys is sorted.
@@ -67,9 +67,9 @@ func (s *accounts) apply(state int, in accountsInput) (bool, int) {
 	return true, s.states.intern(values)
 }
 
-// applyTransfer returns the two balances after amount has moved from one to the other. It refuses
-// the transfer if a balance is not an integer, the first would become negative, or the second would
-// overflow. An absent value counts as 0.
+// applyTransfer moves an amount from one account balance to another. It returns the two new
+// balances, and whether the transfer was possible. It is not if a balance is not an integer, the
+// first would become negative, or the second would overflow. An absent value counts as 0.
 func applyTransfer(from, to Value, amount int64) (left, gained Value, moved bool) {
 	a, fromOK := parseBalance(from)
 	b, toOK := parseBalance(to)
@@ -89,13 +89,14 @@ func parseBalance(v Value) (int64, bool) {
 	return n, err == nil
 }
 
-// searchLazily is a fast but incomplete search, which reports whether it found a linearization. It
-// tries operations with an unknown outcome only a few at a time, directly before an operation on a
-// common key whose response is impossible without them.
+// searchLazily looks for a linearization of a history of bank transfers, and reports whether it
+// found one. It is fast but incomplete. It places operations with an unknown outcome only where
+// they are needed: a few at a time, directly before an operation on the same key whose response is
+// impossible without them.
 //
 // Transfers commute unless an account runs out of money, so a linearizable history nearly always
-// has such a linearization. The complete search, by contrast, may try all 2^k subsets of k such
-// operations.
+// has such a linearization. The complete search, by contrast, may try all 2^k subsets of k
+// operations with an unknown outcome.
 func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b *budget) bool {
 	numOK := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
 	for maxRun := 1; maxRun < len(ops)-numOK && !b.exhausted(); maxRun *= 2 {
@@ -109,23 +110,25 @@ func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b
 // lazyState is the state of the fast, incomplete search for a linearization of bank transfers,
 // which uses operations with an unknown outcome only where a response needs them.
 type lazyState struct {
-	// state is the state of the accounts after all operations linearized so far.
+	// state is the number that stands for all account balances after the operations linearized so
+	// far.
 	state int
-	// afterLastOK is the state of the accounts after the last operation with the outcome OK.
+	// afterLastOK is the number that stands for all account balances just after the last successful
+	// operation that was linearized.
 	afterLastOK int
 	// runLength counts the operations with an unknown outcome that have been linearized since the
 	// last successful one.
 	runLength int
-	// sharedKeys is a bit set of the keys that are common to all operations with an unknown outcome
-	// linearized since the last successful one.
+	// sharedKeys concerns the operations with an unknown outcome that have been linearized since
+	// the last successful one. It is a bit set of the keys that all of them use.
 	sharedKeys uint64
 	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
 	remainingOK int
 }
 
-// lazyModel returns the Porcupine model for the fast, incomplete search. The history has numOK
-// successful operations, and the model allows at most maxRun operations with an unknown outcome
-// before each.
+// lazyModel returns the Porcupine model for a fast but incomplete search for a linearization of
+// bank transfers. The first argument is the number of successful operations in the history. The
+// second limits how many operations with an unknown outcome may be placed before each of them.
 func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	step := func(at lazyState, in accountsInput) (bool, lazyState) {
 		if at.remainingOK == 0 { // All responses are explained, so the remaining order is irrelevant.
@@ -191,7 +194,8 @@ func spansKeys(ops History) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Transfer || op.Key != ops[0].Key })
 }
 
-// mayChangeState reports whether the operation changed the stored data, or may have.
+// mayChangeState reports whether the operation changed the stored data, or may have done so because
+// its outcome is unknown.
 func (o *Operation) mayChangeState() bool {
 	switch o.Kind {
 	case Read:
@@ -229,9 +233,9 @@ func (h History) objectRoots() map[string]string {
 	return first
 }
 
-// splitByObject returns the operations on each object, which can be checked independently. An
-// object is one key, or a set of keys that transfers connect. The objects are sorted by their
-// smallest key.
+// splitByObject splits the history into parts that can be checked independently. Each part holds
+// the operations on one key, or on a set of keys that bank transfers connect. The parts are sorted
+// by their smallest key.
 func (h History) splitByObject() []History {
 	objects := h.objectRoots()
 	sizes, byObject := map[string]int{}, map[string]History{}
@@ -252,8 +256,8 @@ func (h History) splitByObject() []History {
 	return parts
 }
 
-// objectHistory returns the operations on the given key and on all keys that transfers connect it
-// with.
+// objectHistory returns the operations on the given key, and on all keys that bank transfers
+// connect it with.
 func (h History) objectHistory(key string) History {
 	objects := h.objectRoots()
 	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] != objects[key] })

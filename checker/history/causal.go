@@ -23,13 +23,12 @@ import (
 // the square of that number, and is 50 MB at the limit.
 const maxCausalOps = 20_000
 
-// CheckCausal checks that a history satisfies causal memory (Ahamad et al., 1995). The map initial
-// holds the keys' initial values; other keys start absent.
+// CheckCausal checks that a history satisfies causal memory (Ahamad et al., 1995). The map holds
+// the keys' initial values; other keys start absent. A read is ignored if its value was written
+// twice, or only after the read. Reading a value that was never written is a violation.
 //
-// A read is ignored if its value was written twice or only later, but reading a value that was
-// never written is a violation. The status is Unknown if the history has more than 20,000
-// operations, or operations other than Read, Write and CAS. CheckCausal returns an error if the
-// history is invalid.
+// The status is Unknown if the history has more than 20,000 operations, or operations other than
+// Read, Write and CAS. CheckCausal returns an error if the history is invalid.
 func CheckCausal(history History, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
 		return unsupportedKind(other), err
@@ -65,7 +64,7 @@ type causalChecker struct {
 	clock Clock
 	// writes holds the indices of the operations that write each key.
 	writes map[string][]int
-	// reads lists the reads whose write is known.
+	// reads lists the reads for which it is known which write they returned.
 	reads []readFrom
 	// edges holds each operation's outgoing edges in the causal order, which all sessions must
 	// respect.
@@ -106,9 +105,10 @@ func (c *causalChecker) readsUnwrittenValue(op Operation) bool {
 	})
 }
 
-// addSessionEdges adds an edge from each successful operation to the operations of its session that
-// were invoked after it returned. It omits most edges that follow by transitivity. An indeterminate
-// operation gets no outgoing edges, because it may take effect later or never.
+// addSessionEdges adds each client's program order to the causal order. It adds an edge from each
+// successful operation to the operations that the same client invoked after it returned, omitting
+// most edges that follow by transitivity. An operation with an unknown outcome gets no outgoing
+// edges, because it may take effect later or never.
 func (c *causalChecker) addSessionEdges() {
 	last := map[uint64][]int{} // each session's operations that may still need an outgoing edge
 	for i := range c.ops {
@@ -241,9 +241,9 @@ func (w *contradiction) counterexample(c *causalChecker) History {
 	return c.operationsAt(rests)
 }
 
-// justification shows why the edge l between two writes was inferred. It returns the path from the
-// earlier write to the read that returned the later write, using only edges that were known before
-// l.
+// justification shows why one write was inferred to precede another, given the edge between them.
+// It returns a causal path from the earlier write to a read that returned the later write. The path
+// uses only edges that were known before the given one.
 func (w *contradiction) justification(l edge) []edge {
 	earlier := partialOrder{edges: make([][]edge, len(w.order.edges))}
 	for i, out := range w.order.edges {

@@ -20,8 +20,9 @@ const DefaultMaxSteps = 5_000_000
 // Every key gets that quick search before the full limit is spent on any.
 const firstPassDivisor = 50
 
-// lazySearchDivisor sets the step limit of the fast, incomplete search that is tried first on bank
-// transfers. It gets the remaining search steps divided by this number, as an extra allowance.
+// lazySearchDivisor limits the fast, incomplete search for a linearization that is tried first on
+// bank transfers. That search may take the remaining number of search steps divided by this number.
+// Its steps are not deducted from those of the complete search.
 const lazySearchDivisor = 4
 
 // Options configures [Check], [CheckSequential] and [LinearizationPoints]. The zero value
@@ -33,20 +34,23 @@ type Options struct {
 	MaxSteps int
 	// Clock is the unit of the history's times.
 	Clock Clock
-	// SessionOrder makes the strictest isolation level respect the order within each session
-	// instead of real time. That level is then called [SessionSerializable].
+	// SessionOrder weakens the strictest isolation level, strict serializability: it must then
+	// respect only the order within each client session, instead of real time. That level is then
+	// called [SessionSerializable].
 	SessionOrder bool
-	// Level names the isolation level that determines Result.Status. "" means the strictest.
-	// Result.Levels reports on all levels regardless.
+	// Level names the isolation level that determines the overall status of the check. "" means the
+	// strictest. The result reports on all levels regardless.
 	Level string
 }
 
-// Result is the outcome of checking a history, with its evidence.
+// Result says whether a history satisfies a consistency model or isolation level. For a violation
+// it includes a counterexample and an explanation.
 type Result struct {
 	// Status is Holds, Violated, or Unknown if the check could not decide.
 	Status verdict.Status
-	// Key is the key on which linearizability or a counter's bounds are violated, or the first
-	// undecided key. The check stops at the first violation, so other keys may be violated too.
+	// Key is the key whose operations violate linearizability or, for a counter, its possible
+	// range. If there is no violation, it is the first key that the search could not decide. The
+	// check stops at the first violation, so other keys may be violated too.
 	Key string
 	// OffendingID is the ID of the first operation whose response cannot be explained: the key's
 	// history is valid until just before that response. It is 0 if the check blames no single
@@ -55,7 +59,8 @@ type Result struct {
 	// Counterexample is a small subset of the history that proves the violation. It is empty
 	// unless Status is Violated.
 	Counterexample History
-	// Undecided lists the keys on which the search reached MaxSteps or was stopped by the context.
+	// Undecided lists the keys for which the search for a linearization reached its step limit or
+	// was cancelled.
 	Undecided []string
 	// Explanation describes the violation, or says why Status is Unknown. It is empty if Status
 	// is Holds.
@@ -127,8 +132,8 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	return result, nil
 }
 
-// checkObject checks whether the operations on one object (a key, or keys that transfers connect)
-// are linearizable. It returns Unknown if the budget of search steps runs out first.
+// checkObject checks whether the operations on one object (a key, or keys that bank transfers
+// connect) are linearizable. It returns Unknown if the budget of search steps runs out first.
 func checkObject(ops History, b *budget) verdict.Status {
 	if b.exhausted() {
 		return verdict.Unknown
@@ -149,9 +154,10 @@ func checkObject(ops History, b *budget) verdict.Status {
 	return verdict.Violated
 }
 
-// toPorcupineHistory prepares the operations on one object for the linearizability checker
-// Porcupine. It returns the object's sequential specification, the simplified operations, and the
-// same operations in Porcupine's form.
+// toPorcupineHistory prepares the operations on one key, or on keys that bank transfers connect,
+// for the linearizability checker Porcupine. It drops operations that cannot matter, such as failed
+// ones, and adjusts the times of the rest to speed up the search. It returns the data type's
+// sequential specification, the remaining operations, and the same operations in Porcupine's form.
 func toPorcupineHistory(ops History) (specification, History, []porcupine.Operation) {
 	prepared := sortByInvocation(prepare(ops))
 	c := newSpecification(prepared)
@@ -205,24 +211,28 @@ func LinearizationPoints(ctx context.Context, history History, model Model, opti
 	return points, ctx.Err()
 }
 
-// budget limits a search to a number of steps, and ends it when the context is done.
+// budget limits the search for a valid order of operations to a number of steps, and ends the
+// search when the context is done.
 type budget struct {
 	ctx       context.Context
 	limit     int // limit is the total number of steps allowed.
 	remaining int // remaining is the number of steps left. It is negative once the limit is exceeded.
 }
 
-// newBudget returns a budget of options.MaxSteps steps, or of DefaultMaxSteps if that is not set.
+// newBudget returns the limit for one search for a valid order of operations: options.MaxSteps
+// steps, or DefaultMaxSteps if that is not set.
 func newBudget(ctx context.Context, options Options) *budget {
 	return (&budget{ctx: ctx}).withLimit(cmp.Or(max(options.MaxSteps, 0), DefaultMaxSteps))
 }
 
-// withLimit returns a new, independent budget with b's context and the given number of steps.
+// withLimit returns a new, independent budget with the given number of search steps. It shares b's
+// context.
 func (b *budget) withLimit(steps int) *budget {
 	return &budget{ctx: b.ctx, limit: steps, remaining: steps}
 }
 
-// spend subtracts steps from the budget, and reports whether the search may continue.
+// spend subtracts the given number of search steps from the budget, and reports whether the search
+// may continue.
 func (b *budget) spend(steps int) bool {
 	b.remaining -= steps
 	return !b.exhausted()
@@ -244,8 +254,8 @@ func (b *budget) limitModel(model porcupine.Model) porcupine.Model {
 	return model
 }
 
-// explainUnknown says why the search ended without a verdict. It names the first few of the
-// undecided keys, if any are given.
+// explainUnknown says why the search for a valid order of operations ended without a verdict: it
+// reached its step limit or was cancelled. It names the first few of the given undecided keys.
 func (b *budget) explainUnknown(keys ...string) i18n.Message {
 	const maxNamed = 3
 	var names []i18n.Message

@@ -16,13 +16,15 @@ import (
 //     time, is a linearization of the prefix.
 //   - It removes operations that no remaining operation depends on (see isSoundReduction).
 
-// maxReduceSteps limits each of the many searches that shrink a counterexample. A search that
-// reaches the limit only leaves the counterexample larger.
+// maxReduceSteps limits the steps of each of the many linearizability checks that are made while a
+// counterexample is shrunk. Reaching the limit does no harm, except that the counterexample stays
+// larger.
 const maxReduceSteps = 400_000
 
-// findCounterexample shrinks the operations on one object, which must not be linearizable. It
-// returns the first operation whose response cannot be explained, and a subset of ops that is still
-// not linearizable and from which no operation or group of related operations can be removed.
+// findCounterexample takes the operations on one key or group of keys that are not linearizable,
+// and shrinks them. It returns the first operation whose response cannot be explained, and a subset
+// that is still not linearizable. No operation or group of related operations can be removed from
+// that subset.
 func findCounterexample(ops History, b *budget) (Operation, History) {
 	returned := sortedByReturn(ops)
 	// A longer prefix only has more constraints, so binary search finds the shortest prefix that is
@@ -77,8 +79,8 @@ func prefixUntil(ops History, last Operation) History {
 }
 
 // reduce shrinks a history that is not linearizable by delta debugging (Zeller and Hildebrandt,
-// 2002). It removes operations for as long as the rest still proves the violation. It never removes
-// the operation whose ID is `offender`.
+// 2002). It removes operations for as long as the rest still proves the violation. The second
+// argument is the ID of the operation whose response cannot be explained, which is never removed.
 func reduce(part History, offender int, b *budget) History {
 	for {
 		before := len(part)
@@ -140,9 +142,10 @@ func singletonGroups(part History) [][]int {
 	return groups
 }
 
-// removeGroups shrinks a counterexample by trying to remove the given groups of operations, first
-// many groups at a time and then fewer. It keeps each removal after which the rest still proves the
-// violation, and returns the remaining operations.
+// removeGroups shrinks a counterexample by trying to remove the given groups of operation IDs,
+// first many groups at a time and then fewer. It keeps each removal after which the rest is still
+// not linearizable, and returns the remaining operations. The second argument is the ID of the
+// violating operation, which is never removed.
 func removeGroups(part History, offender int, groups [][]int, b *budget) History {
 	for size := max(1, len(groups)/2); ; size /= 2 {
 		for from := 0; from < len(groups); {
@@ -162,7 +165,7 @@ func removeGroups(part History, offender int, groups [][]int, b *budget) History
 }
 
 // withoutGroups returns the given operations except those whose IDs are in one of the groups. The
-// operation whose ID is `offender` is always kept.
+// last argument is the ID of the violating operation, which is always kept.
 func withoutGroups(part History, groups [][]int, offender int) History {
 	removed := make(map[int]bool)
 	for _, group := range groups {
@@ -173,12 +176,11 @@ func withoutGroups(part History, groups [][]int, offender int) History {
 	return slices.DeleteFunc(slices.Clone(part), func(op Operation) bool { return removed[op.ID] })
 }
 
-// isSoundReduction reports whether a counterexample may be shrunk from the operations `part` to
-// their subset `rest`. It may if a violation in the subset proves one in the whole, which is so if
-// no remaining operation depends on a removed one.
-//
-// A read can always be removed. A write can if the subset never observes its value and has no
-// append or failed CAS; see the lemma at dropUnobservedWrites.
+// isSoundReduction reports whether a counterexample to linearizability may be shrunk from the first
+// set of operations to the second, a subset. It may if no remaining operation depends on a removed
+// one, because a violation in the subset then proves one in the whole. A read can always be
+// removed. A write can if the subset never observes its value and has no append or failed CAS; see
+// the lemma at dropUnobservedWrites.
 func isSoundReduction(part, rest History) bool {
 	if isQueueOrLock(part) {
 		return isSoundQueueOrLockReduction(part, rest)

@@ -75,7 +75,7 @@ func (c Clock) when(op *Operation) i18n.Message {
 	return c.interval(op)
 }
 
-// withDistinctTimes returns m with more digits in its times if the renderer's rounding could
+// withDistinctTimes returns the message with more digits in its times, if the usual rounding could
 // make two different times look equal. An explanation often rests on which of two events came
 // first, and "at 7.0 s, although it finished at 7.0 s" would look wrong.
 func withDistinctTimes(m i18n.Message) i18n.Message {
@@ -108,8 +108,9 @@ func timesIn(m i18n.Message) []time.Duration {
 	return times
 }
 
-// formatTimes returns a copy of m in which every duration is replaced by its text, rounded to
-// the given resolution. The renderer does not round text.
+// formatTimes returns a copy of the message in which every duration is replaced by its text,
+// rounded to the given resolution. That keeps the times from being rounded further when the message
+// is displayed.
 func formatTimes(m i18n.Message, resolution time.Duration) i18n.Message {
 	m.Args = slices.Clone(m.Args)
 	for i, arg := range m.Args {
@@ -147,7 +148,8 @@ func quoteKey(key string) string {
 	return key
 }
 
-// keyName returns the name of a key for use in a sentence. The empty key is "the register".
+// keyName returns the name of a key for use in a sentence. For the empty key it returns "the
+// register".
 func keyName(key string) i18n.Message {
 	if key == "" {
 		return i18n.New("history.unnamed.register")
@@ -155,8 +157,8 @@ func keyName(key string) i18n.Message {
 	return i18n.Plain(quoteKey(key))
 }
 
-// keyName returns the name of a key for use in a sentence. The empty key is named after the
-// model: "the set", "the counter" or "the register".
+// keyName returns the name of a key for use in a sentence. The empty key is named after the data
+// type: "the set", "the counter" or "the register".
 func (m Model) keyName(key string) i18n.Message {
 	if key == "" && (m.Name == "set" || m.Name == "counter") {
 		return i18n.New("history.unnamed." + m.Name)
@@ -271,8 +273,8 @@ func label(op *Operation) i18n.Message {
 		"Request", op.DescribeRequest(), "Response", op.DescribeResponse())
 }
 
-// describeEvent returns a clause that says what op did and when, such as "B got 1 for x at
-// 7.0 s". The clause names the given key, unless that is "".
+// describeEvent returns a clause that says what op did and when, such as "B got 1 for x at 7.0 s".
+// The clause names the given key, unless that is "". The last argument is the phrase for the time.
 func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
 	event, value := string(op.Kind), op.In
 	if op.returnsValue() || op.Kind == Transfer {

@@ -12,12 +12,12 @@ import (
 type EventualOptions struct {
 	// Initial holds the keys' initial values. Other keys start absent.
 	Initial map[string]Value
-	// Clock is the unit of the history's times, of FaultsEnd and of SettleTime.
+	// Clock is the unit of all times in the history and in these options.
 	Clock Clock
 	// FaultsEnd is the time at which the last fault ended, or 0 if there was no fault.
 	FaultsEnd int64
-	// SettleTime is how long replicas may take to converge, counted from FaultsEnd or from the end
-	// of a key's last write, whichever is later.
+	// SettleTime is how long replicas may take to converge. It is counted from the end of the last
+	// fault or of a key's last write, whichever is later.
 	SettleTime int64
 }
 
@@ -46,8 +46,8 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 }
 
 // checkObject checks that the reads of one key agree once writes and faults have stopped for long
-// enough, and records the outcome in result. Keys that transfers connect are passed together. The
-// operations must be sorted by invocation.
+// enough. It stores the outcome in the given Result. Keys that bank transfers connect are passed
+// together. The operations must be sorted by invocation.
 func (o *EventualOptions) checkObject(ops History, result *Result) {
 	quiet := o.FaultsEnd
 	for i := range ops {
@@ -93,7 +93,7 @@ func mayReadIndeterminateWrite(ops History, read *Operation) bool {
 
 // wasWritten reports whether some operation wrote the value that the given read returned. If the
 // read returned several concurrent versions, each must have been written. It always returns true if
-// there is an append or a transfer, because those compute new values.
+// the operations include an append or a bank transfer, because those compute new values.
 func wasWritten(ops History, read *Operation) bool {
 	return !slices.ContainsFunc(read.Out.Siblings(), func(sibling Value) bool {
 		return !slices.ContainsFunc(ops, func(op Operation) bool {

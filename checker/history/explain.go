@@ -11,20 +11,22 @@ import (
 // is named after an anomaly returns an explanation if the history shows that anomaly, and the
 // empty message otherwise. An explanation states only facts of the history.
 type explainer struct {
-	// ops holds all operations on the object.
+	// ops holds all operations on the key, or group of keys, that is not linearizable.
 	ops History
 	// counterexample is a small subset of the operations that is enough to prove the violation.
 	counterexample History
 	// offender is the first operation whose response no linearization explains.
 	offender *Operation
-	// key is the key that explanations name. It is "" if the history has only one key.
+	// key is the key on which linearizability is violated, for use in explanations. It is "" if the
+	// history has only one key.
 	key string
 	// clock is the unit of the times in ops.
 	clock Clock
 }
 
-// explain returns the most specific explanation that applies. If no well-known anomaly fits, the
-// explanation lists the counterexample.
+// explain says in words why the history is not linearizable. It names the most specific well-known
+// anomaly that fits, such as a stale read. If none fits, it lists the operations of the
+// counterexample.
 func (e *explainer) explain() i18n.Message {
 	var specific i18n.Message
 	observed, observes := e.offender.observedValue()
@@ -122,9 +124,9 @@ func (e *explainer) futureRead(observed Value) i18n.Message {
 		"Writer", clientName(first), "Value", observed.describe(), "At", e.clock.at(first.Invoke))
 }
 
-// writtenBefore reports whether v is certainly older than op: every write of v that the violating
-// operation could have observed had finished before op was invoked. That is trivially true of the
-// initial value.
+// writtenBefore reports whether the value v is certainly older than op. It is if all writes of v
+// finished before op was invoked. Only those writes count that the operation which violates
+// linearizability could have observed. The initial value is always older.
 func (e *explainer) writtenBefore(v Value, op *Operation) bool {
 	return !slices.ContainsFunc(writersOf(e.ops, v), func(w Operation) bool {
 		return w.Invoke <= e.offender.Return && (w.Outcome != OK || w.Return >= op.Invoke)
@@ -156,9 +158,9 @@ func (e *explainer) staleRead(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// readOlderThanEarlierRead explains a linearizability violation in which an operation observed an
-// older value than one that had returned before it began. It returns the empty message if that is
-// not what happened.
+// readOlderThanEarlierRead explains a linearizability violation in which a read went back in time:
+// it observed an older value than a read that had finished before it began. It returns the empty
+// message if that is not what happened.
 func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
 	for i := range e.counterexample {
 		r := &e.counterexample[i]

@@ -27,17 +27,18 @@ const (
 	// Append adds the text in Operation.In to the end of the key's value; a missing value counts as
 	// "".
 	Append Kind = "append"
-	// Transfer subtracts Amount from the integer in Key and adds it to the integer in To. It is
-	// refused if Key would become negative or if either key holds something other than an integer.
-	// An absent value counts as 0. If ReadKey is set, the transfer atomically reads that key too.
+	// Transfer is a bank transfer. It subtracts Operation.Amount from the integer stored at
+	// Operation.Key, and adds it to the one at Operation.To. It is refused if the first would
+	// become negative, or if either key holds something other than an integer. An absent value
+	// counts as 0. If Operation.ReadKey is set, the transfer atomically reads that key too.
 	Transfer Kind = "transfer"
 	// Enqueue adds the element in Operation.In to the end of a FIFO queue.
 	Enqueue Kind = "enqueue"
 	// Dequeue removes and returns the oldest element, or the absent Value if the queue is empty.
 	Dequeue Kind = "dequeue"
-	// Acquire takes a lock for the session, and may return a fencing token.
+	// Acquire takes a lock for the client's session, and may return a fencing token.
 	Acquire Kind = "acquire"
-	// Release frees a lock that the session holds.
+	// Release frees a lock that the client's session holds.
 	Release Kind = "release"
 	// Txn is a transaction: a list of reads and writes that should be executed atomically.
 	Txn Kind = "transaction"
@@ -103,15 +104,16 @@ type Operation struct {
 	Side string
 	// Key is the key that the operation acts on. It may be "" in a history of a single object.
 	Key string
-	// Kind is the type of the operation, and determines which of the following fields apply.
+	// Kind is the type of the operation, such as read or write. It determines which of the fields
+	// for arguments and results apply.
 	Kind Kind
 	// Expected is the value that a CAS compares the key with.
 	Expected Value
 	// In is the argument of a Write, CAS, Append or Enqueue: the value to store.
 	In Value
-	// To is the key that receives the amount of a Transfer.
+	// To is the key of the account that receives the money in a bank transfer.
 	To string
-	// Amount is the positive amount that a Transfer moves.
+	// Amount is the amount of money that a bank transfer moves. It is positive.
 	Amount int64
 	// MicroOps lists the reads and writes of a Txn in order. Unless the outcome is OK, the results
 	// of the reads are unknown and their Out is empty.
@@ -122,9 +124,9 @@ type Operation struct {
 	// Out is the result of a successful Read, Dequeue or Acquire. For a bank transfer that moved
 	// its amount, it is the value of the third account that the transfer read, if any.
 	Out Value
-	// Swapped is true if a CAS replaced the value or a Transfer moved the amount. A CAS whose
-	// comparison failed has the outcome OK and Swapped false, which says something about the
-	// key's value. The outcome Fail says only that nothing changed.
+	// Swapped is true if a CAS replaced the value, or a bank transfer moved the money. A CAS whose
+	// comparison failed has the outcome OK with Swapped false, which shows that the key had a
+	// different value. The outcome Fail, in contrast, shows only that nothing changed.
 	Swapped bool
 	// Invoke is the time at which the client sent the request. See [Clock] for the unit.
 	Invoke int64
@@ -137,10 +139,10 @@ type Operation struct {
 	Error string
 }
 
-// Fault is a period in which a fault was active. Checks ignore faults; they are stored and drawn
-// next to the operations.
+// Fault is a period in which a fault, such as a partition, was active. The consistency checks
+// ignore faults; they are only saved with a history and shown in its plots.
 type Fault struct {
-	// From is the time at which the fault began, on the history's clock.
+	// From is the time at which the fault began, in the same unit as the operations' times.
 	From int64
 	// To is the time at which the fault ended.
 	To int64
@@ -220,9 +222,9 @@ func (h History) idSet() map[int]bool {
 	return ids
 }
 
-// SplitTransactions separates the transactions of h from its other operations, because the two are
-// checked against different models. Raw Maelstrom requests are in neither result. If h has no
-// transactions or such requests, the first result is h itself and not a copy.
+// SplitTransactions returns the history's non-transactional operations and its transactions,
+// because the two are checked against different models. Raw Maelstrom requests are in neither
+// result. If h has no transactions or such requests, the first result is h itself and not a copy.
 func (h History) SplitTransactions() (single, transactions History) {
 	isTxnOrRequest := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
 	if !slices.ContainsFunc(h, isTxnOrRequest) {
@@ -241,7 +243,8 @@ func (h History) SplitTransactions() (single, transactions History) {
 func (h History) Validate() error { return h.validateEach("operation", (*Operation).Validate) }
 
 // validateEach returns an error for the first operation that has a duplicate ID or that the given
-// function rejects. The error refers to it by `noun`, such as "transaction".
+// function rejects. The first argument is the word that the error uses for an operation, such as
+// "transaction".
 func (h History) validateEach(noun string, validate func(*Operation) error) error {
 	seen := make(map[int]struct{}, len(h))
 	for i := range h {
@@ -334,7 +337,7 @@ func (o *Operation) hasReadThirdKey() bool { return o.Kind == Transfer && o.Read
 // expectedKinds lists the valid kinds for error messages.
 const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or txn"
 
-// IsValid reports whether k is a kind that some Model supports.
+// IsValid reports whether k is a kind of operation that the history checkers support.
 func (k Kind) IsValid() bool {
 	switch k {
 	case Read, Write, CAS, Append, Transfer, Enqueue, Dequeue, Acquire, Release, Txn:

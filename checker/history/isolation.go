@@ -25,7 +25,8 @@ import (
 // or "-process" if the cycle depends on real-time order or on session order.
 type Anomaly string
 
-// The anomalies, from the most severe to the least.
+// The violations of transaction isolation that the checker detects, from the most severe to the
+// least.
 const (
 	// garbageRead means that a read returned a value that no transaction wrote.
 	garbageRead Anomaly = "garbage-read"
@@ -58,16 +59,16 @@ const (
 	g2Item Anomaly = "G2-item"
 )
 
-// These suffixes are added to the name of a cycle that depends on real-time order or on session
-// order.
+// These suffixes are added to the name of an isolation anomaly if its dependency cycle needs
+// real-time order or session order.
 const (
 	realtimeSuffix = "-realtime"
 	processSuffix  = "-process"
 )
 
-// SessionSerializable is the name of the strictest isolation level if Options.SessionOrder is set.
-// It requires a serial order that keeps the order of each session (Daudjee and Salem, "Lazy
-// database replication with ordering guarantees", ICDE 2004).
+// SessionSerializable names the isolation level that replaces strict serializability if
+// Options.SessionOrder is set. It requires a serial order that keeps the order of each session
+// (Daudjee and Salem, "Lazy database replication with ordering guarantees", ICDE 2004).
 const SessionSerializable = "strong-session-serializable"
 
 // Level is an isolation level, defined by the anomalies that it forbids.
@@ -115,13 +116,17 @@ const (
 type LevelResult struct {
 	// Level is the name of the isolation level.
 	Level string
-	// Status is Holds, Violated, or Unknown if the search reached its limit.
+	// Status says whether the isolation level holds or is violated. It is Unknown if the search for
+	// a valid order of the transactions reached its step limit.
 	Status verdict.Status
-	// Anomaly is the anomaly that violates the level. It is "" unless Status is Violated.
+	// Anomaly names the way in which the isolation level is violated, such as "G1a". It is ""
+	// unless Status is Violated.
 	Anomaly Anomaly
-	// Counterexample holds the transactions of the anomaly. Those of a cycle are in cycle order.
+	// Counterexample holds the transactions that violate the isolation level. If they form a
+	// dependency cycle, they are in cycle order.
 	Counterexample History
-	// Explanation describes the anomaly, or says why Status is Unknown.
+	// Explanation describes how the isolation level is violated, or says why it could not be
+	// decided.
 	Explanation i18n.Message
 }
 
@@ -218,9 +223,9 @@ func (t *isolationChecker) checkLevels(b *budget) []LevelResult {
 	return verdicts
 }
 
-// buildAcyclicGraph returns the dependency graph of the committed transactions. It also returns an
-// anomaly if the reads contradict each other, or if the dependencies of the given kinds form a
-// cycle.
+// buildAcyclicGraph returns the dependency graph of the transactions that the slice marks as
+// committed. It also returns an isolation anomaly if the reads contradict each other, or if the
+// dependencies of the given kinds form a cycle.
 func (t *isolationChecker) buildAcyclicGraph(committed []bool, kinds dependencyKind) (*dependencyGraph, *finding) {
 	orders, found := t.versionOrders(committed)
 	if found != nil {
@@ -273,8 +278,8 @@ func (t *isolationChecker) describeRead(r txnRead) i18n.Message {
 	return i18n.New("history.txn-read", "Txn", t.describeTxn(r.txn), "Result", t.model.describeRead(r.Key, r.Out))
 }
 
-// newFinding returns a finding for the transactions with the given indices. Its explanation
-// consists of the anomaly's name followed by detail.
+// newFinding builds the report of an isolation anomaly that involves the transactions with the
+// given indices. The explanation consists of the anomaly's name, followed by the given message.
 func (t *isolationChecker) newFinding(anomaly Anomaly, detail i18n.Message, txns ...int) *finding {
 	heading := string(anomaly)
 	if strings.HasSuffix(heading, realtimeSuffix) || strings.HasSuffix(heading, processSuffix) {

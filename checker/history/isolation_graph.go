@@ -24,8 +24,8 @@ const (
 	rt
 )
 
-// dependency is an edge of the dependency graph: the transaction `from` must precede the
-// transaction `to`. Both are indices.
+// dependency is an edge of the dependency graph: it says that one transaction must precede another.
+// Both are given by their index.
 type dependency struct {
 	from, to int
 	kind     dependencyKind
@@ -43,13 +43,14 @@ type dependencyGraph struct {
 	// out holds the outgoing edges of each vertex. The first vertices are the transactions. Any
 	// others stand for points in time, and express real-time order with few edges.
 	out [][]dependency
-	// suffix is "-realtime" or "-process" if the graph includes real-time or session order, and is
-	// then appended to the names of the anomalies found.
+	// suffix is appended to the names of the anomalies found in this graph. It is "-realtime" if
+	// the graph includes real-time order, "-process" if it includes session order, and ""
+	// otherwise.
 	suffix Anomaly
 }
 
 // buildGraph returns the graph of the write-write, write-read and read-write dependencies between
-// transactions that the given orders of each key's versions imply.
+// transactions. It derives them from the given order of each key's versions.
 func (t *isolationChecker) buildGraph(orders []versionOrder) *dependencyGraph {
 	g := &dependencyGraph{isolationChecker: t, orders: orders, out: make([][]dependency, len(t.txns))}
 	for _, order := range orders {
@@ -73,8 +74,9 @@ func (t *isolationChecker) buildGraph(orders []versionOrder) *dependencyGraph {
 	return g
 }
 
-// addDependency adds an edge, unless it would start at the initial state or lead from a transaction
-// to itself.
+// addDependency records that the transaction with the first index must precede the one with the
+// second, because of the given version of a key. It adds no edge from a transaction to itself, or
+// from the imaginary writer of the initial values.
 func (g *dependencyGraph) addDependency(from, to int, kind dependencyKind, v *version) {
 	if from != initialWriter && from != to {
 		g.out[from] = append(g.out[from], dependency{from, to, kind, v})
@@ -117,8 +119,8 @@ func (g *dependencyGraph) components(kinds dependencyKind) []int {
 	})
 }
 
-// findCycle returns a short cycle of edges of the given kinds as an anomaly, or nil if there is no
-// such cycle.
+// findCycle looks for a short cycle of transaction dependencies of the given kinds. It returns the
+// cycle as an isolation anomaly, or nil if there is none.
 func (g *dependencyGraph) findCycle(kinds dependencyKind) *finding {
 	component := g.components(kinds)
 	var closing []dependency
@@ -136,9 +138,10 @@ func (g *dependencyGraph) findCycle(kinds dependencyKind) *finding {
 	return g.shortestCycle(closing, kinds, component)
 }
 
-// shortestCycle returns, as an anomaly, the shortest dependency cycle that starts with one of the
-// candidate edges in `closing` and continues with edges of the given kinds. Every candidate must
-// lie on such a cycle. It returns nil if there are no candidates.
+// shortestCycle returns the shortest dependency cycle through any of the given candidate edges, as
+// an isolation anomaly. The rest of the cycle uses only edges of the given kinds. Every candidate
+// must lie on such a cycle. The last argument holds each vertex's strongly connected component. It
+// returns nil if there are no candidates.
 func (g *dependencyGraph) shortestCycle(closing []dependency, kinds dependencyKind, component []int) *finding {
 	best := lightestCycle(closing, func(d dependency) []dependency { return g.shortestPath(d.to, d.from, kinds, component) }, g.countTxns)
 	if best == nil {
@@ -147,8 +150,8 @@ func (g *dependencyGraph) shortestCycle(closing []dependency, kinds dependencyKi
 	return g.explain(best)
 }
 
-// countTxns returns the number of transactions on a path, not counting the vertices that are points
-// in time.
+// countTxns returns the number of transactions on a path in the dependency graph. It does not count
+// the auxiliary vertices that stand for points in time.
 func (g *dependencyGraph) countTxns(path []dependency) int {
 	n := 0
 	for _, d := range path {
@@ -159,8 +162,9 @@ func (g *dependencyGraph) countTxns(path []dependency) int {
 	return n
 }
 
-// shortestPath returns the path between two vertices of one strongly connected component that has
-// the fewest transactions and uses only edges of the given kinds. Such a path must exist.
+// shortestPath returns a path with the fewest transactions between two vertices of the dependency
+// graph, using only edges of the given kinds. Such a path must exist. The last argument holds each
+// vertex's strongly connected component, which must be the same for both vertices.
 func (g *dependencyGraph) shortestPath(from, to int, kinds dependencyKind, component []int) []dependency {
 	came := map[int]dependency{}
 	var next []int // the vertices that are one transaction further away
@@ -187,8 +191,8 @@ func (g *dependencyGraph) shortestPath(from, to int, kinds dependencyKind, compo
 	return path
 }
 
-// explain classifies a cycle and describes it with one sentence per edge. It starts at an
-// anti-dependency, if the cycle has one.
+// explain names the isolation anomaly that a dependency cycle represents, and describes the cycle
+// with one sentence per edge. The description starts at an anti-dependency, if the cycle has one.
 func (g *dependencyGraph) explain(cycle []dependency) *finding {
 	if at := slices.IndexFunc(cycle, func(d dependency) bool { return d.kind == rw }); at > 0 {
 		cycle = slices.Concat(cycle[at:], cycle[:at])

@@ -16,12 +16,12 @@ import (
 // forbidden cycle.
 
 // checkLevel checks whether some order of each key's versions satisfies an isolation level, and
-// returns an anomaly if none does.
+// returns an anomaly if none does. The first argument is the level's index in [Levels].
 //
 // The transactions of a real database mostly take effect in real-time order, and an order that
-// respects real time is quick to find. So checkLevel tries that first, but ignores the times of the
-// transactions listed in `late`, which are known to contradict real time. Each failed round adds
-// more transactions to that set.
+// respects real time is quick to find. So checkLevel tries that first. The argument `late` lists
+// transactions that are known to contradict real time, and whose times are therefore ignored. Each
+// failed attempt adds more transactions to that set.
 func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, b *budget) (verdict.Status, *finding) {
 	kinds, fallback := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
 	switch level {
@@ -64,9 +64,8 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, 
 const maxRealTimeRounds = 5
 
 // solve searches for an order of each key's versions in which the dependencies of the given kinds
-// form no cycle. It solves each independent part of the graph separately. If every order has a
-// cycle but no single cycle is common to all, it reports the anomaly under the name given in
-// `fallback`.
+// form no cycle. It solves each independent part of the graph separately. The second argument is
+// the anomaly to report if every order has a cycle, but no single cycle is common to all.
 func (g *dependencyGraph) solve(kinds dependencyKind, fallback Anomaly, b *budget) (verdict.Status, *finding) {
 	if found := g.findCycle(kinds); found != nil {
 		return verdict.Violated, found
@@ -100,9 +99,10 @@ func (g *dependencyGraph) indicesOf(counterexample History) []int {
 	return places
 }
 
-// explainUnsolvable describes the anomaly in a set of transactions for which every order of the
-// versions has a forbidden cycle. It prefers a cycle that exists under every order. Otherwise it
-// reports a small subset of the transactions, under the anomaly name given in `fallback`.
+// explainUnsolvable describes why a set of transactions, given by their indices, violates isolation
+// under every order of the keys' versions. It prefers to show one dependency cycle that exists
+// under every order. If there is none, it shows a small subset of the transactions, labelled with
+// the given anomaly.
 func (g *dependencyGraph) explainUnsolvable(part []int, kinds dependencyKind, fallback Anomaly, b *budget) *finding {
 	if found := g.findCycle(kinds); found != nil {
 		return found
@@ -136,9 +136,9 @@ func (g *dependencyGraph) findLostUpdate() *finding {
 	return nil
 }
 
-// withRealTime returns a new dependency graph that also respects real time: it orders transactions
-// that do not overlap, and versions that the reads leave unordered. It ignores the times of the
-// transactions whose IDs are in the set `untimed`.
+// withRealTime returns a new dependency graph that also respects real time. It orders transactions
+// that do not overlap in time, and versions of a key that the reads leave unordered. The map holds
+// the IDs of transactions whose times are to be ignored.
 func (g *dependencyGraph) withRealTime(committed []bool, untimed map[int]bool) *dependencyGraph {
 	over := make([]int64, len(g.txns)) // the time by which each transaction had certainly taken effect
 	for i := range g.txns {
@@ -203,8 +203,8 @@ func (g *dependencyGraph) withSessionOrder(committed []bool) *dependencyGraph {
 	return ordered
 }
 
-// independentParts returns the sets of vertices that could form a cycle under some order of the
-// versions. No cycle can span two sets, so each can be checked separately.
+// independentParts splits the dependency graph into sets of vertices that can be checked
+// separately. No dependency cycle can span two sets, however the keys' versions are ordered.
 func (g *dependencyGraph) independentParts() [][]int {
 	out := slices.Clone(g.out)
 	for i := range out {
@@ -238,9 +238,9 @@ func (g *dependencyGraph) independentParts() [][]int {
 }
 
 // buildPolygraph turns the given vertices of the dependency graph, renumbered from 0, into a
-// polygraph: a graph with fixed edges and open choices between version orders. Dependencies of the
-// given kinds become its edges. Each other dependency only forbids a path in the opposite
-// direction.
+// polygraph. That is a graph with fixed edges, plus open choices of how to order the versions of a
+// key. Dependencies of the given kinds become its edges. Each other dependency only forbids a path
+// in the opposite direction.
 func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *polygraph {
 	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: kinds&rw != 0}
 	local := make(map[int]int, len(part))
@@ -280,9 +280,9 @@ func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *poly
 	return p
 }
 
-// findGSingle looks among the given transactions for Adya's anomaly G-single: a cycle with exactly
-// one anti-dependency. The cycle must exist under every order of the versions. It returns nil if
-// there is none.
+// findGSingle looks for Adya's anomaly G-single, a dependency cycle with exactly one
+// anti-dependency, among the transactions with the given indices. The cycle must exist however the
+// keys' versions are ordered. It returns nil if there is none.
 func (g *dependencyGraph) findGSingle(part []int, kinds dependencyKind) *finding {
 	if kinds&rw != 0 {
 		return nil // findCycle would have found such a cycle already.
@@ -304,8 +304,9 @@ func (g *dependencyGraph) findGSingle(part []int, kinds dependencyKind) *finding
 // shrinking a counterexample to an isolation level.
 const maxIsolationShrinkTests = 2000
 
-// minimizeUnsolvable shrinks a set of transactions for which every order of the versions has a
-// forbidden cycle. It reports a small subset with the same property as the given anomaly.
+// minimizeUnsolvable shrinks a set of transactions that has a forbidden dependency cycle however
+// the keys' versions are ordered. It returns a small subset for which that is still so, labelled
+// with the given anomaly.
 func (g *dependencyGraph) minimizeUnsolvable(anomaly Anomaly, part []int, kinds dependencyKind, b *budget) *finding {
 	again := b.withLimit(b.limit)
 	small := shrink.Minimize(part, func(part []int) bool {

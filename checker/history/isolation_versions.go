@@ -20,7 +20,8 @@ type isolationChecker struct {
 	txns  History
 	clock Clock
 	model Model
-	// sessionOrder is true if the strictest level respects session order instead of real time.
+	// sessionOrder is true if the strictest isolation level must respect only the order within each
+	// client session, instead of real time.
 	sessionOrder bool
 	// writer maps each written pair of key and value to the index of the transaction that wrote it.
 	writer map[element]int
@@ -159,9 +160,10 @@ type version struct {
 // a group precedes all versions in the next group. The order within a group is unknown.
 type versionOrder [][]*version
 
-// longestReads returns the longest read of each list, which gives the order of its elements. It
-// returns an anomaly instead if some other read is not a prefix of the longest. Uncommitted
-// elements are ignored, because a level that allows reading them also allows them to vanish.
+// longestReads returns the longest read of each key in a list-append history, which gives the order
+// of that list's elements. It returns an anomaly instead if some other read is not a prefix of the
+// longest. Uncommitted elements are ignored, because an isolation level that allows reading them
+// also allows them to vanish.
 func (t *isolationChecker) longestReads(committed []bool) (map[string]txnRead, *finding) {
 	longest := map[string]txnRead{}
 	if t.model.Name != "append" {
@@ -210,8 +212,8 @@ func (t *isolationChecker) findReorderedAppend(r txnRead) *finding {
 }
 
 // committedTxns reports for each transaction whether it counts as committed. Those with the outcome
-// OK do. If includeObserved is set, so does any transaction whose write was read. The remaining
-// indeterminate transactions had no visible effect, so they can be treated as aborted.
+// OK do. If the argument is true, so does any transaction whose write was read. The remaining
+// transactions with an unknown outcome had no visible effect, so they can be treated as aborted.
 func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
 	committed := make([]bool, len(t.txns))
 	for i := range t.txns {
@@ -314,10 +316,13 @@ func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 	return orders
 }
 
-// elementVersionOrders returns, for each element of one set, its two versions "absent" and
-// "present" with the reads that saw each. The reads must be sorted by the size of their results.
-// The map `unseen` holds the set's committed elements, and is modified. If two reads each contain
-// an element that the other lacks, it stops after those two elements, which form a cycle.
+// elementVersionOrders models each element of one set as a key with the two versions "absent" and
+// "present", and records which reads saw each version. The reads must be sorted by the size of
+// their results. The map holds the elements that committed transactions added to the set, and is
+// modified.
+//
+// If two reads each contain an element that the other lacks, it stops after those two elements,
+// because they already form a dependency cycle.
 func (t *isolationChecker) elementVersionOrders(key string, unseen map[string]bool, reads []txnRead) []versionOrder {
 	var orders []versionOrder
 	link := func(text string, without, with []int) {
@@ -380,7 +385,8 @@ func findDifference(smaller, other []string) (lost, more string) {
 	return smaller[at], other[slices.IndexFunc(other, func(text string) bool { return !has[text] })]
 }
 
-// validateSet returns an error unless every transaction consists of exactly one add or one read.
+// validateSet checks the form of a history of operations on sets. It returns an error unless every
+// transaction consists of exactly one add or one read.
 func validateSet(history History) error {
 	for i := range history {
 		if len(history[i].MicroOps) != 1 {

@@ -9,9 +9,9 @@ import (
 // Model describes the data type that a history operates on, and the property that [Check]
 // checks for it. [Models] lists all of them.
 type Model struct {
-	// Name identifies the model, as in `quorumlab linearize --model kv`.
+	// Name identifies the data type on the command line, as in `quorumlab linearize --model kv`.
 	Name string
-	// Summary describes the model and its operations in one line of help.
+	// Summary describes the data type and its operations in one line of help text.
 	Summary string
 	// Kinds lists the kinds of operation that a history of this model may contain.
 	Kinds []Kind
@@ -23,7 +23,8 @@ type Model struct {
 	Property string
 }
 
-// The values of Model.Property.
+// The names of the properties that a history can be checked for. Which one applies depends on its
+// data type.
 const (
 	propertyLinearizable  = "linearizable"
 	propertyIsolated      = "isolated"
@@ -31,8 +32,8 @@ const (
 	propertyWithinBounds  = "within-bounds"
 )
 
-// Models returns all models, sorted by name. Initially a register is absent, a queue is empty,
-// and a lock is free.
+// Models returns all data types that a history can be checked against, sorted by name. Initially a
+// register is absent, a queue is empty, and a lock is free.
 func Models() []Model {
 	txn := []Kind{Txn}
 	return []Model{
@@ -69,7 +70,7 @@ func Models() []Model {
 }
 
 // KV returns the model of a key-value store. Every key is a register with compare-and-set and
-// append. Keys that a transfer connects are checked together as one object.
+// append. Keys that a bank transfer connects are checked together as one object.
 func KV() Model { return mustModel("kv") }
 
 // ListAppend returns the model of Elle's list-append test, whose transactions append to lists
@@ -122,8 +123,9 @@ func (m Model) validateHistory(history History) error {
 	return nil
 }
 
-// ModelNames returns the names of the models that support operations of kind k, for suggestions
-// in error messages. For Txn it omits the models that have only single-operation transactions.
+// ModelNames returns the names of the data types (models) that support operations of kind k, for
+// suggestions in error messages. For transactions it omits sets, counters and banks, whose
+// transactions have only one operation.
 func (k Kind) ModelNames() []string {
 	var names []string
 	for _, m := range Models() {

@@ -51,8 +51,9 @@ func narrowIntervals(ops History) {
 // order, which speeds up the search for a linearization.
 type narrower struct {
 	ops History
-	// written and observed give, for each operation, the writers of the value that it writes or
-	// observes. An entry is nil if the operation writes or observes nothing.
+	// written and observed have one entry for each operation. The first describes all writers of
+	// the value that the operation writes, and the second all writers of the value that it
+	// observes. An entry is nil if there is no such value.
 	written, observed []*valueWriters
 	initial           *valueWriters // initial describes the writers of the absent value.
 	blocks            []block
@@ -66,15 +67,16 @@ type valueWriters struct {
 }
 
 const (
-	// noWriter replaces the index of a value's writing operation if the value does not have exactly
-	// one.
+	// noWriter is used in place of the index of the operation that wrote a value, if the value does
+	// not have exactly one writer.
 	noWriter = -1
 	// noBlock marks an operation that belongs to no block. A block is a value's only write together
 	// with all reads of that value.
 	noBlock = -1
 )
 
-// newNarrower indexes the values that ops write and observe.
+// newNarrower prepares to tighten the time intervals of a register's operations. It indexes the
+// values that they write and observe.
 func newNarrower(ops History) *narrower {
 	n := &narrower{ops: ops, initial: &valueWriters{}, blockOf: make([]int, len(ops))}
 	values := map[Value]*valueWriters{{}: n.initial}
@@ -211,9 +213,9 @@ func latestBefore(blocks []block) []int64 {
 	return latest
 }
 
-// narrowTo restricts op's interval to [after, until], and reports whether it changed. If the two
-// intervals do not overlap, it keeps one endpoint of op's; the history is then not linearizable,
-// and the search finds that quickly.
+// narrowTo shrinks the operation's time interval so that it lies between the two given times, and
+// reports whether it changed. If the two intervals do not overlap, it keeps only one endpoint of
+// the operation's. The history is then not linearizable, and the search finds that quickly.
 func narrowTo(op *Operation, after, until int64) bool {
 	changed := false
 	if after = min(after, op.Return); after > op.Invoke {

@@ -12,15 +12,16 @@ import (
 // of a key, and a solution makes all choices without creating a cycle. Finding one is NP-complete,
 // but in practice the fixed edges force most choices.
 type polygraph struct {
-	// edges holds the outgoing edges of each vertex. After a successful solve, it is the solution.
+	// edges holds the outgoing edges of each vertex. Once the polygraph has been solved, they
+	// include the edges of all choices that were made.
 	edges [][]edge
 	// forbiddenBackPaths holds pairs of vertices (a, b) such that no path may lead from b to a.
 	forbiddenBackPaths [][2]int
-	// choices holds the pairs of versions whose order is still open.
+	// choices holds the pairs of versions of a key whose order is still undecided.
 	choices [][2]*version
-	// antiDependenciesAreEdges selects which cycles are forbidden. If it is true, anti-dependencies
-	// are ordinary edges, so that every cycle is. If it is false, cycles with two or more
-	// anti-dependencies are allowed.
+	// antiDependenciesAreEdges selects which dependency cycles are forbidden. If it is true, all
+	// cycles are, because anti-dependencies count as ordinary edges. If it is false, cycles with
+	// two or more anti-dependencies are allowed.
 	antiDependenciesAreEdges bool
 }
 
@@ -50,7 +51,7 @@ func (p *polygraph) withoutChoices() *polygraph {
 	return &polygraph{edges: edges, forbiddenBackPaths: slices.Clip(p.forbiddenBackPaths), antiDependenciesAreEdges: p.antiDependenciesAreEdges}
 }
 
-// withChoice returns a copy of p in which version a precedes version b.
+// withChoice returns a copy of the graph in which version a of a key is ordered before version b.
 func (p *polygraph) withChoice(a, b *version) *polygraph {
 	next := p.withoutChoices()
 	for _, pair := range p.choices {
@@ -62,13 +63,13 @@ func (p *polygraph) withChoice(a, b *version) *polygraph {
 	return next
 }
 
-// mustPrecede reports whether the order o forces version a to precede version b, because a's writer
-// precedes b's writer or one of b's readers.
+// mustPrecede reports whether version a of a key must precede version b, given a partial order of
+// the transactions. It must if a's writer precedes b's writer or one of b's readers.
 func mustPrecede(o *partialOrder, a, b *version) bool {
 	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
 }
 
-// solve looks for an order of each undecided pair of versions that creates no forbidden cycle. It
+// solve tries to order all versions of each key so that no forbidden dependency cycle arises. It
 // first makes all forced choices and then searches over the rest. It returns Holds if it finds a
 // solution, Violated if there is none, and Unknown if the budget of search steps runs out.
 func (p *polygraph) solve(b *budget) verdict.Status {
@@ -115,8 +116,8 @@ func (p *polygraph) solve(b *budget) verdict.Status {
 // handles between two checks for cancellation.
 const choicesPerBudgetCheck = 1 << 10
 
-// cost estimates the work of one round of the solver on this graph, in search steps, so that it can
-// be charged to the step limit.
+// cost estimates the work of one round of the search for a version order on this graph. The result
+// is in search steps, so that it can be charged to the step limit.
 func (p *polygraph) cost() int {
 	edges := len(p.edges)
 	for i := range p.edges {
@@ -125,9 +126,9 @@ func (p *polygraph) cost() int {
 	return 1 + edges*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
 }
 
-// guess orders all undecided pairs of versions according to a topological order of o. If that
-// creates a forbidden cycle, it picks one pair that is involved, and solves the graph for both
-// orders of that pair.
+// guess tries to order all undecided pairs of a key's versions at once, following a topological
+// sort of the given partial order. If that creates a forbidden dependency cycle, it picks one pair
+// that is involved, and solves the graph for both orders of that pair.
 func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	place := make([]int, len(p.edges))
 	for at, i := range o.topological {
@@ -167,9 +168,9 @@ func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	return status
 }
 
-// findConflict looks for a forbidden cycle in a graph whose versions have all been ordered, and
-// returns nil if there is none. Otherwise it returns a function that reports whether putting
-// version a before version b contributes to such a cycle.
+// findConflict looks for a forbidden dependency cycle in a graph in which all versions of each key
+// have been ordered. It returns nil if there is none. Otherwise it returns a function that reports
+// whether putting version a before version b contributes to such a cycle.
 func (p *polygraph) findConflict() func(a, b *version) bool {
 	o := newPartialOrder(p.edges)
 	if o.hasCycle() {

@@ -20,7 +20,7 @@ func (o *Operation) writtenValue() (Value, bool) {
 	return Value{}, false
 }
 
-// MayWrite reports whether the operation is a Write or CAS that stored its value In, or may have.
+// MayWrite reports whether the operation is a Write or CAS that stored its new value, or may have.
 func (o *Operation) MayWrite() bool {
 	_, writes := o.writtenValue()
 	return writes
@@ -57,9 +57,10 @@ func (o *Operation) isFailedComparison() bool {
 	return o.Kind == CAS && o.Outcome == OK && !o.Swapped
 }
 
-// dependsOnUnobservedWrites reports whether a write can affect the responses in ops although no
-// operation observes its value. That is so if ops has a failed comparison, which any different
-// value explains, or an append, which builds on the previous value.
+// dependsOnUnobservedWrites reports whether a write can affect the responses of the given
+// operations although none of them observes its value. Two kinds of operation make that possible: a
+// CAS whose comparison failed, which any different value explains, and an append, which builds on
+// the previous value.
 func dependsOnUnobservedWrites(ops History) bool {
 	return hasAppend(ops) || slices.ContainsFunc(ops, func(op Operation) bool { return op.isFailedComparison() })
 }
@@ -69,9 +70,10 @@ func hasAppend(ops History) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Append })
 }
 
-// prepare simplifies the operations on one object to speed up the search for a linearization, and
-// gives each a finite return time. The result is linearizable if and only if ops is. It does not
-// modify ops.
+// prepare speeds up the search for a linearization of the operations on one object. It returns a
+// copy without the operations that cannot matter, such as failed ones, and with a finite return
+// time for each. For a register it also tightens the time intervals. The result is linearizable if
+// and only if the input is.
 func prepare(ops History) History {
 	if isQueueOrLock(ops) {
 		return prepareQueueOrLock(ops)
@@ -87,8 +89,8 @@ func prepare(ops History) History {
 	return kept
 }
 
-// dropIneffective returns a copy of ops without failed operations and indeterminate reads. Those
-// change nothing and have no response to explain.
+// dropIneffective returns a copy of ops without failed operations, and without reads whose outcome
+// is unknown. Those change nothing and have no response to explain.
 func dropIneffective(ops History) History {
 	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool {
 		return op.Outcome == Fail || op.Kind == Read && op.Outcome == Info
@@ -124,9 +126,10 @@ func dropUnobservedWrites(ops History) History {
 	}
 }
 
-// completeIndeterminate sets the return time of every indeterminate operation to the end of the
-// history, because porcupine gives wrong results for an operation that never returns. Intervals are
-// closed, so such an operation can still be linearized after all others.
+// completeIndeterminate sets the return time of every operation with an unknown outcome to the end
+// of the history. The linearizability checker Porcupine gives wrong results for an operation that
+// never returns. Its time intervals are closed, so such an operation can still be linearized after
+// all others.
 func completeIndeterminate(ops History) {
 	if len(ops) == 0 {
 		return

@@ -49,7 +49,7 @@ func prepareQueueOrLock(ops History) History {
 	return kept
 }
 
-// queueOrLockState is the state of a queue or of a lock during the search.
+// queueOrLockState is the state of a queue or of a lock during the search for a linearization.
 type queueOrLockState struct {
 	elements     int    // elements is the index of the queue's contents in queueOrLock.queues.
 	infoDequeues int    // infoDequeues counts the indeterminate dequeues linearized so far.
@@ -60,13 +60,15 @@ type queueOrLockState struct {
 
 // queueOrLock is the sequential specification of a FIFO queue or of a lock.
 type queueOrLock struct {
-	// elements maps the queue's elements to small integers. Only the register's table of values is
-	// used.
+	// elements maps the queue's elements to small integers. It is a register model only in order to
+	// reuse that type's table of values.
 	elements *register
-	// queues interns the contents of the queue, oldest element first.
+	// queues gives a number to each distinct content of the queue, listed oldest element first, so
+	// that a search state can hold just that number.
 	queues vectorInterner[valueID]
-	// dequeueRanks numbers the indeterminate dequeues in invocation order, by operation ID. They
-	// are interchangeable, so the search tries them in that order only.
+	// dequeueRanks maps the ID of each dequeue with an unknown outcome to its position among such
+	// dequeues, in invocation order. They are interchangeable, so the search for a linearization
+	// tries them in that order only.
 	dequeueRanks map[int]int
 	// dequeueIntervals holds the invocation and return time of each element's dequeue, for elements
 	// that are enqueued once and dequeued at most once. Both times are Never if the element
@@ -74,7 +76,8 @@ type queueOrLock struct {
 	dequeueIntervals map[valueID][2]int64
 }
 
-// newQueueOrLock returns the specification for the given queue or lock operations.
+// newQueueOrLock returns the sequential specification against which the given queue or lock
+// operations are checked for linearizability.
 func newQueueOrLock(ops History) *queueOrLock {
 	o := &queueOrLock{elements: newRegister(), dequeueRanks: map[int]int{}, dequeueIntervals: map[valueID][2]int64{}}
 	o.queues.intern(nil)
@@ -141,8 +144,9 @@ func (o *queueOrLock) apply(s queueOrLockState, op *Operation) (bool, queueOrLoc
 	return true, s
 }
 
-// wouldOvertake reports whether element was dequeued strictly before some element that is already
-// in the queue. Enqueuing it now would then violate FIFO order, so the search can backtrack early.
+// wouldOvertake reports whether, in the history, the given element was dequeued strictly before
+// some element that is already in the given queue. Enqueuing it now would then violate FIFO order,
+// so the search for a linearization can backtrack early.
 func (o *queueOrLock) wouldOvertake(queue []valueID, element valueID) bool {
 	own, known := o.dequeueIntervals[element]
 	return known && slices.ContainsFunc(queue, func(earlier valueID) bool {
@@ -220,9 +224,9 @@ func queueOrLockGroups(part History) [][]int {
 }
 
 // keepDequeuesUnknown keeps a shrunk counterexample from seeming to dequeue an element that was
-// never enqueued. `restored` and `part` hold the same operations, with their real outcomes and with
-// those used while shrinking. If a dequeue's enqueue was removed, the dequeue in `restored` is
-// replaced by its copy in `part`, whose outcome may be unknown.
+// never enqueued. Both arguments hold the same operations: the first with their real outcomes, and
+// the second with the outcomes used while shrinking, which may be unknown. It returns the first,
+// but takes a dequeue from the second if shrinking has removed the matching enqueue.
 func keepDequeuesUnknown(restored, part History) History {
 	for i := range restored {
 		op := &restored[i]
@@ -246,9 +250,9 @@ func elementOf(op *Operation) string {
 }
 
 // isSoundQueueOrLockReduction reports whether a counterexample on a queue or lock may be shrunk
-// from the operations `part` to their subset `rest` without creating a false violation. It is safe
-// to remove all operations on an element, dequeues that found the queue empty, all operations of a
-// session, or an acquire together with the release that certainly matches it.
+// from the first set of operations to the second, a subset, without creating a false violation. It
+// is safe to remove all operations on an element, dequeues that found the queue empty, all
+// operations of a session, or an acquire together with the release that certainly matches it.
 func isSoundQueueOrLockReduction(part, rest History) bool {
 	kept, keptElements, sessions := map[int]bool{}, map[string]bool{}, map[uint64]bool{}
 	for i := range rest {

@@ -18,27 +18,30 @@ const absentID valueID = 0
 // register is the sequential specification of one key with reads, writes, compare-and-set and
 // appends. Its state is a valueID, so comparing states is cheap however large the values are.
 type register struct {
-	// values maps a valueID to its Value.
+	// values holds all distinct values of the register, indexed by the small integers that stand
+	// for them.
 	values []Value
 	// ids maps each value to the small integer that stands for it.
 	ids map[Value]valueID
 	// concatCache maps the IDs of a value and of an appended text to the ID of their concatenation.
 	concatCache map[[2]valueID]valueID
-	// comparedTexts is the sorted list of the texts that reads returned or that a CAS expected.
-	// Results of appends that are not a prefix of any of them are merged into one state. If it is
-	// nil, no states are merged.
+	// comparedTexts is the sorted list of the values that reads returned or that a CAS expected. An
+	// append whose result is not a prefix of any of them can never be observed, so the search for a
+	// linearization treats all such results as one state. If the list is nil, it keeps them
+	// distinct.
 	comparedTexts []string
-	// numOK is the number of operations with the outcome OK.
+	// numOK is the number of successful operations in the history being checked.
 	numOK int32
-	// classOf groups the operations with an unknown outcome by their effect, because those with the
-	// same effect are interchangeable in the search. The key is the operation's ID.
+	// classOf maps the ID of each operation with an unknown outcome to its group of operations with
+	// the same effect. Those are interchangeable in the search for a linearization.
 	classOf map[int]classMember
-	// placedCounts gives a number to each vector that says how many operations have been linearized
-	// from each group of interchangeable operations with an unknown outcome. A search state can
-	// then hold just that number.
+	// placedCounts keeps the states of the search for a linearization small. Operations with an
+	// unknown outcome and the same effect form a group, and the search counts how many of each
+	// group it has linearized. This table gives each vector of such counts a number, which a state
+	// holds instead of the vector.
 	placedCounts vectorInterner[int32]
-	// representatives maps each value's ID to the ID that the search uses for it. All values that
-	// no response can match share one ID.
+	// representatives maps each value's ID to the ID that the search for a linearization uses for
+	// it. All values that no read or CAS in the history can observe share one ID.
 	representatives []valueID
 }
 
@@ -61,7 +64,8 @@ func newRegister() *register {
 	}
 }
 
-// intern returns the valueID of v, and assigns a new one if v has none yet.
+// intern returns the small integer that stands for the value v, and assigns a new one if v has none
+// yet.
 func (r *register) intern(v Value) valueID {
 	id, ok := r.ids[v]
 	if !ok {
@@ -72,14 +76,15 @@ func (r *register) intern(v Value) valueID {
 	return id
 }
 
-// unobservableID is the ID shared by all register values that no response can match, even after
-// further appends. They are not a prefix of any value that a read returned or a CAS expected, so
-// the search need not tell them apart.
+// unobservableID is the ID shared by all register values that nothing in the history can observe,
+// even after further appends. They are not a prefix of any value that a read returned or a CAS
+// expected, so the search for a linearization need not tell them apart.
 const unobservableID valueID = 1
 
-// concat returns the ID of the register's value after appending a text to it. All results that no
-// response can match get one shared ID, because they behave alike until the next write. Otherwise
-// every order of the appends would be a separate state of the search.
+// concat returns the ID of the value that results from appending a text to the register's value;
+// both arguments are IDs too. All results that no read or CAS in the history can observe get one
+// shared ID. Otherwise every order of the appends would be a separate state in the search for a
+// linearization.
 func (r *register) concat(state, text valueID) valueID {
 	if r.values[text].Text == "" || state == unobservableID {
 		return state // Appending "" leaves even an absent key unchanged.
@@ -143,8 +148,8 @@ func (r *register) apply(state valueID, in registerInput) (bool, valueID) {
 }
 
 // displayModel returns the Porcupine model for the HTML visualization, which shows the register's
-// exact value in each state. It stops r from merging equivalent values, so r must not be used for a
-// search afterwards.
+// exact value in each state. It turns off the merging of equivalent values, so r must not be used
+// to search for a linearization afterwards.
 func (r *register) displayModel(render func(i18n.Message) string) porcupine.Model {
 	r.comparedTexts = nil
 	clear(r.concatCache)
@@ -181,28 +186,30 @@ func (r *register) input(op *Operation) any {
 // the value, it holds what is needed to skip equivalent orders. It is kept small because a search
 // creates very many.
 type searchState struct {
-	// value is the valueID of the register's current value.
+	// value is the small integer that stands for the register's current value.
 	value int32
 	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
 	remainingOK int32
-	// placedCounts identifies a vector in register.placedCounts, which says how many operations
-	// have been linearized from each group of interchangeable operations with an unknown outcome.
+	// placedCounts records how many operations with an unknown outcome have been linearized so far,
+	// from each group with the same effect. It is the number under which that vector of counts is
+	// stored in register.placedCounts.
 	placedCounts int32
-	// valueUnobserved is true if an indeterminate operation wrote the current value, and no
-	// operation has followed it.
+	// valueUnobserved is true if the last operation linearized so far has an unknown outcome and
+	// wrote the register's current value.
 	valueUnobserved bool
 }
 
-// classMember locates an indeterminate operation in its class, which is the set of indeterminate
-// operations with the same effect. It is zero for an operation with the outcome OK.
+// classMember locates an operation with an unknown outcome in its class: the set of such operations
+// that have the same effect, and so are interchangeable. It is zero for a successful operation.
 type classMember struct {
 	indeterminate bool
 	id            int32 // id is the number of the class.
 	rank          int32 // rank is the number of operations in the class that were invoked earlier.
 }
 
-// classifyIndeterminate groups the indeterminate operations into classes with the same effect, and
-// counts the other operations. The operations must be sorted by invocation.
+// classifyIndeterminate groups the operations with an unknown outcome into classes with the same
+// effect, so that the search for a linearization can skip equivalent orders. It also counts the
+// other operations. The operations must be sorted by invocation.
 func (r *register) classifyIndeterminate(ops History) {
 	type effect struct {
 		kind         Kind
@@ -233,8 +240,9 @@ func (r *register) classifyIndeterminate(ops History) {
 	r.placedCounts.intern(make([]int32, len(total)))
 }
 
-// representative returns the ID that the search uses for a register value. That is the value's own
-// ID, unless no response can match the value; all such values share unobservableID.
+// representative returns the ID that the search for a linearization uses for a register value. That
+// is the value's own ID, unless no read or CAS in the history can observe the value; all such
+// values share one ID.
 func (r *register) representative(state valueID) valueID {
 	for int(state) >= len(r.representatives) {
 		id := valueID(len(r.representatives))

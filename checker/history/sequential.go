@@ -64,9 +64,10 @@ func containsAllWriters(part, all []Operation) bool {
 	return true
 }
 
-// findSequentialOrder reports whether ops is sequentially consistent. It first guesses an order of
-// each key's writes from the reads, and searches only the total orders that agree with it. If that
-// fails and the guess may have been wrong, it searches all orders.
+// findSequentialOrder checks whether the operations are sequentially consistent, given the keys'
+// initial values. It first guesses an order of each key's writes from the reads, and searches only
+// the total orders that agree with it. If that fails and the guess may have been wrong, it searches
+// all orders.
 func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
 	s := newSequentialSearch(ops, initial, b)
 	impossible, decided := s.inferOrder(initial)
@@ -99,23 +100,25 @@ type sequentialSearch struct {
 	ops    History
 	// register maps values to small integers, and computes the effect of each operation on its key.
 	register *register
-	// inputs holds each operation in the form that register.apply takes.
+	// inputs holds each operation with its values replaced by small integers, which is the form
+	// that the register's specification executes.
 	inputs []registerInput
-	// unplacedPredecessors counts, for each operation, the operations that must precede it and are
-	// not yet in the order being built.
+	// unplacedPredecessors counts, for each operation, the operations that must precede it and that
+	// the search has not yet added to its total order.
 	unplacedPredecessors []int
 	// successors lists, for each operation, the operations that must follow it.
 	successors [][]int
-	// ready is the sorted list of the operations that can come next in the order being built,
+	// ready is the sorted list of the operations that the search can add to its total order next,
 	// because all their predecessors are already in it.
 	ready []int
-	// remainingOK counts the successful operations that are not yet in the order being built.
+	// remainingOK counts the successful operations that the search has not yet added to its total
+	// order.
 	remainingOK int
 	// state holds the value of each key after the operations that have been ordered so far.
 	state map[string]valueID
 	// keys is the sorted list of all keys.
 	keys []string
-	// placed is the bit set of the operations that are already in the order being built.
+	// placed is the bit set of the operations that the search has already added to its total order.
 	placed []byte
 	// deadEnds holds the encoding of each search state from which no valid order exists, so that it
 	// is not searched again.
@@ -128,8 +131,9 @@ type sequentialSearch struct {
 	observedBy, writtenBy []*valueUsage
 }
 
-// newSequentialSearch returns a search over the given operations, which must be sorted by
-// invocation. The search has its own budget with b's limit.
+// newSequentialSearch prepares a search for a sequentially consistent order of the given
+// operations, which must be sorted by invocation. The search counts its steps separately, with the
+// same limit as b.
 func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *sequentialSearch {
 	s := &sequentialSearch{
 		budget: b.withLimit(b.limit), ops: dropIneffective(all),
@@ -160,8 +164,8 @@ func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *
 	return s
 }
 
-// search tries, by backtracking, to extend the order built so far to a complete, sequentially
-// consistent one. If it returns Violated, it has restored the state in which it was called.
+// search tries, by backtracking, to extend the partial sequence of operations to a complete,
+// sequentially consistent one. If that is impossible, it undoes its changes and returns Violated.
 func (s *sequentialSearch) search() verdict.Status {
 	observed := s.placeObservers()
 	if s.remainingOK == 0 {
@@ -195,9 +199,9 @@ func (s *sequentialSearch) search() verdict.Status {
 	return verdict.Violated
 }
 
-// placeObservers appends to the order every operation that may come next, changes nothing, and
-// whose response matches the current values. It returns their indices. Ordering such an operation
-// later could never help.
+// placeObservers extends the total order that the search is building. It appends every operation
+// that may come next, changes nothing, and whose response matches the keys' current values.
+// Ordering such an operation later could never help. It returns their indices.
 func (s *sequentialSearch) placeObservers() (observed []int) {
 	for again := true; again; {
 		again = false
@@ -214,7 +218,8 @@ func (s *sequentialSearch) placeObservers() (observed []int) {
 	return observed
 }
 
-// place appends operation i to the order. The caller updates the value of its key.
+// place appends operation i to the total order that the search is building. The caller must update
+// the value of the operation's key.
 func (s *sequentialSearch) place(i int) {
 	at, _ := slices.BinarySearch(s.ready, i)
 	s.ready = slices.Delete(s.ready, at, at+1)
@@ -227,7 +232,8 @@ func (s *sequentialSearch) place(i int) {
 	}
 }
 
-// unplace removes operation i from the end of the order being built, when the search backtracks.
+// unplace removes operation i from the end of the total order that the search is building, when the
+// search backtracks.
 func (s *sequentialSearch) unplace(i int) {
 	for _, k := range s.successors[i] {
 		if s.unplacedPredecessors[k]++; s.unplacedPredecessors[k] == 1 {
@@ -240,8 +246,9 @@ func (s *sequentialSearch) unplace(i int) {
 	s.markReady(i)
 }
 
-// adjustCounts updates the counts of the successful operations, readers and writers that remain to
-// be ordered. delta is -1 when operation i is added to the order, and 1 when it is removed again.
+// adjustCounts updates the counts of the successful operations, readers and writers that the search
+// has yet to put in order. The second argument is -1 when operation i is added to the order, and 1
+// when it is removed again.
 func (s *sequentialSearch) adjustCounts(i, delta int) {
 	if s.ops[i].Outcome == OK {
 		s.remainingOK += delta
@@ -254,8 +261,8 @@ func (s *sequentialSearch) adjustCounts(i, delta int) {
 	}
 }
 
-// markReady inserts operation i into the sorted list of operations that can come next in the order
-// being built.
+// markReady adds operation i to the sorted list of operations that the search may append to its
+// total order next.
 func (s *sequentialSearch) markReady(i int) {
 	at, _ := slices.BinarySearch(s.ready, i)
 	s.ready = slices.Insert(s.ready, at, i)
@@ -316,8 +323,8 @@ type valueUsage struct {
 	unplacedObservers, unplacedWriters int
 }
 
-// indexValues records which operations observe and write each value, in usages, usageOf, observedBy
-// and writtenBy.
+// indexValues builds the search's indexes of which operations read and which write each value of
+// each key.
 func (s *sequentialSearch) indexValues() {
 	s.usageOf = map[keyValue]*valueUsage{}
 	s.observedBy, s.writtenBy = make([]*valueUsage, len(s.ops)), make([]*valueUsage, len(s.ops))
@@ -358,10 +365,10 @@ func (s *sequentialSearch) overwritesNeededValue(i int, current valueID) bool {
 	return left > 0
 }
 
-// inferOrder speeds up the search by inferring an order of each key's writes from the reads, and
-// adding it to the search's constraints. `impossible` is true if no valid order exists. `decided`
-// is true if all writes were ordered; that may involve arbitrary choices, so a failed search is
-// then not conclusive.
+// inferOrder speeds up the search for a sequentially consistent order. It infers an order of each
+// key's writes from the reads, and adds it to the search's constraints. The first result is true if
+// no valid order exists. The second is true if all writes were ordered; that may involve arbitrary
+// choices, so a failed search is then not conclusive.
 func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, decided bool) {
 	if len(s.ops) > maxPolygraphOps {
 		return false, false

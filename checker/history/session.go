@@ -69,12 +69,12 @@ func (v Value) Siblings() []Value {
 	return values
 }
 
-// CheckSessions checks one session guarantee. The map initial holds the keys' initial values; other
-// keys start absent.
+// CheckSessions checks that a history satisfies one session guarantee, such as read-your-writes.
+// The map holds the keys' initial values; other keys start absent. A read is ignored if its write
+// cannot be identified, because the value was written twice, never, or only after the read.
 //
-// A read is ignored if its write cannot be identified, because the value was written twice, never,
-// or only later. The status is Unknown if the history has operations other than Read, Write and
-// CAS. CheckSessions returns an error if the history is invalid.
+// The status is Unknown if the history has operations other than Read, Write and CAS. CheckSessions
+// returns an error if the history is invalid.
 func CheckSessions(history History, guarantee Guarantee, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
 		return unsupportedKind(other), err
@@ -94,8 +94,8 @@ func CheckSessions(history History, guarantee Guarantee, initial map[string]Valu
 	return result, nil
 }
 
-// unsupportedKind returns the result of a check that handles only reads, writes and CAS, for a
-// history with an operation of another kind.
+// unsupportedKind returns the "unknown" result for a history that contains an operation of the
+// given kind, when the check handles only reads, writes and CAS.
 func unsupportedKind(kind Kind) Result {
 	return Result{Status: verdict.Unknown, Explanation: i18n.New("history.unknown.unsupported-kind", "Kind", kind)}
 }
@@ -103,7 +103,8 @@ func unsupportedKind(kind Kind) Result {
 // seenValue is a value that a session has seen, directly or by implication, so that its later
 // reads must not return an older one.
 type seenValue struct {
-	// value is an index into valueIndex.values.
+	// value identifies the key and value that the session has seen, as an index into
+	// valueIndex.values.
 	value int
 	// fromGuarantee is true if the value counts as seen because of the session guarantee being
 	// checked. It is false if the value counts only because monotonic reads are assumed.
@@ -116,10 +117,11 @@ type seenValue struct {
 type constraint struct {
 	// `from` is the older value and `to` the newer one, as indices into valueIndex.values.
 	from, to int
-	// fromGuarantee is true if the constraint follows from the guarantee that is being checked.
+	// fromGuarantee is true if this ordering of two values follows from the session guarantee that
+	// is being checked, such as read-your-writes.
 	fromGuarantee bool
-	// evidence holds the indices of the operations that imply the constraint. It is empty if the
-	// constraint only says that the initial value is the oldest.
+	// evidence holds the indices of the operations which show that the one value is older than the
+	// other. It is empty if the older one is simply the key's initial value.
 	evidence []int
 }
 
@@ -134,10 +136,11 @@ type sessionChecker struct {
 	guarantee Guarantee
 	// states holds the state of each session, by session number.
 	states map[uint64]*sessionState
-	// impliedBy maps a value to the values that a session has implicitly seen once it has read it.
+	// impliedBy lists, for each value, the other values that a session counts as having seen once
+	// it has read that value.
 	impliedBy map[int][]seenValue
-	// exercised counts the ordering constraints that the checked session guarantee produced. If
-	// there are none, the guarantee holds vacuously.
+	// exercised counts the "is older than" relations between values that the session guarantee
+	// being checked has produced. If there are none, the guarantee holds vacuously.
 	exercised int
 	// writeConstraints holds the "is older than" relations between values that follow from writes.
 	// They apply to all sessions.
@@ -148,8 +151,8 @@ type sessionChecker struct {
 // older and a newer value.
 type constraintSet map[[2]int]constraint
 
-// sessionState records what one session has seen and written so far. It omits entries that later
-// ones imply.
+// sessionState records which values one client session has seen and written so far. It leaves out
+// older ones where newer ones imply them.
 type sessionState struct {
 	// seenValues holds the newest values that the session has seen, by key.
 	seenValues map[string][]seenValue
@@ -166,7 +169,8 @@ type sessionState struct {
 type inFlightOp struct {
 	// index is the operation's index in valueIndex.ops.
 	index int
-	// older lists the values that must not be newer than the value that the operation observes.
+	// older lists the values that the operation's session had already seen. The operation must not
+	// observe anything older than these.
 	older []int
 }
 
@@ -209,8 +213,8 @@ func (s *sessionChecker) onInvoke(i int) {
 }
 
 // onWrite records which values must be older than the one that operation i writes, under the
-// session guarantee being checked. `id` is the number of the written value. For a CAS, `observed`
-// holds the value that it replaces.
+// session guarantee being checked. The argument id is the index of the written value. For a CAS,
+// the last argument holds the value that it replaces.
 func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int) {
 	switch s.guarantee {
 	case MonotonicWrites:
@@ -232,9 +236,9 @@ func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int)
 	}
 }
 
-// addImplication records that any session that sees the value written by operation i has implicitly
-// seen an earlier value too. `id` is the number of the written value, and `before` is the earlier
-// one. If both belong to one key, it also records which is older.
+// addImplication records that a session which sees a certain written value also counts as having
+// seen an earlier one. The arguments are the earlier value, the index of the writing operation, and
+// the index of the written value. If both values belong to one key, it also records which is older.
 func (s *sessionChecker) addImplication(before seenValue, i, id int) {
 	if s.writer[before.value] == initialWriter {
 		return // The initial value is the oldest anyway.
@@ -282,8 +286,8 @@ func (s *sessionChecker) onReturn(state *sessionState, over inFlightOp) {
 	}
 }
 
-// addSeenValue records that a session has seen a value of a key. If it has seen the value already,
-// an entry that comes from the checked guarantee replaces one that does not.
+// addSeenValue records that a session has seen a value of a key. If that is already recorded, it
+// prefers the entry that follows from the session guarantee being checked.
 func addSeenValue(state *sessionState, key string, new seenValue) {
 	at := slices.IndexFunc(state.seenValues[key], func(old seenValue) bool { return old.value == new.value })
 	switch {
@@ -304,9 +308,12 @@ func (s *sessionChecker) observedIDs(i int) []int {
 	return ids
 }
 
-// addConstraint records in a set that one value (`from`) is older than another (`to`), unless
-// either was written more than once. If the set already says so, it keeps the entry that gives the
-// better explanation.
+// addConstraint records in the given set that the value with index `from` is older than the one
+// with index `to`. The last two arguments say whether that follows from the session guarantee being
+// checked, and which operations show it.
+//
+// It does nothing if either value was written more than once. If the set already has the relation,
+// it keeps the entry that gives the better explanation.
 func (s *sessionChecker) addConstraint(set constraintSet, from, to int, fromGuarantee bool, evidence []int) {
 	if fromGuarantee {
 		s.exercised++
@@ -394,9 +401,9 @@ func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
 	}, evidenceCount)
 }
 
-// lightestCycle returns a cycle of least weight. Each candidate consists of one of the edges in
-// `closing`, and the path that the function `back` returns from that edge's end to its start. It
-// returns nil if there are no such edges, and stops early at weight 2, which is the minimum.
+// lightestCycle returns a cycle of least weight among those through the given edges, or nil if no
+// edge is given. The second argument returns the path that leads from an edge's end back to its
+// start. The search stops early at weight 2, which is the minimum.
 func lightestCycle[E any](closing []E, back func(E) []E, weight func([]E) int) []E {
 	var best []E
 	for _, edge := range closing[:min(len(closing), maxCycleCandidates)] {

@@ -23,16 +23,19 @@ type specification interface {
 	input(op *Operation) any
 }
 
-// toPorcupine converts an operation to the form that the linearizability checker Porcupine takes;
-// `row` is its row in the HTML timeline. The input includes the response, so the output is free to
-// carry the original, unsimplified operation for display. Porcupine's intervals are closed, like
-// those of this package.
+// toPorcupine converts an operation to the form that the linearizability checker Porcupine takes.
+// Its times may have been tightened for the search; the third argument is the operation as it was
+// recorded, and the fourth is its row in the HTML timeline.
+//
+// Porcupine's input field gets both request and response, so its output field is free to carry the
+// recorded operation for display. Porcupine's time intervals are closed, like those of this
+// package.
 func toPorcupine(s specification, op, original *Operation, row int) porcupine.Operation {
 	return porcupine.Operation{ClientId: row, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
 }
 
-// newPorcupineModel returns the porcupine model with the given initial state and step function.
-// The function hash must return the same number for equal states.
+// newPorcupineModel builds a model for the linearizability checker Porcupine from an initial state,
+// a transition function and a hash function. The hash must be the same for equal states.
 func newPorcupineModel[S comparable, I any](initial S, step func(S, I) (bool, S), hash func(S) int) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return initial },
@@ -49,8 +52,8 @@ func newPorcupineModel[S comparable, I any](initial S, step func(S, I) (bool, S)
 }
 
 // newSpecification returns the sequential specification that fits the operations on one object: a
-// register, bank accounts, or a queue or lock. The operations must have been simplified for the
-// search, and sorted by invocation.
+// register, bank accounts, or a queue or lock. The operations must be sorted by invocation, and
+// must have passed through prepare, which drops those that cannot matter.
 func newSpecification(ops History) specification {
 	if isQueueOrLock(ops) {
 		return newQueueOrLock(ops)
@@ -73,8 +76,8 @@ type vectorInterner[T ~int | ~int32] struct {
 	index   map[string]int // index maps the encoding of a slice to its number.
 }
 
-// intern returns the number of vector, and assigns the next free number if it is new. The interner
-// keeps the slice, so the caller must not modify it afterwards.
+// intern returns the number that stands for the given slice, and assigns the next free number if
+// the slice is new. It keeps the slice, so the caller must not modify it afterwards.
 func (n *vectorInterner[T]) intern(vector []T) int {
 	var name []byte
 	for _, element := range vector {

@@ -30,7 +30,8 @@ func parseAmount(op *Operation, text string) (int64, error) {
 	return n, nil
 }
 
-// totalsChecker checks a history of the model counter or bank.
+// totalsChecker checks a history of operations on a counter or on bank accounts, by testing whether
+// the sums that reads return are possible.
 type totalsChecker struct {
 	history      History // history is sorted by invocation.
 	model        Model
@@ -65,8 +66,8 @@ func checkTotals(ctx context.Context, history History, model Model, options Opti
 // Once a list of them has been accumulated, each holds the sum of all changes up to its time.
 type counterBound struct{ time, lower, upper int64 }
 
-// counterBounds lists how a counter's bounds change at the invocations of its adds, or at their
-// returns.
+// counterBounds lists how the lowest and highest possible value of a counter change over time. One
+// list covers the invocations of the counter's adds, and another their returns.
 type counterBounds []counterBound
 
 // accumulate sorts the changes by time and replaces each by the running total.
@@ -87,9 +88,9 @@ func (b counterBounds) before(time int64) counterBound {
 	return b[at-1]
 }
 
-// checkCounters looks for a read that is outside the bounds that the adds allow. It returns the
-// zero Result if there is none, and an error if an operation is not a single add or read of an
-// integer.
+// checkCounters looks for a read of a counter whose value is too low or too high for the adds made
+// so far. It returns the zero Result if there is none, and an error if an operation is not a single
+// add or read of an integer.
 func (t *totalsChecker) checkCounters() (Result, error) {
 	invoked, over := map[string]counterBounds{}, map[string]counterBounds{}
 	for i := range t.history {
@@ -137,9 +138,9 @@ func (t *totalsChecker) checkCounters() (Result, error) {
 	return Result{}, nil
 }
 
-// counterCounterexample returns a read of a counter whose value is out of bounds, preceded by
-// enough completed adds to show that. The argument low is true if the value is below the lower
-// bound.
+// counterCounterexample builds the counterexample for a read that returned an impossible value of a
+// counter. It consists of enough completed adds to show that, followed by the read. The last
+// argument is true if the value is too low, and false if it is too high.
 func (t *totalsChecker) counterCounterexample(read *Operation, value int64, low bool) History {
 	var counterexample History
 	sum := int64(0)
@@ -155,9 +156,10 @@ func (t *totalsChecker) counterCounterexample(read *Operation, value int64, low 
 	return append(counterexample, *read)
 }
 
-// checkBank looks for a read with a missing or negative balance, or with other accounts or another
-// total than the first read. It returns the zero Result if there is none, and an error if a
-// transaction is not a read of integer balances.
+// checkBank checks the reads of all bank accounts. It looks for one with a missing or negative
+// balance, or one that differs from the first read in its set of accounts or its total. It returns
+// the zero Result if there is none, and an error if a transaction is not a read of integer
+// balances.
 func (t *totalsChecker) checkBank() (Result, error) {
 	var first *Operation
 	total := int64(math.MinInt64)

@@ -13,19 +13,24 @@ type keyValue struct {
 type valueIndex struct {
 	// ops holds the operations that took effect or may have, sorted by invocation.
 	ops History
-	// values maps the number of a value to its key and content.
+	// values lists every initial or written value with its key. Other fields refer to a value by
+	// its index here.
 	values []keyValue
-	// ids maps each pair of key and value to its number.
+	// ids maps each pair of key and value to its index in the slice `values`.
 	ids map[keyValue]int
-	// writer holds, for each value, the index in ops of its write, or initialWriter or multipleWriters.
+	// writer holds, for each value, the index of the operation that wrote it. The entry is
+	// initialWriter for an initial value, and multipleWriters if the value was written more than
+	// once.
 	writer []int
 }
 
 // These constants take the place of an operation's index where a value has no single writer.
 const (
-	// initialWriter marks a key's initial value.
+	// initialWriter stands in for the index of the writing operation if a value is its key's
+	// initial value.
 	initialWriter = -1
-	// multipleWriters marks a value that was written more than once, or is initial and also written.
+	// multipleWriters stands in for the index of the writing operation if a value was written more
+	// than once, or is initial and also written.
 	multipleWriters = -2
 )
 
@@ -64,7 +69,7 @@ func (o *valueIndex) returnedValues(op *Operation) []Value {
 	return v.Siblings()
 }
 
-// identifiedValues returns the numbers of the values that op observed and whose origin is certain.
+// identifiedValues returns the indices of the values that op observed and whose origin is certain.
 // Such a value is initial, or has exactly one write, which was invoked before op returned. The
 // second result is true if every value that op observed is of this kind.
 func (o *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {

@@ -15,12 +15,14 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Visualize writes porcupine's interactive timeline of the violated key of result to w, as a
-// self-contained HTML page. The function render, such as render.English, makes the page's labels.
-// Faults, failed operations and irrelevant indeterminate operations appear as annotations. The
-// same arguments always produce the same bytes.
+// Visualize writes a self-contained HTML page with Porcupine's interactive timeline of a
+// linearizability violation. The page shows the key that the given result blames. Faults, failed
+// operations and irrelevant operations with an unknown outcome appear as annotations. The last
+// argument translates the page's labels, for example render.English. The same arguments always
+// produce the same bytes.
 //
-// Visualize returns an error if result is not a violation on a key of history, or if writing fails.
+// Visualize returns an error if the result is not a violation on a key of the history, or if
+// writing fails.
 func Visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string) error {
 	return visualize(w, history, result, faults, render, DefaultMaxSteps)
 }
@@ -67,9 +69,9 @@ func visualize(w io.Writer, history History, result Result, faults []Fault, rend
 	return porcupine.Visualize(display, info, w)
 }
 
-// assignRows returns the row of each operation in the timeline, by operation ID. Each session has
-// its own row, and continues in a new row after an indeterminate operation, whose bar extends to
-// the end.
+// assignRows returns the row of each operation in the HTML timeline, by operation ID. Each session
+// has its own row. It continues in a new row after an operation with an unknown outcome, because
+// that operation's bar extends to the end.
 func assignRows(ops History) map[int]int {
 	sorted := slices.Clone(ops)
 	slices.SortFunc(sorted, func(a, b Operation) int {

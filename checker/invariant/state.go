@@ -62,7 +62,7 @@ type factList struct {
 type span struct{ from, to int }
 
 // add starts a new fact in the encoding of the invariant checkers' state. A fact is a tuple of the
-// given integers, bools and strings, such as ("promise", node, ballot).
+// given integers, bools and strings, such as ("promised", slot, ballot).
 func (f *factList) add(parts ...any) {
 	f.spans = append(f.spans, span{from: len(f.data)})
 	f.extend(parts...)

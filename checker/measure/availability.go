@@ -11,7 +11,8 @@ import (
 	"quorumlab/checker/history"
 )
 
-// Share counts how many of a number of operations were answered.
+// Share counts a set of client operations, and how many of them were answered. It is the measure of
+// availability.
 type Share struct {
 	// Answered is the number of operations that were answered.
 	Answered int `json:"answered"`
@@ -19,11 +20,13 @@ type Share struct {
 	Total int `json:"total"`
 }
 
-// The errors of operations that do not count as unavailability.
+// The names of the errors with which a client operation can end without the system counting as
+// unavailable.
 const (
 	// Unsupported is the error for an operation that the protocol does not offer.
 	Unsupported = "unsupported"
-	// Declined is the error for a transaction whose condition was false.
+	// Declined is the error of a transaction that was processed but changed nothing, because its
+	// precondition was false.
 	Declined = "declined"
 )
 
@@ -66,11 +69,13 @@ type SideShare struct {
 	Share
 }
 
-// FaultWindows returns the windows in which availability is measured, given the window of each
-// fault and the end of the run. It merges faults that overlap or are less than deadline apart,
-// because a waiting client cannot distinguish them. If all faults are instantaneous, such as a
-// clock jump, it returns one window from the first fault to the end. Without faults it returns the
-// whole run.
+// FaultWindows returns the intervals in which availability is measured. The arguments are the
+// interval of each fault, the latency limit for an operation, and the time at which the run ended.
+// Faults that overlap, or lie closer together than the latency limit, are merged, because a waiting
+// client cannot distinguish them.
+//
+// If all faults are instantaneous, such as a clock jump, it returns one interval from the first
+// fault to the end. Without faults it returns the whole run.
 func FaultWindows(faults []Window, deadline, end int64) []Window {
 	if len(faults) == 0 {
 		return []Window{{math.MinInt64, end}}
@@ -94,11 +99,13 @@ func FaultWindows(faults []Window, deadline, end int64) []Window {
 	return windows
 }
 
-// Availability counts how many operations were answered within the deadline, for each group of
-// clients and kind of operation. Only operations scheduled in one of the given windows count.
-// Operations that a blocked client never started count as unanswered. It omits unsupported
-// operations, those that were answered in time but after their window had ended, and unanswered
-// ones whose deadline lies after the end of the run.
+// Availability counts how many operations were answered within the given deadline, for each group
+// of clients and kind of operation. The last argument is the time at which the run ended. Only
+// operations scheduled in one of the given windows count. Operations that a blocked client never
+// started count as unanswered.
+//
+// Three kinds of operation are omitted: unsupported ones, those answered in time but after their
+// window had ended, and unanswered ones whose deadline lies after the end of the run.
 func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64) []SideShare {
 	var shares []SideShare
 	for op := range ops {
@@ -120,7 +127,8 @@ func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64)
 	return shares
 }
 
-// count adds one operation to the share.
+// count adds one operation to the total, and also to the number of answered operations if the
+// argument is true.
 func (s *Share) count(answered bool) {
 	s.Total++
 	if answered {
@@ -137,10 +145,10 @@ type SideTimeline struct {
 	Shares []Share
 }
 
-// AvailabilityOverTime divides the run into intervals of length `span`. For each group of clients
-// and each interval, it counts how many of the operations scheduled then were answered within the
-// deadline. The operations must be sorted by scheduled start, and `end` is the time at which the
-// run ended.
+// AvailabilityOverTime divides a run into intervals of equal length. For each group of clients and
+// each interval, it counts how many of the operations scheduled then were answered in time. The
+// operations must be sorted by scheduled start. The other arguments are the length of an interval,
+// the latency limit, and the time at which the run ended.
 func AvailabilityOverTime(ops []Operation, span, deadline, end int64) []SideTimeline {
 	var sides []SideTimeline
 	for i := range ops {
@@ -160,8 +168,8 @@ func AvailabilityOverTime(ops []Operation, span, deadline, end int64) []SideTime
 
 // CAPAvailability measures availability as the CAP theorem defines it (Gilbert and Lynch, 2002). Of
 // the requests that reached a node during the window, it counts those that ever got a result. It
-// omits unsupported requests, those whose node crashed before replying, and unanswered ones that
-// arrived less than timeout before the end of the run.
+// omits unsupported requests, and those whose node crashed before replying. It also omits
+// unanswered requests that arrived within the given timeout of the run's end.
 func CAPAvailability(requests []Request, during Window, timeout, end int64) Share {
 	var share Share
 	for _, r := range requests {
@@ -232,8 +240,8 @@ func SortErrors(counts []ErrorCount) {
 }
 
 // FailoverTime returns the time from the start of a fault until the first success of an operation
-// that was invoked after that start. Only operations that the filter `include` accepts count. ok is
-// false if no such operation succeeded during the fault.
+// that was invoked after that start. Only operations that the given filter accepts count. The
+// boolean is false if no such operation succeeded during the fault.
 func FailoverTime(ops []Operation, fault Window, include func(*Operation) bool) (after int64, ok bool) {
 	for i := range ops {
 		op := &ops[i]
@@ -254,10 +262,12 @@ const (
 )
 
 // RecoveryTime returns the time from the end of a fault until availability is back at 95% of its
-// earlier level, and stays there until the time workEnds. The earlier level is measured in the
-// window `before`. Availability is the share of operations answered within the deadline, over a
-// sliding window of two seconds. ok is false if it never recovers, or if there are no operations to
-// compare.
+// earlier level for good. Availability is the share of operations answered within the deadline,
+// over a sliding window of two seconds.
+//
+// The earlier level is measured in the first of the given windows. The argument workEnds is the
+// time at which the clients stop; availability must stay high until then. The boolean is false if
+// it never recovers, or if there are no operations to compare.
 func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int64) (after int64, ok bool) {
 	baseline, known := answeredIn(ops, before, deadline).Ratio()
 	if !known || baseline == 0 {
@@ -278,7 +288,8 @@ func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int6
 	return after, ok && seen
 }
 
-// answeredIn counts how many operations scheduled during the window were answered within deadline.
+// answeredIn counts the operations that were scheduled during the window, and how many of them were
+// answered within the given deadline.
 func answeredIn(ops []Operation, during Window, deadline int64) Share {
 	var share Share
 	for i := range ops {

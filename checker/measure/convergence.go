@@ -19,9 +19,8 @@ type DivergenceLevel struct {
 }
 
 // Divergence returns a time series of how much the replicas disagree, with a point for each change.
-// The updates must be in order of time. The map `replicas` gives, for each key of interest, the
-// nodes that should store it. Nodes that are down are ignored, and a missing value counts as a
-// distinct value.
+// The updates must be in order of time. The map gives, for each key of interest, the nodes that
+// should store it. Nodes that are down are ignored, and a missing value counts as a distinct value.
 func Divergence(updates []ReplicaValue, replicas map[string][]string) []DivergenceLevel {
 	current := map[string]map[string]history.Value{} // The current values, by key and node.
 	up := map[string]bool{}
@@ -65,8 +64,8 @@ func countExtraValues(replicas []string, current map[string]history.Value, up ma
 }
 
 // ConvergenceTime returns how long the replicas went on disagreeing after a fault ended, or 0 if
-// they already agreed. `levels` is the time series of their disagreement, and `healed` is the time
-// at which the fault ended. ok is false if they still disagree at the end of the series.
+// they already agreed. The arguments are the time series of their disagreement, and the time at
+// which the fault ended. The boolean is false if they still disagree at the end of the series.
 func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bool) {
 	ok = true
 	for i, l := range levels {
@@ -79,8 +78,9 @@ func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bo
 	return max(0, after), ok
 }
 
-// MaxDivergence returns the worst disagreement among replicas during the window, given its time
-// series. The result is the largest number of distinct values that any key had at once, minus one.
+// MaxDivergence takes a time series of how much the replicas disagree, and returns its maximum
+// during the window. That is the largest number of distinct values that any key had at once, minus
+// one.
 func MaxDivergence(levels []DivergenceLevel, during Window) int {
 	highest := 0
 	for i, l := range levels {
@@ -117,9 +117,9 @@ func UnchangedKeys(ops history.History, from int64) map[string]bool {
 	return unchanged
 }
 
-// LostWrites returns the IDs of the acknowledged writes that are missing from the last read of
-// their key, although that read began after the write and nothing can have overwritten the value.
-// checked is the number of writes that meet these conditions, whether lost or not.
+// LostWrites returns the IDs of the acknowledged writes that the last read of their key did not
+// return. A write is considered only if that read began after it, and nothing can have overwritten
+// its value. The second result is the number of writes that were considered.
 func LostWrites(ops history.History) (lost []int, checked int) {
 	last := map[string]*history.Operation{}
 	for i := range ops {
@@ -175,7 +175,7 @@ type Spread struct {
 	Low float64 `json:"q1"`
 	// High is the third quartile.
 	High float64 `json:"q3"`
-	// N is the number of values, one for each run.
+	// N is the number of runs whose values the median and quartiles summarize.
 	N int `json:"n"`
 }
 
@@ -190,7 +190,8 @@ func SpreadOf(values []float64) (spread Spread, ok bool) {
 	return Spread{quartile(sorted, 2), quartile(sorted, 1), quartile(sorted, 3), len(sorted)}, true
 }
 
-// quartile returns the first, second or third quartile of sorted values, with linear interpolation.
+// quartile returns a quartile of the sorted values, with linear interpolation. The second argument,
+// 1, 2 or 3, says which.
 func quartile(sorted []float64, quarters int) float64 {
 	at := (len(sorted) - 1) * quarters
 	index, part := at/4, at%4

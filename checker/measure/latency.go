@@ -3,9 +3,10 @@ package measure
 // minSamplesP999 is the number of values that a meaningful 99.9th percentile needs.
 const minSamplesP999 = 1000
 
-// Percentile returns a percentile of values in ascending order, by the nearest-rank method.
-// thousandths is 500 for the median and 999 for the 99.9th percentile. ok is false if there are no
-// values, or fewer than 1000 for the 99.9th percentile.
+// Percentile returns a percentile of the given values, which must be in ascending order. It uses
+// the nearest-rank method. The second argument is in thousandths: 500 for the median, 999 for the
+// 99.9th percentile. The boolean is false if there are no values, or fewer than 1000 for the 99.9th
+// percentile.
 func Percentile(sorted []int64, thousandths int) (value int64, ok bool) {
 	if len(sorted) == 0 || thousandths == 999 && len(sorted) < minSamplesP999 {
 		return 0, false
@@ -16,9 +17,9 @@ func Percentile(sorted []int64, thousandths int) (value int64, ok bool) {
 
 // Point is one sample for a linear regression.
 type Point struct {
-	// X is the independent variable.
+	// X is the sample's independent variable in a linear regression.
 	X float64
-	// Y is the measured value.
+	// Y is the sample's measured value, the dependent variable in a linear regression.
 	Y float64
 }
 

@@ -9,7 +9,7 @@ import (
 
 // Operation is a client operation together with the time at which it was scheduled to start.
 type Operation struct {
-	// Operation is the operation as the history recorded it.
+	// Operation holds the client's request and response, with their actual times.
 	history.Operation
 	// Intended is the time at which the operation was scheduled to start. It equals the actual
 	// start if the schedule is unknown.
@@ -19,14 +19,14 @@ type Operation struct {
 	Started bool
 }
 
-// isAnsweredWithin reports whether the operation was served, and its latency from its scheduled
-// start was within the deadline.
+// isAnsweredWithin reports whether the system processed the operation within the given time of its
+// scheduled start.
 func (o *Operation) isAnsweredWithin(deadline int64) bool {
 	return o.Started && IsServed(&o.Operation) && o.Return-o.Intended <= deadline
 }
 
-// IsServed reports whether the system processed an operation: it succeeded, or it was declined
-// because its condition was false.
+// IsServed reports whether the system processed an operation. It did if the operation succeeded, or
+// if it was a transaction that was declined because its precondition was false.
 func IsServed(op *history.Operation) bool {
 	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
 }
@@ -37,8 +37,8 @@ func (o *Operation) isCutOff(deadline, end int64) bool {
 	return end-o.Intended < deadline && (!o.Started || o.Return == history.Never)
 }
 
-// FromHistory converts a history without a schedule to Operations, sorted by start time. Each
-// operation's intended start is its actual start.
+// FromHistory prepares a history for measurement when the scheduled start times are unknown. It
+// takes each operation's actual start as its scheduled one, and sorts the operations by it.
 func FromHistory(history history.History) []Operation {
 	ops := make([]Operation, 0, len(history))
 	for _, op := range history {
@@ -48,7 +48,8 @@ func FromHistory(history history.History) []Operation {
 	return ops
 }
 
-// SortByIntendedStart sorts operations by their intended start, and then by ID.
+// SortByIntendedStart sorts operations by the time at which they were scheduled to start, and then
+// by ID.
 func SortByIntendedStart(ops []Operation) {
 	slices.SortStableFunc(ops, func(a, b Operation) int {
 		return cmp.Or(cmp.Compare(a.Intended, b.Intended), cmp.Compare(a.ID, b.ID))
@@ -77,7 +78,7 @@ type ReplicaValue struct {
 	Node string
 	// Key is the key whose value changed. It is "" if Down is true.
 	Key string
-	// Value is the node's new value for Key.
+	// Value is the node's new value for the key.
 	Value history.Value
 	// Down is true if the node has gone down, and so no longer has any values.
 	Down bool

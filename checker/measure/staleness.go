@@ -22,15 +22,15 @@ type ReadStaleness struct {
 	// SinceLatest is the time in nanoseconds from the latest acknowledged write of the key to the
 	// start of the read. It is negative if there was no such write.
 	SinceLatest int64
-	// SawLatest is false if the last write of the key that was acknowledged before the read is
-	// newer than the value returned (t-visibility).
+	// SawLatest is true unless the read missed the last write of its key that was acknowledged
+	// before it began, and returned an older value. Bailis et al. call this t-visibility.
 	SawLatest bool
 }
 
-// Staleness returns the staleness of each successful read, in order of ID. A write is newer than a
-// value if it was invoked after that value had been acknowledged or read. Of two concurrent writes
-// neither is newer, so the result errs in the store's favor. Staleness omits reads of a value that
-// two writes wrote, and reads of keys that transfers or appends change.
+// Staleness measures how stale the result of each successful read was, in order of ID. A write is
+// newer than a value if it was invoked after that value had been acknowledged or read. Of two
+// concurrent writes neither is newer, so the result errs in the store's favor. Reads are omitted if
+// their value was written twice, or if bank transfers or appends change their key.
 func Staleness(ops history.History) []ReadStaleness {
 	keys := map[string]*keyHistory{}
 	for i := range ops {
@@ -60,8 +60,8 @@ func Staleness(ops history.History) []ReadStaleness {
 // keyHistory summarizes when each value of one key was written and seen, so that the staleness of
 // reads can be measured.
 type keyHistory struct {
-	// hasDerivedValues is true if a transfer or append changes the key, so that a value cannot be
-	// traced to one write.
+	// hasDerivedValues is true if a bank transfer or an append changes the key, so that a value
+	// cannot be traced to one write.
 	hasDerivedValues bool
 	// acked holds the acknowledged writes.
 	acked []*history.Operation
@@ -80,7 +80,7 @@ func historyOf(keys map[string]*keyHistory, key string) *keyHistory {
 	return keys[key]
 }
 
-// add records an operation on the key.
+// add records one operation on the key: which value it wrote or read, and by when.
 func (k *keyHistory) add(op *history.Operation) {
 	switch {
 	case op.Kind == history.Transfer || op.Kind == history.Append:
@@ -122,8 +122,8 @@ func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 	return latest, true
 }
 
-// measureRead returns the staleness of a read. `settled` is the time by which the value that it
-// returned had certainly been written; writes invoked later count as newer.
+// measureRead returns the staleness of a read. The second argument is the time by which the
+// returned value had certainly been written. Writes invoked after that time count as newer.
 func (k *keyHistory) measureRead(read *history.Operation, settled int64) ReadStaleness {
 	r := ReadStaleness{ID: read.ID, SinceLatest: -1, SawLatest: true}
 	for _, w := range k.acked {
@@ -143,9 +143,9 @@ func (k *keyHistory) measureRead(read *history.Operation, settled int64) ReadSta
 }
 
 // StaleByVersion counts the reads that returned an older version than a write that was acknowledged
-// before they began. Unlike the function Staleness, it also orders concurrent writes: by when each
-// value first appeared on some replica, according to `updates`. The second result is the number of
-// successful reads whose value appears there.
+// before they began. Versions are ordered by when each first appeared on some replica, according to
+// the given changes of replica values. This orders even concurrent writes. The second result is the
+// number of successful reads whose value appears among those changes.
 func StaleByVersion(ops history.History, updates []ReplicaValue) (stale, checked int) {
 	versions := map[string][]history.Value{}
 	for _, h := range updates {

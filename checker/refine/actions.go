@@ -38,7 +38,8 @@ var actionNames = [actionCount]string{
 // String returns the name of the action in Zab.tla.
 func (a Action) String() string { return actionNames[a] }
 
-// Actions returns all values of Action, in order.
+// Actions returns all actions of the specification Zab.tla that a node can perform, in the order of
+// their constants.
 func Actions() []Action {
 	all := make([]Action, actionCount)
 	for i := range all {

@@ -23,30 +23,33 @@ func Description() invariant.Description {
 	}
 }
 
-// HasSpec reports whether this package has a specification for the protocol with the given name.
+// HasSpec reports whether runs of the named protocol can be checked against a formal (TLA+)
+// specification. Only Zab has one.
 func HasSpec(protocol string) bool { return protocol == "zab" }
 
-// Checker checks the steps of all nodes in a run, simulated or recorded, against Zab.tla. It
-// implements sim.Observer.
+// Checker checks that everything the Zab nodes do in a run, simulated or recorded, is allowed by
+// the TLA+ specification Zab.tla. It implements sim.Observer.
 type Checker struct {
-	// options holds the names of the nodes, and the callback that counts actions.
+	// options holds the names of the nodes, and a callback that counts the Zab.tla actions that
+	// they perform.
 	options Options
 	// servers[i] holds the variables of the Zab.tla server that models node i+1. It is replaced
 	// when the node restarts.
 	servers []*Server
-	// result is the verdict so far.
+	// result says whether the run has conformed to Zab.tla so far.
 	result verdict.Verdict
 	// counts holds how often the nodes have performed each action of Zab.tla.
 	counts [actionCount]uint64
 }
 
-// NewChecker returns a Checker that has seen no step.
+// NewChecker returns a checker for conformance to the specification Zab.tla, ready for the start of
+// a run.
 func NewChecker() *Checker {
 	return &Checker{result: verdict.Verdict{Property: Property, Status: verdict.Holds}}
 }
 
-// Verdict returns the verdict on the steps so far. Its Exercised field counts the actions of the
-// specification that those steps correspond to.
+// Verdict says whether the run has conformed to the specification Zab.tla so far. Its Exercised
+// field counts the actions of the specification that the nodes have performed.
 func (w *Checker) Verdict() verdict.Verdict { return w.result }
 
 // Count returns how often the nodes have taken an action of the specification.
@@ -55,8 +58,8 @@ func (w *Checker) Count(a Action) uint64 { return w.counts[a] }
 // Observe checks the next step of a simulated run against Zab.tla. It implements sim.Observer.
 func (w *Checker) Observe(world *sim.World, s *sim.Step) { w.CheckStep(world.Setup(), s) }
 
-// CheckStep checks that Zab.tla allows the next step of a run. It ignores all steps after the first
-// one that is not allowed.
+// CheckStep checks that Zab.tla allows the next step of a run: an event that a node handled, with
+// its outputs. After the first step that is not allowed, it ignores all others.
 func (w *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
 	if s.Node == 0 || w.result.Status == verdict.Violated {
 		return

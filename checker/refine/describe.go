@@ -13,7 +13,8 @@ import (
 // a function so that the phrase is built only if the specification forbids it.
 type effectDescription func() i18n.Message
 
-// stageIDs holds the ID of the message that describes each FollowerStage.
+// stageIDs holds, for each stage of a follower's handshake with its leader, the ID of the
+// translatable message that describes it.
 var stageIDs = [...]string{
 	SentCEPOCH: "refine.stage.sent-cepoch", ReceivedNEWEPOCH: "refine.stage.received-newepoch",
 	SentACKEPOCH: "refine.stage.sent-ackepoch", LoadingSnapshot: "refine.stage.loading-snapshot",
@@ -21,7 +22,8 @@ var stageIDs = [...]string{
 	SentACKLD: "refine.stage.sent-ackld", ReceivedCOMMITLD: "refine.stage.received-commitld",
 }
 
-// describeServer returns the current values of the specification's variables for this server.
+// describeServer returns the current values of the Zab.tla variables for the node being checked,
+// for use in an error message.
 func (x *stepChecker) describeServer() i18n.Message {
 	common := i18n.New("refine.server.common", "State", x.State, "Accepted", x.Durable.Accepted, "Current", x.Durable.Current,
 		"Last", x.lastZxid(), "Durable", x.describeDurableHistory(), "Committed", x.LastCommitted)
@@ -38,7 +40,8 @@ func (x *stepChecker) describeServer() i18n.Message {
 	return common
 }
 
-// formatServers returns the servers whose index satisfies include, as a TLA+ set such as "{n1, n2}".
+// formatServers returns a set of servers in TLA+ notation, such as "{n1, n2}". The given predicate
+// selects them by their index in the sorted list of nodes.
 func (x *stepChecker) formatServers(include func(at int) bool) string {
 	var names []string
 	for at, id := range x.Nodes {
@@ -49,13 +52,14 @@ func (x *stepChecker) formatServers(include func(at int) bool) string {
 	return "{" + strings.Join(names, ", ") + "}"
 }
 
-// formatAckSet lists, as in "{n1, n2}", the servers that the leader knows to have transaction z on
-// disk.
+// formatAckSet lists the servers that have the transaction with the given zxid on disk, as far as
+// the leader knows. The result looks like "{n1, n2}".
 func (x *stepChecker) formatAckSet(z zab.Zxid) string {
 	return x.formatServers(func(at int) bool { return x.lastAckedBy(at) >= z })
 }
 
-// describeDurableHistory returns a clause that says how much of the server's history is durable.
+// describeDurableHistory returns a clause for an error message that says how much of the server's
+// transaction log is durable.
 func (s *Server) describeDurableHistory() i18n.Message {
 	if end, ok := s.durableZxid(); ok {
 		return i18n.New("refine.durable.up-to", "Zxid", end)
@@ -63,13 +67,15 @@ func (s *Server) describeDurableHistory() i18n.Message {
 	return i18n.New("refine.durable.stale")
 }
 
-// describeSend returns the phrase for sending a message to a node. format and values give the
-// message in ZooKeeper's notation, such as "ACK(1:7)".
+// describeSend returns a phrase for an error message, which says that the node sent a certain
+// message to a peer. The format string and its values give that message in ZooKeeper's notation,
+// such as "ACK(1:7)".
 func (x *stepChecker) describeSend(to protocols.NodeID, format string, values ...any) i18n.Message {
 	return i18n.New("refine.did.send", "Message", fmt.Sprintf(format, values...), "To", x.nodeName(to))
 }
 
-// describeNextTxn returns the zxid of a transaction, or the word "none" if next is nil.
+// describeNextTxn returns the zxid of the given transaction for an error message, or the word
+// "none" if it is nil.
 func describeNextTxn(next *Txn) i18n.Message {
 	if next == nil {
 		return i18n.New("refine.none")

@@ -17,9 +17,9 @@ func (x *stepChecker) endInitialHistory(epoch zab.Epoch) {
 	x.dropAdoptMarkers()
 }
 
-// dropAdoptMarkers removes the markers for "the epoch's initial history ends here" from the front
-// of the queue of pending log changes. All writes before such a marker are durable, so the node may
-// now write that epoch as its currentEpoch.
+// dropAdoptMarkers updates which epoch the node may write as its currentEpoch. The queue of pending
+// log changes contains a marker wherever an epoch's initial history ends. A marker at the front of
+// the queue means that this history is durable, so the marker is removed and its epoch is allowed.
 func (s *Server) dropAdoptMarkers() {
 	for len(s.PendingOps) > 0 && s.PendingOps[0].Kind == OpAdoptEpoch {
 		s.AdoptableEpoch = s.PendingOps[0].Epoch
@@ -35,17 +35,17 @@ func (s *Server) dropAdoptMarkers() {
 	s.clearAdoptableEpoch()
 }
 
-// clearAdoptableEpoch withdraws the permission to write an epoch as currentEpoch once the node has
-// written it, unless its log is damaged. This makes equivalent states compare equal in the model
-// checker.
+// clearAdoptableEpoch forgets which epoch the node was allowed to write as its currentEpoch, once
+// the node has written it. It does nothing if the node's log is damaged. Forgetting the epoch makes
+// equivalent states compare equal in the model checker.
 func (s *Server) clearAdoptableEpoch() {
 	if s.AdoptableEpoch <= s.Written.Current && !s.Damaged {
 		s.AdoptableEpoch = 0
 	}
 }
 
-// onPersisted records that the node's disk writes have become durable, up to and including the
-// batch whose sequence number is mark.
+// onPersisted records that some of the node's disk writes have become durable. The argument is the
+// sequence number of the last batch of writes that has completed.
 func (x *stepChecker) onPersisted(mark uint64) {
 	for len(x.Batches) > 0 && x.Batches[0].Mark <= mark {
 		done := x.Batches[0]
@@ -97,7 +97,8 @@ func (x *stepChecker) checkWrite(write protocols.Write) {
 	}
 }
 
-// actionForRole returns leaderAction if the server is leading, and followerAction otherwise.
+// actionForRole picks one of two Zab.tla actions: the first if the server is leading, and the
+// second otherwise.
 func (x *stepChecker) actionForRole(leaderAction, followerAction Action) Action {
 	if x.State == Leading {
 		return leaderAction
@@ -134,7 +135,8 @@ func (x *stepChecker) checkSetMeta(record protocols.Record) {
 	x.clearAdoptableEpoch()
 }
 
-// nextOp returns the change to the log that the node must write next, or nil if there is none.
+// nextOp returns the change to its log that the specification requires the node to write next, or
+// nil if there is none.
 func (x *stepChecker) nextOp() *LogOp {
 	if x.SubmittedOps < len(x.PendingOps) {
 		return &x.PendingOps[x.SubmittedOps]
@@ -142,8 +144,9 @@ func (x *stepChecker) nextOp() *LogOp {
 	return nil
 }
 
-// damageIsOnDisk reports, for a damaged server, whether the truncation that removes the damaged
-// records is still to be written. Until then, a restart would detect the damage again.
+// damageIsOnDisk applies to a server that has found unreadable records in its log. It reports
+// whether the truncation that removes them is still to be written. Until then, a restart would find
+// them again.
 func (x *stepChecker) damageIsOnDisk() bool {
 	op := x.nextOp()
 	return op != nil && op.Kind == OpTruncate
@@ -186,15 +189,16 @@ func (x *stepChecker) checkTruncate(from uint64) {
 	x.AdoptableEpoch = 0
 }
 
-// mayRepairLog reports whether the node may write lost transactions that its peers returned to it
-// during the election. The specification does not model damage, so these writes match no action.
-// With a slow disk they can last into the start of the handshake with a leader.
+// mayRepairLog reports whether a node with a damaged log may now write the lost transactions that
+// its peers sent it during the election. Zab.tla does not model damage, so these writes match none
+// of its actions. With a slow disk they can last into the start of the handshake with a leader.
 func (x *stepChecker) mayRepairLog() bool {
 	return x.Damaged && (x.State == Looking || x.State == Following && x.Follower.Stage <= ReceivedNEWEPOCH)
 }
 
-// checkSnapshot checks that a saved snapshot is the one received from the leader, or covers only
-// committed transactions. A snapshot does not change the history.
+// checkSnapshot checks a snapshot that the node saves to disk. It must be the one received from the
+// leader, or cover only committed transactions. Saving it does not change the server's history in
+// Zab.tla.
 func (x *stepChecker) checkSnapshot(record protocols.Record) {
 	s, ok := record.(zab.Snapshot)
 	did := func() i18n.Message { return i18n.New("refine.did.save-snapshot", "Zxid", s.Zxid) }
@@ -212,8 +216,8 @@ func (x *stepChecker) checkSnapshot(record protocols.Record) {
 	x.SnapshotZxid, x.SnapshotBase = s.Zxid, s.Base
 }
 
-// checkCompaction checks that the saved snapshot covers all log records below the given index,
-// which the node is deleting. It then removes them from the modelled history.
+// checkCompaction checks a node's deletion of the log records below the given index: its saved
+// snapshot must cover them all. It then removes those records from the model of the node's history.
 func (x *stepChecker) checkCompaction(before uint64) {
 	for _, op := range x.PendingOps[x.SubmittedOps:] {
 		if op.Kind == OpInstallSnapshot { // The history in memory has already replaced the log on disk.
@@ -257,8 +261,9 @@ func (x *stepChecker) onRestart(disk *protocols.Disk) {
 	x.loadHistory(disk)
 }
 
-// loadHistory sets the history to the log records that continue the snapshot, up to the first
-// unreadable record. It skips older records, which a crash during compaction can leave behind.
+// loadHistory sets the modelled server's transaction history from the node's disk. It takes the log
+// records that follow the snapshot, up to the first unreadable one. It skips older records, which a
+// crash during compaction can leave behind.
 func (x *stepChecker) loadHistory(disk *protocols.Disk) {
 	skip, afterDamage := 0, false
 	for i, record := range disk.Log {

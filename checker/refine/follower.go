@@ -59,17 +59,19 @@ func (x *stepChecker) onLeaderMessage(message protocols.Message) {
 	}
 }
 
-// matches reports whether a message with the given epoch and attempt belongs to the follower's
-// current connection.
+// matches reports whether a message belongs to the follower's current connection to its leader,
+// given the epoch and the number of the connection attempt that the message carries.
 func (f *FollowerState) matches(epoch zab.Epoch, attempt uint64) bool {
 	return epoch == f.Epoch && attempt == f.Attempt
 }
 
 // onPropose appends a transaction that the leader has proposed to the follower's history, and
-// returns its zxid. It reports false, and changes nothing, if the follower's handshake in that
-// epoch has not reached minStage, or if the transaction does not continue the history. The
-// specification calls the latter an inconsistency; the node must then leave its leader without
-// writing.
+// returns its zxid. The last argument is the stage that the follower's handshake in that epoch must
+// have reached.
+//
+// It reports false, and changes nothing, if the handshake is not that far, or if the transaction
+// does not continue the history. Zab.tla calls the latter an inconsistency; the node must then
+// leave its leader without writing.
 func (x *stepChecker) onPropose(epoch zab.Epoch, record protocols.Record, minStage FollowerStage) (zab.Zxid, bool) {
 	t, ok := txnOf(record)
 	f := &x.Follower
@@ -88,8 +90,8 @@ func (x *stepChecker) onInform(m zab.Inform) {
 }
 
 // onCommit handles a COMMIT at a follower: it records that the follower must deliver all
-// transactions up to that zxid in this step. It ignores a COMMIT that arrives before the leader has
-// ended synchronization (COMMITLD).
+// transactions up to that zxid before it handles another event. It ignores a COMMIT that arrives
+// before the leader has ended synchronization (COMMITLD).
 func (x *stepChecker) onCommit(m zab.Commit) {
 	f := &x.Follower
 	if m.Epoch != f.Epoch || f.Stage < ReceivedCOMMITLD || m.Zxid > x.lastZxid() {
@@ -99,8 +101,8 @@ func (x *stepChecker) onCommit(m zab.Commit) {
 	x.reportAction(FollowerProcessCOMMIT, f.Leader, m.Zxid)
 }
 
-// checkFollowerInfo checks the sending of FOLLOWERINFO, which is the action FollowLeader followed
-// by ConnectAndFollowerSendCEPOCH.
+// checkFollowerInfo checks that the node may send FOLLOWERINFO, with which it connects to a leader.
+// In Zab.tla that is the action FollowLeader followed by ConnectAndFollowerSendCEPOCH.
 func (x *stepChecker) checkFollowerInfo(to protocols.NodeID, m zab.FollowerInfo) {
 	did := func() i18n.Message { return x.describeSend(to, "FOLLOWERINFO(%d)", m.AcceptedEpoch) }
 	switch {
@@ -139,8 +141,9 @@ func (x *stepChecker) checkAckEpoch(to protocols.NodeID, m zab.AckEpoch) {
 	x.reportAction(action, to, m.LastZxid)
 }
 
-// checkAckNewLeader checks the acknowledgement of NEWLEADER, which is the action
-// FollowerProcessNEWLEADER. If it also covers later proposals, it includes FollowerProcessPROPOSE.
+// checkAckNewLeader checks that a follower may acknowledge NEWLEADER. In Zab.tla that is the action
+// FollowerProcessNEWLEADER, followed by FollowerProcessPROPOSE if the acknowledgement also covers
+// later proposals.
 func (x *stepChecker) checkAckNewLeader(to protocols.NodeID, m zab.AckNewLeader) {
 	did := func() i18n.Message { return x.describeSend(to, "ACK-NEWLEADER(%d, %v)", m.Epoch, m.Zxid) }
 	f := &x.Follower

@@ -10,9 +10,9 @@ import (
 // from the start. Here it counts itself only once the epoch or transaction is durable on its own
 // disk.
 
-// onCEpoch handles a CEPOCH, the message with which a follower connects to a leader. The sender is
-// x.Nodes[at]. A leader processes the message at once; any other server keeps it until it becomes
-// the leader.
+// onCEpoch handles a CEPOCH, the message with which a follower connects to a leader. The first
+// argument is the sender's index in the list of nodes. A leader processes the message at once; any
+// other server keeps it until it becomes the leader.
 func (x *stepChecker) onCEpoch(at int, m zab.FollowerInfo) {
 	info := CEpoch{Attempt: m.Attempt, Accepted: m.AcceptedEpoch, Disk: m.Disk}
 	switch x.State {
@@ -51,8 +51,8 @@ func (x *stepChecker) becomeLeader() {
 	x.chooseEpoch()
 }
 
-// addLearner registers x.Nodes[at] as a follower or observer that has connected to this leader.
-// This is the Zab.tla action LeaderProcessCEPOCH.
+// addLearner registers a follower or observer that has connected to this leader, given its index in
+// the list of nodes. This is the Zab.tla action LeaderProcessCEPOCH.
 func (x *stepChecker) addLearner(at int, info CEpoch) {
 	leader := &x.Leader
 	p := &leader.Peers[at]
@@ -81,16 +81,17 @@ func (x *stepChecker) chooseEpoch() {
 	}
 }
 
-// removeLearner disconnects the server x.Nodes[at] from the leader, like RemoveLearner in Zab.tla.
-// The handshake messages that the server has already sent still count towards their quorums.
+// removeLearner disconnects a follower or observer from the leader, like RemoveLearner in Zab.tla.
+// The argument is its index in the list of nodes. The handshake messages that it has already sent
+// still count towards their quorums.
 func (x *stepChecker) removeLearner(at int) {
 	p := &x.Leader.Peers[at]
 	*p = Peer{InCepochRecv: p.InCepochRecv, InAckeRecv: p.InAckeRecv, InAckldRecv: p.InAckldRecv, Disk: p.Disk}
 }
 
-// onLearnerMessage updates the leader's variables with an acknowledgement from the server
-// x.Nodes[at]: of the new epoch, of NEWLEADER, or of a proposal. It ignores a message that no
-// enabled action of Zab.tla would receive.
+// onLearnerMessage updates the leader's Zab.tla variables when a follower or observer acknowledges
+// the new epoch, NEWLEADER or a proposal. The first argument is the sender's index in the list of
+// nodes. It ignores a message that no enabled action of Zab.tla would receive.
 func (x *stepChecker) onLearnerMessage(at int, message protocols.Message) {
 	leader := &x.Leader
 	p := &leader.Peers[at]
@@ -140,18 +141,21 @@ func (x *stepChecker) finishDiscovery() {
 	}
 }
 
-// acceptAckEpoch records that the leader has processed the acknowledgement of its new epoch from
-// the server x.Nodes[at]. This is the Zab.tla action LeaderProcessACKEPOCH.
+// acceptAckEpoch records that the leader has processed a follower's acknowledgement of the new
+// epoch. The argument is the follower's index in the list of nodes. This is the Zab.tla action
+// LeaderProcessACKEPOCH.
 func (x *stepChecker) acceptAckEpoch(at int) {
 	p := &x.Leader.Peers[at]
 	p.Stage = ReceivedACKEPOCH
 	x.reportAction(LeaderProcessACKEPOCH, x.Nodes[at], p.LastReported)
 }
 
-// isSelf reports whether an index of x.Nodes refers to this server.
+// isSelf reports whether the given index in the list of nodes is that of the node being checked.
 func (x *stepChecker) isSelf(position int) bool { return x.Nodes[position] == x.Self }
 
-// checkLeaderInfo checks the sending of LEADERINFO, which is the specification's NEWEPOCH.
+// checkLeaderInfo checks that the leader may send LEADERINFO, which announces its new epoch and is
+// called NEWEPOCH in Zab.tla. The first two arguments are the receiver's ID and its index in the
+// list of nodes.
 func (x *stepChecker) checkLeaderInfo(to protocols.NodeID, at int, m zab.LeaderInfo) {
 	did := func() i18n.Message { return x.describeSend(to, "LEADERINFO(%d)", m.Epoch) }
 	leader := &x.Leader
@@ -171,8 +175,9 @@ func (x *stepChecker) checkLeaderInfo(to protocols.NodeID, at int, m zab.LeaderI
 }
 
 // checkSyncStart checks the message with which a leader starts to synchronize a follower or
-// observer. mode is "DIFF", "TRUNC" or "SNAP", and `common` is the zxid at which the receiver's
-// history ends after that message.
+// observer. The arguments are the receiver's ID, its index in the list of nodes, the type of
+// message ("DIFF", "TRUNC" or "SNAP"), and the zxid at which the receiver's history will end after
+// the message.
 func (x *stepChecker) checkSyncStart(to protocols.NodeID, at int, mode string, common zab.Zxid) {
 	did := func() i18n.Message { return x.describeSend(to, "%s(%v)", mode, common) }
 	leader := &x.Leader
@@ -197,8 +202,10 @@ func (x *stepChecker) checkSyncStart(to protocols.NodeID, at int, mode string, c
 	p.Stage, p.LastSent = SendingHistory, common
 }
 
-// checkProposal checks the sending of PROPOSAL, or of INFORM if informs is true. During
-// synchronization the message is part of NEWLEADER; later it is the action LeaderBroadcastPROPOSE.
+// checkProposal checks that the leader may send a transaction in a PROPOSAL or, if the last
+// argument is true, in an INFORM. The first two arguments are the receiver's ID and its index in
+// the list of nodes. In Zab.tla the message is part of NEWLEADER during synchronization, and later
+// the action LeaderBroadcastPROPOSE.
 func (x *stepChecker) checkProposal(to protocols.NodeID, at int, record protocols.Record, informs bool) {
 	t, _ := txnOf(record)
 	did := func() i18n.Message {
@@ -226,8 +233,9 @@ func (x *stepChecker) checkProposal(to protocols.NodeID, at int, record protocol
 	}
 }
 
-// checkNewLeader checks the sending of NEWLEADER. The leader must already have sent the learner its
-// whole history.
+// checkNewLeader checks that the leader may send NEWLEADER to a follower or observer: it must
+// already have sent that server its whole history. The first two arguments are the receiver's ID
+// and its index in the list of nodes.
 func (x *stepChecker) checkNewLeader(to protocols.NodeID, at int, m zab.NewLeader) {
 	did := func() i18n.Message { return x.describeSend(to, "NEWLEADER(%d, %v)", m.Epoch, m.Zxid) }
 	const action = LeaderProcessACKEPOCH
@@ -288,7 +296,9 @@ func (x *stepChecker) checkBroadcast(note *protocols.Note) {
 	x.reportAction(action, 0, t.Zxid)
 }
 
-// checkUpToDate checks the sending of UPTODATE, which is the specification's COMMITLD.
+// checkUpToDate checks that the leader may send UPTODATE, which ends a follower's synchronization
+// and is called COMMITLD in Zab.tla. The first two arguments are the receiver's ID and its index in
+// the list of nodes.
 func (x *stepChecker) checkUpToDate(to protocols.NodeID, at int, m zab.UpToDate) {
 	did := func() i18n.Message { return x.describeSend(to, "UPTODATE(%v)", m.Committed) }
 	const action = LeaderProcessACKLD
@@ -306,8 +316,9 @@ func (x *stepChecker) checkUpToDate(to protocols.NodeID, at int, m zab.UpToDate)
 	}
 }
 
-// checkCommitMessage checks the sending of COMMIT. The transaction must be committed, and the
-// leader must already have sent it to the receiver.
+// checkCommitMessage checks that the leader may send a COMMIT. The transaction must be committed,
+// and must already have been sent to the receiver. The first two arguments are the receiver's ID
+// and its index in the list of nodes.
 func (x *stepChecker) checkCommitMessage(to protocols.NodeID, at int, m zab.Commit) {
 	did := func() i18n.Message { return x.describeSend(to, "COMMIT(%v)", m.Zxid) }
 	const action = LeaderProcessACK
@@ -321,10 +332,10 @@ func (x *stepChecker) checkCommitMessage(to protocols.NodeID, at int, m zab.Comm
 	}
 }
 
-// commitUpTo commits all transactions up to zxid z at the leader, like the Zab.tla action
-// LeaderProcessACK. An ACK covers all earlier transactions. If no quorum has acknowledged z,
-// commitUpTo records a violation and returns false; `did` then describes what the node did that
-// needed the commit.
+// commitUpTo commits all transactions up to the given zxid in the model of the leader, like the
+// Zab.tla action LeaderProcessACK. An ACK covers all earlier transactions. If no quorum has
+// acknowledged the zxid, it records a violation and returns false. The second argument describes,
+// for that violation, what the node did that presupposed the commit.
 func (x *stepChecker) commitUpTo(z zab.Zxid, did effectDescription) bool {
 	leader := &x.Leader
 	const action = LeaderProcessACK
@@ -352,14 +363,14 @@ func (x *stepChecker) commitUpTo(z zab.Zxid, did effectDescription) bool {
 	return true
 }
 
-// isAckedByMajority reports whether a majority of configuration c is known to have transaction z on
-// disk.
+// isAckedByMajority reports whether the leader knows that a majority of voters has the transaction
+// with zxid z on disk. The voters are those that the reconfiguration transaction c lists.
 func (x *stepChecker) isAckedByMajority(c *Txn, z zab.Zxid) bool {
 	return x.hasMajority(c, func(p int) bool { return x.lastAckedBy(p) >= z })
 }
 
-// lastAckedBy returns the last transaction that the leader knows to be durable on the server at an
-// index of x.Nodes.
+// lastAckedBy returns the zxid of the last transaction that the leader knows to be durable on a
+// server. The argument is that server's index in the list of nodes.
 func (x *stepChecker) lastAckedBy(position int) zab.Zxid {
 	if !x.isSelf(position) {
 		return x.Leader.Peers[position].LastAcked

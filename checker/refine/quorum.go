@@ -11,15 +11,16 @@ import (
 // configuration and the previous one. A member counts only if it has the disk that the
 // configuration names.
 
-// trackConfig remembers a newly appended transaction as a proposed configuration if it changes the
-// membership.
+// trackConfig is called for each transaction that is appended to the server's history. If the
+// transaction changes the membership, it is remembered as a proposed configuration.
 func (s *Server) trackConfig(t *Txn) {
 	if t.Members != nil && t.Zxid > s.ActiveConfig.Zxid {
 		s.LaterConfigs = append(s.LaterConfigs, *t)
 	}
 }
 
-// activateConfig makes c the active configuration, unless a later one is already active.
+// activateConfig makes the set of voters in the given reconfiguration transaction the active one,
+// unless a later one is already active.
 func (s *Server) activateConfig(c Txn) {
 	if c.Zxid < s.ActiveConfig.Zxid {
 		return
@@ -31,9 +32,10 @@ func (s *Server) activateConfig(c Txn) {
 	}
 }
 
-// configurations returns the latest configuration that must be committed, and the proposed
-// configuration after it, or nil. A leader proposes a configuration only after the previous one is
-// committed, so all but the last in the history count as committed.
+// configurations returns the latest set of voters that is known to be committed, and the proposed
+// one after it, or nil. Each is given by its reconfiguration transaction. A leader proposes a
+// configuration only after the previous one is committed, so all but the last in the history count
+// as committed.
 func (s *Server) configurations() (active, pending *Txn) {
 	switch n := len(s.LaterConfigs); n {
 	case 0:
@@ -45,8 +47,9 @@ func (s *Server) configurations() (active, pending *Txn) {
 	}
 }
 
-// hasMajority reports whether the predicate `supports` is true for a majority of the members of
-// configuration c. The predicate receives a member's index in s.Nodes.
+// hasMajority reports whether a predicate is true for a majority of the voters that the
+// reconfiguration transaction c lists. The predicate receives a voter's index in the list of all
+// nodes.
 func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	count := 0
 	for i, id := range c.Members {
@@ -61,8 +64,9 @@ func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	return 2*count > len(c.Members)
 }
 
-// diskOf returns the ID of the disk that the server s.Nodes[position] has, as far as this leader
-// knows. A server's vote counts only with the disk that the configuration names.
+// diskOf returns the ID of a server's disk, as far as this leader knows. The argument is the
+// server's index in the list of nodes. A configuration names a disk for each voter, and a server's
+// vote counts only while it has that disk.
 func (s *Server) diskOf(position int) zab.DiskID {
 	if s.Nodes[position] == s.Self {
 		return s.Disk
@@ -70,9 +74,9 @@ func (s *Server) diskOf(position int) zab.DiskID {
 	return s.Leader.Peers[position].Disk
 }
 
-// hasQuorum reports whether the predicate `supports` is true for a majority of the active
-// configuration, and also of the proposed configuration if there is one. The predicate receives a
-// member's index in s.Nodes.
+// hasQuorum reports whether a predicate is true for a majority of the active voters. During a
+// membership change, it must also be true for a majority of the proposed voters. The predicate
+// receives a voter's index in the list of all nodes.
 func (s *Server) hasQuorum(supports func(position int) bool) bool {
 	active, pending := s.configurations()
 	return s.hasMajority(active, supports) && (pending == nil || s.hasMajority(pending, supports))

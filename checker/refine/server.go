@@ -12,7 +12,7 @@ import (
 // Server models one Zab node as a server of the TLA+ specification Zab.tla. Its variables are
 // derived only from the node's inputs and outputs, never from its memory. It is plain data.
 type Server struct {
-	// Self is the ID of the node.
+	// Self is the ID of the node that this model describes.
 	Self protocols.NodeID
 	// Nodes lists all nodes in ascending order. Slices with one entry per node use the same order.
 	Nodes []protocols.NodeID
@@ -31,31 +31,37 @@ type Server struct {
 	AdoptableEpoch zab.Epoch
 	// Disk identifies the disk that the node started with.
 	Disk zab.DiskID
-	// Damaged is true if the node has lost part of its history, and so must not count towards a quorum.
+	// Damaged is true if the node has lost part of its transaction log to disk damage, and so must
+	// not count towards a quorum.
 	Damaged bool
 
 	// History holds the transactions of the node's log, including those not yet written.
 	History []Txn
-	// First is the index that History[0] has in the log on disk.
+	// First is the index, in the log on disk, of the first transaction that the server's history
+	// still holds.
 	First uint64
-	// Base is the zxid of the transaction just before History[0].
+	// Base is the zxid of the transaction just before the first one that the server's history still
+	// holds. Earlier ones have been compacted.
 	Base zab.Zxid
 	// SnapshotZxid is the last transaction covered by the snapshot that the node wrote most recently.
 	SnapshotZxid zab.Zxid
 	// SnapshotBase is the zxid up to which the node's most recent snapshot allows the log to be
 	// compacted.
 	SnapshotBase zab.Zxid
-	// PendingOps holds the changes to History that are not durable yet, in order.
+	// PendingOps holds the changes to the server's log that are not durable yet, in order.
 	PendingOps []LogOp
-	// SubmittedOps is the number of PendingOps for which the node has already issued writes.
+	// SubmittedOps is the number of pending log changes for which the node has already issued disk
+	// writes.
 	SubmittedOps int
 	// Batches describes the batches of disk writes that the node has issued and that are not
 	// durable yet, in order.
 	Batches []Batch
 
-	// ActiveConfig is the latest configuration that the node knows to be committed.
+	// ActiveConfig is the latest reconfiguration transaction that the node knows to be committed.
+	// It gives the current voters.
 	ActiveConfig Txn
-	// LaterConfigs holds the configurations in History that follow ActiveConfig.
+	// LaterConfigs holds the reconfiguration transactions in the server's history that follow the
+	// active configuration.
 	LaterConfigs []Txn
 	// LastCommitted is the specification's lastCommitted: the zxid of the last transaction that
 	// the node has delivered or restored from a snapshot.
@@ -65,8 +71,8 @@ type Server struct {
 	Follower FollowerState
 	// Leader is the server's state as a leader. It is zero unless State is Leading.
 	Leader LeaderState
-	// PendingCEpochs holds, for each node, a follower's connection request (CEPOCH) that arrived
-	// before this server began to lead. An entry whose Attempt is 0 is empty.
+	// PendingCEpochs holds, for each node, its request to follow this server (CEPOCH), if that
+	// arrived before this server began to lead. An entry whose Attempt is 0 is empty.
 	PendingCEpochs []CEpoch
 }
 
@@ -92,7 +98,8 @@ type Epochs struct {
 	Current zab.Epoch
 }
 
-// Txn is a transaction in a server's history. Its value is represented by the ID of its request.
+// Txn is a transaction in a Zab server's history. Instead of the command itself, it holds the ID of
+// the client request.
 type Txn struct {
 	// Zxid is the transaction's epoch and counter.
 	Zxid zab.Zxid
@@ -100,10 +107,11 @@ type Txn struct {
 	Client protocols.ClientID
 	// Request is the client's sequence number for the request.
 	Request uint64
-	// Members lists the voters of the new configuration. It is nil unless the request is a Reconfigure.
+	// Members lists the new voters if the transaction changes the membership. Otherwise it is nil.
 	Members []protocols.NodeID
-	// Disks identifies, for each member of a new configuration, the disk with which it votes; a
-	// replacement disk has a new number. Nil means the members' initial disks.
+	// Disks is used if the transaction changes the membership. It holds the ID of each new member's
+	// disk, because a member may vote only with that disk. A replacement disk has a new ID. Nil
+	// means the members' initial disks.
 	Disks []uint64
 }
 
@@ -128,7 +136,8 @@ func txnOf(record any) (Txn, bool) {
 
 // LogOp is a change to a server's history that the node must also make to its log on disk.
 type LogOp struct {
-	// Kind says what changes, and which of the other fields is used.
+	// Kind says what kind of change to the log this is, such as an append or a truncation. It
+	// determines which of the other fields is used.
 	Kind LogOpKind
 	// Txn is the transaction to append, for OpAppend.
 	Txn Txn
@@ -151,10 +160,12 @@ const (
 	OpTruncate
 	// OpInstallSnapshot saves a snapshot received from the leader.
 	OpInstallSnapshot
-	// OpClearLog removes all records after OpInstallSnapshot, because the snapshot replaces them.
+	// OpClearLog removes all log records, because a snapshot that was just received from the leader
+	// replaces them.
 	OpClearLog
-	// OpAdoptEpoch writes nothing. It marks the end of an epoch's initial history, after which the
-	// node may write that epoch as its currentEpoch.
+	// OpAdoptEpoch is a marker in the queue of log changes, and writes nothing. It shows where an
+	// epoch's initial history ends. Once everything before it is durable, the node may write that
+	// epoch as its currentEpoch.
 	OpAdoptEpoch
 )
 
@@ -173,11 +184,12 @@ type Batch struct {
 // CEpoch is the content of a CEPOCH message (FOLLOWERINFO in ZooKeeper), with which a follower
 // connects to a leader.
 type CEpoch struct {
-	// Attempt identifies the follower's connection attempt.
+	// Attempt numbers the follower's attempts to connect to a leader, so that messages of earlier
+	// attempts can be ignored.
 	Attempt uint64
-	// Accepted is the follower's acceptedEpoch, which the paper calls f.p.
+	// Accepted is the follower's acceptedEpoch, which the Zab paper calls f.p.
 	Accepted zab.Epoch
-	// Disk identifies the follower's disk.
+	// Disk is the ID of the follower's disk. It changes when the disk is replaced.
 	Disk zab.DiskID
 }
 
@@ -189,16 +201,17 @@ type FollowerState struct {
 	// Attempt identifies the follower's current attempt to connect to the leader, so that messages
 	// of earlier attempts can be ignored.
 	Attempt uint64
-	// Stage is the latest step of the handshake with the leader.
+	// Stage says how far the follower's handshake with the leader has got.
 	Stage FollowerStage
 	// Epoch is the epoch in the leader's NEWEPOCH.
 	Epoch zab.Epoch
-	// EpochIsNew is true if the follower first accepted Epoch on this connection. Only then may its
-	// ACKEPOCH count towards the leader's quorum.
+	// EpochIsNew is true if the follower accepted the leader's epoch on this connection, and not on
+	// an earlier one. Only then may its ACKEPOCH count towards the leader's quorum.
 	EpochIsNew bool
 	// SnapshotZxid is the last transaction covered by the snapshot that is being received, or 0.
 	SnapshotZxid zab.Zxid
-	// NewLeaderZxid is the end of the history in a NEWLEADER that is not yet acknowledged.
+	// NewLeaderZxid is the last zxid of the leader's history according to a NEWLEADER message that
+	// the follower has not acknowledged yet.
 	NewLeaderZxid zab.Zxid
 	// LastAcked is the last transaction that the follower has acknowledged.
 	LastAcked zab.Zxid
@@ -231,7 +244,8 @@ const (
 
 // LeaderState holds the variables that a server has only while it leads.
 type LeaderState struct {
-	// Epoch is the new epoch, or 0 until a quorum has sent CEPOCH.
+	// Epoch is the epoch that this leader has chosen. It is 0 until a quorum of followers has
+	// connected (CEPOCH).
 	Epoch zab.Epoch
 	// MaxReportedEpoch is the highest acceptedEpoch of the leader and of the servers that connected
 	// before it chose its new epoch.
@@ -252,7 +266,7 @@ type Peer struct {
 	// Attempt identifies the server's current connection to the leader. It is 0 if the server is
 	// not connected.
 	Attempt uint64
-	// Stage is the latest step of the handshake with the server.
+	// Stage says how far the leader's handshake with this server has got.
 	Stage PeerStage
 	// InCepochRecv is true if the server's CEPOCH counts towards choosing the epoch.
 	InCepochRecv bool
@@ -276,12 +290,14 @@ type PeerStage uint8
 
 // The steps of a leader's handshake with a server, named after the messages of Zab.tla.
 const (
-	// ReceivedCEPOCH means that the server has connected.
+	// ReceivedCEPOCH means that a follower or observer has connected to the leader, and has
+	// reported its accepted epoch.
 	ReceivedCEPOCH PeerStage = iota + 1
 	// SentNEWEPOCH means that the leader waits for the server's ACKEPOCH.
 	SentNEWEPOCH
-	// DeferredACKEPOCH means that the server reported a more recent history than the leader's. The
-	// leader may process that ACKEPOCH only after a quorum without this server accepts the epoch.
+	// DeferredACKEPOCH means that a follower's ACKEPOCH reported a more recent history than the
+	// leader's. The leader may process that message only after a quorum without this follower has
+	// accepted the epoch.
 	DeferredACKEPOCH
 	// ReceivedACKEPOCH means that the leader has processed the server's ACKEPOCH.
 	ReceivedACKEPOCH
@@ -289,12 +305,13 @@ const (
 	SendingHistory
 	// SentNEWLEADER means that the leader waits for the server to acknowledge NEWLEADER.
 	SentNEWLEADER
-	// ReceivedACKLD means that the server is synchronized, and its ACKs count.
+	// ReceivedACKLD means that the server has acknowledged NEWLEADER. It is now synchronized with
+	// the leader, and its ACKs count towards commits.
 	ReceivedACKLD
 )
 
-// NewServer returns the Zab.tla model of a node that has not started yet. The cluster's IDs are 1
-// to `nodes`, and members lists the initial voters; nil means all nodes.
+// NewServer returns the Zab.tla model of a node that has not started yet. The arguments are the
+// node's ID, the number of nodes in the cluster, and the initial voters, where nil means all nodes.
 func NewServer(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
 	s := &Server{Self: self, PendingCEpochs: make([]CEpoch, nodes)}
 	for i := range nodes {
@@ -327,7 +344,7 @@ func (s *Server) lastZxid() zab.Zxid {
 // nextIndex returns the index in the log on disk that the next transaction will have.
 func (s *Server) nextIndex() uint64 { return s.First + uint64(len(s.History)) }
 
-// countUpTo returns the number of transactions in s.History whose zxid is at most z.
+// countUpTo returns how many transactions in the server's history have a zxid of at most z.
 func (s *Server) countUpTo(z zab.Zxid) int {
 	return sort.Search(len(s.History), func(i int) bool { return s.History[i].Zxid > z })
 }
@@ -350,8 +367,8 @@ func (s *Server) txnAfter(z zab.Zxid) *Txn {
 	return nil
 }
 
-// isSuccessor reports whether the zxid z may directly follow the zxid `last` in a history: it must
-// be the next zxid of the same epoch, or the first zxid of a later epoch.
+// isSuccessor reports whether the first zxid may come directly after the second in a history. It
+// must be the next zxid of the same epoch, or the first zxid of a later epoch.
 func isSuccessor(z, last zab.Zxid) bool {
 	if z.Epoch() == last.Epoch() {
 		return z == last+1 && z.Counter() != 0
@@ -366,8 +383,8 @@ func (s *Server) appendTxn(t Txn) {
 	s.trackConfig(&t)
 }
 
-// truncateHistory keeps only the first count transactions of the history, and records that the node
-// must truncate its log on disk.
+// truncateHistory keeps only the given number of transactions at the start of the server's history,
+// and records that the node must truncate its log on disk.
 func (s *Server) truncateHistory(count int) {
 	clear(s.History[count:])
 	s.History = s.History[:count]

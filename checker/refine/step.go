@@ -15,18 +15,23 @@ type TakenAction struct {
 	Action Action
 	// Server is the node that performed the action.
 	Server protocols.NodeID
-	// Peer is the other server that the action involves, or 0.
+	// Peer is the other server that the Zab.tla action involves, such as the receiver of its
+	// message, or 0.
 	Peer protocols.NodeID
-	// Zxid is the transaction that the action concerns, or 0. The action also covers all earlier
-	// transactions for which it has not been taken yet.
+	// Zxid identifies the transaction that the Zab.tla action concerns, or is 0. Actions are
+	// cumulative: an acknowledgement, for example, also covers all earlier transactions that were
+	// not acknowledged yet.
 	Zxid zab.Zxid
 }
 
-// Options holds the optional arguments of [Server.CheckStep].
+// Options holds the optional arguments for checking a node's step against Zab.tla: node names for
+// messages, and a callback for each action.
 type Options struct {
-	// Names holds the name of node i+1 at index i, for messages. The default names are n1, n2, ….
+	// Names holds the name of node i+1 at index i, for error messages. The default names are n1,
+	// n2, ….
 	Names []string
-	// OnAction, if not nil, is called for each action of the specification that the step performs.
+	// OnAction, if not nil, is called for each action of Zab.tla that the node performs while it
+	// handles the event.
 	OnAction func(TakenAction)
 }
 
@@ -38,36 +43,37 @@ func (v Options) nodeName(id protocols.NodeID) string {
 	return fmt.Sprintf("n%d", id)
 }
 
-// stepChecker checks one step of a Zab node against the specification Zab.tla, and updates the
-// specification's variables for that node.
+// stepChecker checks how a Zab node handled one event, by comparing its outputs with the
+// specification Zab.tla. It also updates the specification's variables for that node.
 type stepChecker struct {
 	*Server
 	Options
-	// event is the event that the node handles in this step.
+	// event is the input that the node is handling, such as a message or a timeout.
 	event protocols.Event
-	// deviation describes the first thing that the node did in this step that the specification
-	// does not allow. It is empty if there is none.
+	// deviation describes the first thing that the node did, while handling the current event, that
+	// Zab.tla does not allow. It is empty if there is none.
 	deviation i18n.Message
-	// mustDeliver is the zxid up to which a follower must deliver in this step, unless it leaves
-	// its leader.
+	// mustDeliver is the zxid up to which a follower must deliver transactions while it handles the
+	// current event, such as a COMMIT. It need not if it leaves its leader.
 	mustDeliver zab.Zxid
-	// mustDeliverAction is the Zab.tla action that obliges a follower to deliver transactions in
-	// this step. It is named in the error if the follower does not.
+	// mustDeliverAction is the Zab.tla action that obliges a follower to deliver transactions while
+	// it handles the current event. The error message names it if the follower does not deliver
+	// them.
 	mustDeliverAction Action
-	// leftRole is true if the node stopped following or leading in this step.
+	// leftRole is true if the node stopped following or leading while it handled the current event.
 	leftRole bool
 }
 
-// Follow checks one step of the node against Zab.tla and updates the specification's variables. It
-// returns an empty message if the step is allowed, and otherwise says why not. The model checker
-// calls it after every step of a node.
+// Follow checks that Zab.tla allows a node to produce the given outputs for the given event, and
+// updates the specification's variables. It returns an empty message if so, and otherwise says why
+// not. The model checker calls it for every event that a node handles.
 func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message) {
 	return s.CheckStep(event, effects, Options{})
 }
 
-// CheckStep checks one step of the node, given as its input event and its outputs, against Zab.tla,
-// and updates the specification's variables. It returns an empty message if the step is allowed.
-// Otherwise it says why not, and s must not be used again.
+// CheckStep checks that Zab.tla allows a node to produce the given outputs for the given event, and
+// updates the specification's variables. It returns an empty message if so. Otherwise it says why
+// not, and s must not be used again.
 func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, options Options) (deviation i18n.Message) {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
@@ -93,9 +99,9 @@ func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, opt
 	return x.deviation
 }
 
-// deviate records that the node did something that the specification does not allow, unless the
-// step already has such a violation. `did` describes what the node did, `action` is the Zab.tla
-// action that this would correspond to, and `reason` says why that action is not enabled.
+// deviate records that the node did something that Zab.tla does not allow. Only the first such
+// violation is kept. The arguments are the Zab.tla action that the node seemed to attempt, a
+// description of what it did, and the reason why that action is not enabled.
 func (x *stepChecker) deviate(action Action, did effectDescription, reason i18n.Message) {
 	if x.deviation.IsZero() {
 		x.deviation = i18n.New("refine.deviation", "Did", did(), "Action", action, "Reason", reason, "Server", x.describeServer())
@@ -110,8 +116,8 @@ func (x *stepChecker) reportAction(action Action, peer protocols.NodeID, zxid za
 	}
 }
 
-// applyEvent updates the specification's variables with the input of the step, such as a received
-// message or a completed disk write. It runs before the node's outputs are checked.
+// applyEvent updates the Zab.tla variables with the event that the node is handling, such as a
+// received message or a completed disk write. It runs before the node's outputs are checked.
 func (x *stepChecker) applyEvent() {
 	switch e := x.event.(type) {
 	case protocols.Received:
@@ -149,8 +155,8 @@ func (x *stepChecker) onMessage(from protocols.NodeID, message protocols.Message
 	}
 }
 
-// checkNote checks against Zab.tla a node's report of a change of role, a broadcast, a delivery, a
-// restored snapshot or a new membership.
+// checkNote checks that Zab.tla allows what a node has reported in a note: a change of role, a
+// broadcast, a delivery, a restored snapshot or a new membership.
 func (x *stepChecker) checkNote(note *protocols.Note) {
 	switch note.Kind {
 	case zab.Elected:
@@ -178,9 +184,9 @@ func (x *stepChecker) checkNote(note *protocols.Note) {
 	}
 }
 
-// leaveRole returns the server to the state Looking, which is the action Timeout if it was
-// following or leading. In the specification both ends of a connection time out at once; here each
-// end does so separately.
+// leaveRole returns the modelled server to the state LOOKING. If it was following or leading, that
+// is the Zab.tla action Timeout. In the specification both ends of a connection time out at once;
+// here each end does so separately.
 func (x *stepChecker) leaveRole() {
 	if x.State == Following || x.State == Leading {
 		x.reportAction(Timeout, x.Follower.Leader, 0)
@@ -188,8 +194,8 @@ func (x *stepChecker) leaveRole() {
 	x.State, x.Follower, x.Leader, x.leftRole = Looking, FollowerState{}, LeaderState{}, true
 }
 
-// checkDeliveredInTime reports a deviation if a follower has received COMMIT or COMMITLD in this
-// step, but has not delivered the committed transactions.
+// checkDeliveredInTime records a violation of Zab.tla if a follower has just handled a COMMIT or
+// COMMITLD without delivering the committed transactions.
 func (x *stepChecker) checkDeliveredInTime() {
 	if !x.deviation.IsZero() || x.leftRole || x.mustDeliver <= x.LastCommitted {
 		return
@@ -211,9 +217,10 @@ func (x *stepChecker) onDisconnect(peer protocols.NodeID) {
 	}
 }
 
-// onClose handles the closing of the connection with the server x.Nodes[at]. It forgets that
-// server's pending request to follow and, on a leader, removes it from the connected followers. It
-// does nothing if `attempt` identifies an older connection.
+// onClose handles the closing of a connection with a peer. The arguments are the peer's index in
+// the list of nodes, and the number of the connection attempt. It forgets the peer's pending
+// request to follow and, on a leader, removes the peer from the connected followers. It does
+// nothing if a newer connection has replaced the closed one.
 func (x *stepChecker) onClose(at int, attempt uint64) {
 	if x.PendingCEpochs[at].Attempt == attempt {
 		x.PendingCEpochs[at] = CEpoch{}

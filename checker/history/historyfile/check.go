@@ -13,22 +13,24 @@ import (
 
 // CheckOptions configures [Check].
 type CheckOptions struct {
-	// Model is the model to check the history against.
+	// Model is the data type, such as a register or a queue, that the history is checked against.
 	Model history.Model
-	// Initial gives the keys' initial values in the syntax of [ParseInitial]. "" means all absent.
+	// Initial gives the keys' initial values: either one value for all keys, or a list
+	// KEY=VALUE,KEY=VALUE. If it is "", all keys start absent.
 	Initial string
 	// SessionOrder makes the check ignore real time and rely only on the order within each session.
 	// Registers are then checked for sequential consistency instead of linearizability.
 	SessionOrder bool
 	// Level is the isolation level that transactions must satisfy. "" means the strictest.
 	Level string
-	// MaxSteps limits the search on each key. 0 means history.DefaultMaxSteps.
+	// MaxSteps limits the steps of the search for a valid order of each key's operations. 0 means
+	// history.DefaultMaxSteps.
 	MaxSteps int
 }
 
-// FileResult is the outcome of [Check].
+// FileResult is the outcome of reading a history file and checking its consistency.
 type FileResult struct {
-	// Result is the verdict with its evidence.
+	// Result says whether the history passed the check, with a counterexample if it did not.
 	history.Result
 	// Report describes the file's format, its faults, and anything in it that was ignored or
 	// adjusted.
@@ -38,13 +40,15 @@ type FileResult struct {
 	// InitialWrites holds the artificial writes that were put before the history to set the keys'
 	// initial values.
 	InitialWrites history.History
-	// Property names the property that was checked: the model's, or "sequential".
+	// Property names the property that was checked, such as "linearizable". It is "sequential" if
+	// registers were checked without regard to real time.
 	Property string
 }
 
-// Check reads a history from r and checks it. If no response in the history could have been
-// wrong, the status is Unknown rather than Holds. The errors are those of [Decode], [ParseInitial]
-// and history.Check; the result then holds whatever had been decoded.
+// Check reads a history of client operations from r, and checks its consistency against the data
+// type in the options. If no response in the history could have been wrong, the status is Unknown
+// rather than Holds. The errors are those of [Decode], [ParseInitial] and history.Check; the result
+// then holds whatever had been decoded.
 func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
 	model := options.Model
 	ops, report, err := Decode(r, DecodeOptions{Model: model, IgnoreTimes: options.SessionOrder})

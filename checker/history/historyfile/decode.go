@@ -12,7 +12,8 @@ import (
 	"quorumlab/checker/history"
 )
 
-// maxEventBytes is the largest size of one line or event, so that a bad file cannot exhaust memory.
+// maxEventBytes is the largest size of one line or entry in a history file, so that a bad file
+// cannot exhaust memory.
 const maxEventBytes = 16 << 20
 
 // Report describes a decoded history file, apart from its operations: its format, its faults, and
@@ -31,15 +32,16 @@ type Report struct {
 	// Shifted counts the events whose time was not later than that of the previous event. The order
 	// in the file takes precedence, so each was moved to one nanosecond after the previous event.
 	Shifted int
-	// Unused lists the fields of client events that Decode ignored, sorted by name.
+	// Unused lists the fields in the file's operation entries that were ignored, sorted by name.
 	Unused []UnusedField
 }
 
-// UnusedField is a field of client events that has no meaning for any check.
+// UnusedField is a field that occurs in the operation entries of a history file, but that no check
+// uses.
 type UnusedField struct {
 	// Field is the name of the field.
 	Field string `json:"field"`
-	// Count is the number of events that have the field.
+	// Count is the number of entries in the history file that have the field.
 	Count int `json:"count"`
 }
 
@@ -66,18 +68,18 @@ func (e *SyntaxError) Error() string {
 
 // DecodeOptions configures [Decode].
 type DecodeOptions struct {
-	// Model is the model that the history will be checked against. An operation that it does not
-	// support is a *SyntaxError. The zero Model supports all operations.
+	// Model is the data type that the history will be checked against. An operation that it does
+	// not support causes a *SyntaxError. The zero Model supports all operations.
 	Model history.Model
 	// IgnoreTimes makes Decode use line numbers as times, for histories recorded with skewed
 	// clocks.
 	IgnoreTimes bool
 }
 
-// Decode reads a history in one of the formats described in the package comment. It numbers the
-// operations from 1, in the order of their invocations in the file. It returns a *SyntaxError for
-// input that it does not understand, or an error from r. The Report counts everything that was
-// ignored.
+// Decode reads a history of client operations in JSON, EDN or Jepsen's text format; see the package
+// comment. It numbers the operations from 1, in the order of their invocations in the file. It
+// returns a *SyntaxError for input that it does not understand, or an error from r. The Report
+// counts everything that was ignored.
 func Decode(r io.Reader, options DecodeOptions) (history.History, Report, error) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	next, format, err := detectFormat(in)
@@ -102,8 +104,9 @@ func Decode(r io.Reader, options DecodeOptions) (history.History, Report, error)
 	}
 }
 
-// detectFormat recognizes the format of a history by its first bytes. It returns the format's name,
-// and a function that returns the next event as a map with Jepsen's fields, or io.EOF.
+// detectFormat recognizes the format of a history file by its first bytes. It returns a function
+// that reads the file's entries, and the format's name. That function returns each entry as a map
+// with Jepsen's fields, and then io.EOF.
 func detectFormat(in *bufio.Reader) (next func() (form, error), format string, err error) {
 	if mark, _ := in.Peek(3); string(mark) == "\ufeff" {
 		_, _ = in.Discard(len(mark))

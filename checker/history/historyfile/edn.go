@@ -83,8 +83,8 @@ func (e *ednReader) peek() rune {
 	return r
 }
 
-// next returns the next event, or io.EOF after the last one. The events are the top-level values,
-// or the elements of one vector or list that encloses the entire file.
+// next returns the next entry of the history file, or io.EOF after the last one. The entries are
+// the top-level values, or the elements of one vector or list that encloses the entire file.
 func (e *ednReader) next() (form, error) {
 	e.size = 0
 	r := e.skipSpace()
@@ -183,7 +183,7 @@ func (e *ednReader) readForm() form {
 }
 
 // readCollection parses the elements of a vector, set or map, from its opening bracket to the given
-// closing bracket. It returns f with these elements added.
+// closing bracket. It returns the given value with these elements added.
 func (e *ednReader) readCollection(f form, closer rune) form {
 	e.readRune()
 	for {

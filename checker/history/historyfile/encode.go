@@ -8,21 +8,22 @@ import (
 	"quorumlab/checker/history"
 )
 
-// These constants identify this program's own format in the first line of a file.
+// These constants give the name and version of quorumlab's own format for history files. They
+// appear in a file's first line.
 const (
 	formatName    = "quorumlab-history"
 	formatVersion = 2
 )
 
-// headerJSON is the first line of what Encode writes.
+// headerJSON is the first line of a history file in quorumlab's own format.
 type headerJSON struct {
 	Format     string `json:"format"`
 	Version    int    `json:"version"`
 	Operations int    `json:"operations"`
 }
 
-// eventJSON is one line that Encode writes after the header. It holds a complete operation or a
-// fault.
+// eventJSON is one line after the header of a history file in quorumlab's own format. It holds a
+// complete operation or a fault.
 type eventJSON struct {
 	Process any             `json:"process"`
 	Client  string          `json:"client,omitempty"`
@@ -38,7 +39,8 @@ type eventJSON struct {
 	Error   string          `json:"error,omitempty"`
 }
 
-// transferJSON is the field "value" in the event of a transfer.
+// transferJSON holds the details of a bank transfer in a history file, where it is the field
+// "value" of the operation.
 type transferJSON struct {
 	From   string  `json:"from"`
 	To     string  `json:"to"`
@@ -77,7 +79,7 @@ func Encode(w io.Writer, ops history.History, faults ...history.Fault) error {
 	return out.Flush()
 }
 
-// toEvent converts an operation to its line in the file.
+// toEvent converts an operation to its line in a JSON history file.
 func toEvent(o *history.Operation) eventJSON {
 	event := eventJSON{
 		Process: o.Session, Client: o.Client, Node: o.Node, Side: o.Side, Type: o.Outcome, F: o.Kind, Key: &o.Key,

@@ -14,36 +14,40 @@ import (
 // invocation with its completion to form an operation. An event with the field "invoke", as
 // Encode writes it, is both an invocation and a completion.
 
-// decoder builds a history from a sequence of events.
+// decoder builds a history from the entries (events) of a Jepsen-style history file, such as
+// invocations and completions.
 type decoder struct {
 	options DecodeOptions
 	ops     history.History
 	report  Report
-	// open holds the operation that each process has in flight.
+	// open holds the operation that each client (in Jepsen, a process) has invoked and not yet
+	// completed.
 	open map[string]openCall
-	// sessionByName holds the session numbers assigned to processes that have names.
+	// sessionByName holds the session number that was assigned to each client that the file
+	// identifies by a name instead of a number.
 	sessionByName map[string]uint64
-	// firstEvent is the first client event in the file. All later events must give their times in
-	// the same field.
+	// firstEvent is the first entry of the history file that concerns a client. All later entries
+	// must give their times in the same field.
 	firstEvent form
 	// timeField is the field that holds each event's time: "time", "invoke", or "" if there is none.
 	timeField string
-	// independentKeys is true if the events' values have the form [KEY VALUE], as with
-	// jepsen.independent. The first value in the file decides that.
+	// independentKeys is true if the field "value" of the file's entries has the form [KEY VALUE],
+	// as with jepsen.independent. The first such field in the file decides that.
 	independentKeys bool
-	// firstValueLine is the line of the first value in the file, which decides whether values
-	// include keys. It is 0 until that value has been read.
+	// firstValueLine is the line of the file's first "value" field, which decides whether all such
+	// fields have the form [KEY VALUE]. It is 0 until that field has been read.
 	firstValueLine int
-	// bareScalarKind resolves clashes between scalars with the same text, such as the string "1"
-	// and the number 1. The type that occurs first in the file, recorded here, keeps its plain
-	// text; the other gets its type appended.
+	// bareScalarKind keeps scalars with the same text distinct, such as the string "1" and the
+	// number 1. It records the type that occurred first in the file. Values of that type keep their
+	// plain text, and those of the other get their type appended.
 	bareScalarKind formKind
 	// unused counts the occurrences of each unknown field.
 	unused map[string]int
 	faults faultTracker
-	// clock is the time of the latest event.
+	// clock is the time of the latest entry that was read from the history file.
 	clock int64
-	// declaredCount is the number of operations that the header announces, or -1.
+	// declaredCount is the number of operations that the history file's header announces, or -1 if
+	// there is no header.
 	declaredCount int
 }
 
@@ -53,8 +57,8 @@ type openCall struct {
 	invoked form // invoked is the invocation event.
 }
 
-// addEvent processes the next event of the file: the header, an event of the nemesis, an invocation
-// or a completion.
+// addEvent processes the next entry of a history file. That is the header, an action of the fault
+// injector (Jepsen's nemesis), or the invocation or completion of an operation.
 func (d *decoder) addEvent(event form) error {
 	switch {
 	case event.kind != mapForm:
@@ -90,7 +94,8 @@ func (d *decoder) addEvent(event form) error {
 	return d.addCompletion(event, outcome)
 }
 
-// knownFields returns the names of the event fields that Decode does not report as unused.
+// knownFields returns the names of the fields that are recognized in the entries of a history file.
+// Any other field is reported as unused.
 func knownFields() []string {
 	return []string{
 		"process", "type", "f", "value", "time", "error", "index",
@@ -98,8 +103,8 @@ func knownFields() []string {
 	}
 }
 
-// readHeader validates the first line of the format that Encode writes, and records the announced
-// number of operations.
+// readHeader validates the first line of a history file in quorumlab's own format, and records the
+// announced number of operations.
 func (d *decoder) readHeader(event form) error {
 	format, version, operations := event.field("format"), event.field("version"), event.field("operations")
 	count, err := strconv.Atoi(operations.text)
@@ -116,7 +121,8 @@ func (d *decoder) readHeader(event form) error {
 	return nil
 }
 
-// detectTimeField determines from the first client event which field holds the time in all events.
+// detectTimeField determines which field holds the time in the entries of a history file, given the
+// first entry that concerns a client.
 func (d *decoder) detectTimeField(event form) {
 	d.firstEvent = event
 	for _, name := range [...]string{"time", "invoke"} {
@@ -129,9 +135,9 @@ func (d *decoder) detectTimeField(event form) {
 	}
 }
 
-// advanceClock sets d.clock to the time of the event. The order in the file takes precedence over
-// the field "time": if an event's time is not later than the previous one's, it is moved forward.
-// Otherwise equal times would make two ordered operations concurrent.
+// advanceClock sets the decoder's current time to that of the given entry of the history file. If
+// the entry's time is not later than the previous one's, it is moved forward, because the order in
+// the file takes precedence. Otherwise equal times would make two ordered operations concurrent.
 func (d *decoder) advanceClock(event form) error {
 	if d.timeField != "" && event.field(d.timeField).kind == noForm || d.timeField == "" && event.field("time").isPresent() {
 		return event.syntaxError("an event with other times", fmt.Sprintf("the same fields as in line %d", d.firstEvent.line))
@@ -193,8 +199,8 @@ func (d *decoder) addInvocation(event form) error {
 	return nil
 }
 
-// addCompletion records the outcome, the return time and the result of the operation that the
-// event's process has in flight.
+// addCompletion handles an entry of the history file that completes a client's pending operation.
+// It records the operation's outcome, return time and result.
 func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
 	process, f := event.field("process"), event.field("f")
 	c, open := d.open[process.text]
@@ -224,8 +230,9 @@ func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
 	return nil
 }
 
-// readReturnTime sets the return time of an operation that is given as a single event, from that
-// event's field "return".
+// readReturnTime sets the return time of an operation that the history file gives as one entry,
+// rather than as an invocation and a completion. The second argument is that entry's field
+// "return".
 func (d *decoder) readReturnTime(op *history.Operation, at form) error {
 	var err error
 	switch {
@@ -242,8 +249,9 @@ func (d *decoder) readReturnTime(op *history.Operation, at form) error {
 	return err
 }
 
-// finish returns the history after the last event. Operations that are still in flight stay
-// indeterminate. It returns an error if the header announced a different number of operations.
+// finish returns the history once the whole file has been read. Operations that never completed
+// keep an unknown outcome. It returns an error if the file's header announced a different number of
+// operations.
 func (d *decoder) finish() (history.History, Report, error) {
 	d.report.Open += len(d.open)
 	d.report.Faults = d.faults.finish(d.clock)

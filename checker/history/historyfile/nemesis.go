@@ -26,8 +26,8 @@ type faultTracker struct {
 	pendingIsFault bool
 }
 
-// addEvent processes one event of the nemesis, which begins or completes the named action at the
-// given time.
+// addEvent processes one entry that Jepsen's fault injector (the nemesis) wrote to the history. The
+// entry begins or completes the named action at the given time.
 func (f *faultTracker) addEvent(action, details string, time int64) {
 	if f.pendingAction == action {
 		if f.pendingAction = ""; f.pendingIsFault {
@@ -53,8 +53,8 @@ func (f *faultTracker) addEvent(action, details string, time int64) {
 	}
 }
 
-// repairAction matches the names of nemesis actions that never inject a fault, even if there is
-// nothing to repair.
+// repairAction matches the names of those actions of Jepsen's fault injector that end faults. They
+// never count as faults themselves, even if there is nothing to end.
 var repairAction = regexp.MustCompile("^(stop|heal|resume|reset)")
 
 // repairActionFor returns Jepsen's name for the action that ends the given fault, or "" if the
@@ -75,8 +75,9 @@ func (f *faultTracker) finish(end int64) []history.Fault {
 	return f.list
 }
 
-// addNemesisEvent records an event of the nemesis. It is either a complete fault, as Encode writes
-// it, or one of Jepsen's two events for an action.
+// addNemesisEvent records an entry of the history file that concerns a fault. In quorumlab's own
+// format, one entry holds a whole fault. Jepsen's fault injector (the nemesis) instead writes two
+// entries for each action.
 func (d *decoder) addNemesisEvent(event form) error {
 	name, details := event.field("f").name(), ""
 	if value := event.field("value"); value.isPresent() {

@@ -17,19 +17,21 @@ type textReader struct {
 	lines      *bufio.Scanner
 	lineNumber int // lineNumber is the number of the line that was read last.
 	isLog      bool
-	// inErrorText is true if the last event had an error, whose text may continue on further lines.
+	// inErrorText is true if the last history entry that was read had an error message, whose text
+	// may continue on further lines.
 	inErrorText bool
 }
 
-// These patterns match the start of a log line, the part of a log line that precedes an event, and
-// the start of an event.
+// These patterns are for reading Jepsen's logs. They match the start of a log line, the part of a
+// log line that precedes a history entry, and the start of such an entry.
 var (
 	logStart       = regexp.MustCompile(`^(\d{4}-\d\d-\d\d[ T]|(TRACE|DEBUG|INFO|WARN|ERROR)\b)`)
 	logPrefix      = regexp.MustCompile(`^.*?\bjepsen\.(util|print)(\s+-|:)?\s+`)
 	operationStart = regexp.MustCompile(`^\S+\s+:(invoke|ok|fail|info)\b`)
 )
 
-// next returns the next event as a map with the fields that it would have in EDN, or io.EOF.
+// next returns the next history entry in Jepsen's text output, as a map with the fields that it
+// would have in EDN. It returns io.EOF at the end.
 func (t *textReader) next() (form, error) {
 	for t.lines.Scan() && t.lines.Err() == nil {
 		t.lineNumber++
@@ -55,8 +57,8 @@ func (t *textReader) next() (form, error) {
 	return form{}, cmp.Or(t.lines.Err(), io.EOF)
 }
 
-// parseOperation parses the text of one event, which starts at the given column of the current
-// line.
+// parseOperation parses one history entry in Jepsen's text format. The text starts at the given
+// column of the current line.
 func (t *textReader) parseOperation(text string, column int) (form, error) {
 	event := form{kind: mapForm, line: t.lineNumber, column: column}
 	edn := newEDNReader(bufio.NewReaderSize(strings.NewReader(text), 64))

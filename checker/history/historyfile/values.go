@@ -11,11 +11,13 @@ import (
 
 // This file interprets the fields "f" and "value" of events.
 
-// expectedKinds lists the valid values of the field "f" for error messages.
+// expectedKinds lists the valid kinds of operation in a history file (Jepsen's field "f"), for
+// error messages.
 const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or txn"
 
-// parseKind returns the kind of operation that the field "f" of an event stands for in model m.
-// It returns a *SyntaxError if the function is unknown or the model does not support it.
+// parseKind returns the kind of operation that the field "f" of a history entry names. Its meaning
+// can depend on the data type m. It returns a *SyntaxError if the name is unknown or the data type
+// does not support it.
 func parseKind(m history.Model, f form) (history.Kind, error) {
 	kind := history.Kind(f.text)
 	switch kind {
@@ -107,7 +109,7 @@ func isFencingToken(text string) bool {
 }
 
 // disambiguate keeps a string such as "1" distinct from the number or boolean with the same text.
-// The kind that occurs first in the file keeps its plain text, and the other gets its type
+// Whichever type occurs first in the history file keeps its plain text, and the other gets its type
 // appended. Maps are left unchanged, because their keys are always strings in JSON.
 func (d *decoder) disambiguate(f form) form {
 	switch f.kind {
@@ -134,9 +136,10 @@ func (d *decoder) disambiguate(f form) form {
 	return f
 }
 
-// extractKey sets op.Key, and returns the invocation's and the completion's value without the key.
-// The key comes from the invocation's field "key", or from values of the form [KEY VALUE]
-// (jepsen.independent).
+// extractKey sets the operation's key from the history file. It takes the invocation entry, and the
+// "value" fields of the invocation and of the completion. The key comes from the invocation's field
+// "key", or from values of the form [KEY VALUE] (jepsen.independent). It returns the two values
+// without the key.
 func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form, form, error) {
 	if key := invoked.field("key"); key.kind != noForm {
 		op.Key = key.name()
@@ -164,9 +167,10 @@ func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form
 	return in.items[1], out, nil
 }
 
-// readUpdate fills in the argument of a write, CAS, append, enqueue or transfer from the event's
-// value. If refused is true, the CAS or transfer was executed but its condition was false, so its
-// outcome becomes OK with Swapped unset.
+// readUpdate fills in the argument of a write, CAS, append, enqueue or bank transfer from the
+// fields "f" and "value" of its entry in a history file. The last argument is true if a CAS or
+// transfer was executed but its condition was false. The outcome then becomes OK with Swapped
+// unset.
 func readUpdate(o *history.Operation, f, value form, refused bool) error {
 	switch o.Kind {
 	case history.CAS:
@@ -242,8 +246,8 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 }
 
 // singleMicroOps converts an add or a read on a set, counter or bank to the micro-operations of a
-// transaction. A read of a bank returns a map, which becomes one read per account. The result of a
-// read is used only if `known` is true.
+// transaction. A read of a bank returns a map, which becomes one read per account. The second
+// argument is true for an add. The last is false if the result of a read is unknown.
 func singleMicroOps(key string, add bool, argument, result form, known bool) []history.MicroOp {
 	switch {
 	case add:
@@ -284,7 +288,8 @@ func sameMicroOps(invoked, completed form) bool {
 	})
 }
 
-// writeFunctions returns the names that the model's transactions may use for a write.
+// writeFunctions returns the names, such as "append" or "w", that a history file may use for a
+// write within a transaction on the given data type.
 func writeFunctions(m history.Model) []string {
 	switch m.Name {
 	case "append":

@@ -12,8 +12,8 @@ import (
 
 // Sets and counters are eventually consistent: a read may be stale, unless it is final.
 
-// countIfFinal reports whether a read began so long after the last fault (SettleTime) that the
-// nodes must have converged. Such a read is called final, and is counted as a test of the workload.
+// countIfFinal reports whether a read began so long after the last fault that the nodes must have
+// converged. If so, it also counts the read as one that could have revealed a violation.
 func (ch *checker) countIfFinal(read call) bool {
 	is := time.Duration(read.Invoke) >= ch.FaultsEnd+ch.SettleTime
 	if is {
@@ -22,8 +22,9 @@ func (ch *checker) countIfFinal(read call) bool {
 	return is
 }
 
-// mustReflect reports whether a read must include an update that had taken effect by the time
-// `known`. It must if the nodes had the full settling time to converge before the read began.
+// mustReflect reports whether a read must include a certain update. The first argument is the time
+// by which the update was known to have taken effect. The read must include it if the nodes then
+// had the full time allowed for convergence before the read began.
 func (ch *checker) mustReflect(known int64, read call) bool {
 	return known <= read.Invoke-int64(ch.SettleTime)
 }
@@ -39,26 +40,29 @@ func (ch *checker) requireFinalRead() {
 // element is a value that a client tried to add to a set.
 type element struct {
 	value string
-	// add is the first call that tried to add the value.
+	// add is the first client request that tried to add the value to the set.
 	add call
-	// evidence is the earliest call that showed the value to be in the set: a successful add or a read.
+	// evidence is the earliest client operation that showed the value to be in the set: a
+	// successful add or a read.
 	evidence *call
 	// lastReadID is the operation ID of the latest read that returned the value.
 	lastReadID int
 }
 
-// recordEvidence records that a call showed the element to be in the set, unless an earlier one
-// did.
+// recordEvidence records that the given client operation showed the element to be in the set,
+// unless an earlier one did.
 func (e *element) recordEvidence(by *call) {
 	if e.evidence == nil || by.Return < e.evidence.Return {
 		e.evidence = by
 	}
 }
 
-// setChecker returns the checker for a grow-only set (Jepsen's set-full). The arguments are the
-// type of the request that adds, the field of that request that holds the element, and the field of
-// a read's reply that holds the set. No read may return an element that was not added, and a final
-// read must return every element that was acknowledged or read SettleTime earlier.
+// setChecker returns the checker for a Maelstrom workload with a grow-only set (Jepsen's set-full).
+// The arguments are the type of the request that adds, the field of that request that holds the
+// element, and the field of a read's reply that holds the set.
+//
+// No read may return an element that was not added. A read long after the last fault must return
+// every element that was acknowledged or read long enough before.
 func setChecker(add, field, contents string) func(*checker) {
 	return func(ch *checker) {
 		var all []*element

@@ -12,8 +12,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// requestForKeys returns a request of the given type for the keys "1", "2", and so on up to the
-// given number.
+// requestForKeys returns the JSON of a request of the given type in Maelstrom's kafka workload. It
+// covers the keys "1", "2", and so on up to the given number.
 func requestForKeys(kind string, keys int) string {
 	names := make([]string, keys)
 	for i := range names {
@@ -34,13 +34,15 @@ func generateKafka(t Turn) []string {
 	return []string{requestForKeys("poll", t.Keys), requestForKeys("commit_offsets", t.Keys)}
 }
 
-// finalKafkaRequests returns the requests for the end of a run. It polls several times, because one
-// poll may return only a few messages.
+// finalKafkaRequests returns the requests that a client of Maelstrom's kafka workload sends at the
+// end of a run, given the number of keys. They include several polls, because one poll may return
+// only a few messages.
 func finalKafkaRequests(keys int) []string {
 	return append(slices.Repeat([]string{requestForKeys("poll", keys)}, 4), requestForKeys("list_committed_offsets", keys))
 }
 
-// entry is a message at an offset of a partition, together with the call that showed it there.
+// entry is a message at an offset of a Kafka partition, together with the client's send or poll
+// that showed it there.
 type entry struct {
 	offset  int64
 	message string
@@ -55,14 +57,15 @@ type partition struct {
 	offsets   []int64 // offsets holds the sorted keys of byOffset, once all are known.
 }
 
-// kafkaChecker checks the kafka workload. It reconstructs each key's partition from the sends and
-// polls.
+// kafkaChecker checks Maelstrom's kafka workload. It reconstructs each key's log (partition) from
+// the clients' sends and polls.
 type kafkaChecker struct {
 	*checker
 	partitions map[string]*partition
 }
 
-// partition returns the partition of a key, and creates it if necessary.
+// partition returns what clients have observed of a key's Kafka-style log. It creates an empty
+// record if the key is new.
 func (kc kafkaChecker) partition(key string) *partition {
 	if kc.partitions[key] == nil {
 		kc.partitions[key] = &partition{sent: map[string]bool{}, byOffset: map[int64]entry{}, byMessage: map[string]entry{}}
@@ -137,8 +140,8 @@ func (kc kafkaChecker) recordEntry(key string, e entry) {
 	}
 }
 
-// checkSends records the entries of all acknowledged sends, and checks that each producer's offsets
-// for a key do not decrease.
+// checkSends records the offset that each acknowledged send got for its message. It checks that
+// each producer's offsets for a key do not decrease.
 func (kc kafkaChecker) checkSends() {
 	type producer struct {
 		session uint64
@@ -163,8 +166,8 @@ func (kc kafkaChecker) checkSends() {
 	}
 }
 
-// checkPolls records the entries of all successful polls, and returns them as one batch per poll
-// and key.
+// checkPolls records the messages and offsets that all successful polls returned. It returns them
+// as one batch per poll and key.
 func (kc kafkaChecker) checkPolls() (runs []pollBatch) {
 	for _, c := range kc.successfulCalls("poll") {
 		var polled map[string][][2]json.RawMessage
@@ -188,16 +191,17 @@ func (kc kafkaChecker) checkPolls() (runs []pollBatch) {
 	return runs
 }
 
-// requestedOffsets returns the field "offsets" of a call's request, by key, or nil if there is
-// none.
+// requestedOffsets returns the offset for each key that a client's poll or commit request names, or
+// nil if the request has no field "offsets".
 func requestedOffsets(c call) (offsets map[string]int64) {
 	_ = json.Unmarshal(c.request["offsets"], &offsets) // The field is optional.
 	return offsets
 }
 
-// checkCommits checks that a consumer which resumes at a listed committed offset would skip no
-// uncommitted message. The history lacks the offsets of a commit that got no reply, so such a
-// commit may cover anything that its client polled.
+// checkCommits checks the committed offsets that the nodes list: a consumer that resumes at one
+// must not skip an uncommitted message. The argument holds the results of all polls. The history
+// lacks the offsets of a commit that got no reply, so such a commit may cover anything that its
+// client polled.
 func (kc kafkaChecker) checkCommits(runs []pollBatch) {
 	uncommitted := map[string]int64{} // the offset after the highest committed one
 	for _, c := range kc.calls {

@@ -41,16 +41,16 @@ type microOperation [3]json.RawMessage
 // isRead reports whether the micro-operation's function is "r".
 func (m microOperation) isRead() bool { return string(m[0]) == `"r"` }
 
-// matchesRequest reports whether m, which is from a reply, equals the requested micro-operation,
-// apart from the result of a read.
+// matchesRequest reports whether m, a read or write in the reply to a transaction, equals the one
+// that was requested, apart from the result of a read.
 func (m microOperation) matchesRequest(requested microOperation) bool {
 	same := func(i int) bool { return maelstrom.CanonicalJSON(m[i]) == maelstrom.CanonicalJSON(requested[i]) }
 	return same(0) && same(1) && (m.isRead() || same(2))
 }
 
-// transactionChecker returns the checker for transactions on lists or, if lists is false, on
-// registers. It checks that each reply has the requested micro-operations, and converts all
-// transactions for history.Check.
+// transactionChecker returns the checker for Maelstrom's transactions: on lists if the argument is
+// true, and on registers otherwise. The checker verifies that each reply has the requested reads
+// and writes. It also converts the transactions for the separate check of isolation.
 func transactionChecker(lists bool) func(*checker) {
 	misshapen := func(m microOperation) bool {
 		value := maelstrom.CanonicalJSON(m[2])
@@ -85,8 +85,8 @@ func transactionChecker(lists bool) func(*checker) {
 	}
 }
 
-// toMicroOp converts m to package history's form. The result of a read may be null, a list, or the
-// value of a register.
+// toMicroOp converts one read or write of a Maelstrom transaction to the type that the isolation
+// checker takes. The result of a read may be null, a list, or the value of a register.
 func (m microOperation) toMicroOp() history.MicroOp {
 	s := history.MicroOp{Key: fromJSON(m[1]).Text, Read: m.isRead()}
 	if !s.Read {

@@ -35,37 +35,39 @@ import (
 type Workload struct {
 	// Name is the workload's name in Maelstrom, such as "broadcast".
 	Name string
-	// Generate returns the JSON bodies of a client's next requests. It is nil for the workload
-	// lin-kv, whose reads and writes come from the scenario as usual.
+	// Generate returns the JSON bodies of a client's next requests. It is nil for the key-value
+	// workload lin-kv, which uses the reads and writes that the scenario defines.
 	Generate func(Turn) []string
 	// FinalRequests returns the requests that each client sends at the end of a run, when all nodes
 	// should agree, given the number of keys. It is nil if the workload has no such requests.
 	FinalRequests func(keys int) []string
-	// Model returns the model for the workload's transactions. It is nil if there are none.
+	// Model returns the data type, lists or registers, that the workload's transactions operate on.
+	// It is nil if the workload has no transactions.
 	Model func() history.Model
 	// check examines the recorded requests and replies by the workload's rules, and records any
 	// violation in its argument.
 	check func(*checker)
 }
 
-// The names of the workloads that other packages treat specially.
+// The names of the Maelstrom workloads that other packages treat specially.
 const (
-	// Registers is the workload of a linearizable key-value store.
+	// Registers names Maelstrom's workload for a linearizable key-value store.
 	Registers = "lin-kv"
 	// Broadcast is Maelstrom's broadcast workload, whose nodes must first be sent a network
 	// topology.
 	Broadcast = "broadcast"
 )
 
-// Turn holds the inputs from which Workload.Generate makes a client's next requests.
+// Turn holds the inputs for generating one client's next requests in a Maelstrom workload.
 type Turn struct {
-	// Number is unique within a run and increases with time, so it can serve as a fresh value.
+	// Number counts the clients' turns to send requests. It is unique within a run and increases
+	// with time, so it can serve as a fresh value.
 	Number int
 	// IsRead is true if the client should read rather than update.
 	IsRead bool
-	// Keys is the number of keys in use at a time.
+	// Keys is the number of keys over which the generated requests are spread at any one time.
 	Keys int
-	// Random is the source of all random choices.
+	// Random is the source of the random choices in generating the requests.
 	Random network.Source
 }
 
@@ -102,7 +104,8 @@ func All() []Workload {
 	}
 }
 
-// Names returns the names of all workloads, in the order of [All].
+// Names returns the names of all supported Maelstrom workloads, in the order of Maelstrom's
+// tutorial and challenges.
 func Names() (names []string) {
 	for _, w := range All() {
 		names = append(names, w.Name)
@@ -120,14 +123,15 @@ type Recording struct {
 	History history.History
 	// FaultsEnd is the time at which the last fault ended.
 	FaultsEnd time.Duration
-	// SettleTime is how long nodes may take to converge. A read is final if it begins at least this
-	// long after FaultsEnd. It must then reflect every update known SettleTime before it began.
+	// SettleTime is how long nodes may take to converge. It applies to reads that begin at least
+	// this long after the last fault. Such a read must reflect every update that was acknowledged
+	// or read at least this long before it began.
 	SettleTime time.Duration
 }
 
-// Check checks the replies in a recording against the workload's rules. The status is Unknown if
-// too little succeeded to tell. Check also returns the recording's transactions, which the caller
-// should check against w.Model.
+// Check checks the replies that clients got against the rules of the Maelstrom workload. The status
+// is Unknown if too few requests succeeded to tell. Check also returns the clients' transactions,
+// whose isolation the caller should check against w.Model.
 func (w Workload) Check(recording Recording) (found history.Result, transactions history.History) {
 	ch := &checker{Recording: recording}
 	var change *history.Operation // the first update that was requested
@@ -181,12 +185,14 @@ type checker struct {
 	succeeded int
 	// exercised counts the replies that could have revealed a violation.
 	exercised int
-	// offender is the violating operation that returned first, or nil.
+	// offender is the operation whose reply violates the workload's rules, or nil. If there are
+	// several, it is the one that returned first.
 	offender *history.Operation
 	// explanation describes the violation that was found. If there is none, it is empty or says why
 	// the result is inconclusive.
 	explanation i18n.Message
-	// transactions holds the calls of type "txn", converted for history.Check.
+	// transactions holds the Maelstrom requests of type "txn" with their replies, converted for the
+	// check of isolation.
 	transactions history.History
 }
 
@@ -206,31 +212,34 @@ type call struct {
 	request jsonObject
 }
 
-// hasType reports whether the field "type" of the call's request has the given value.
+// hasType reports whether the client's Maelstrom request is of the given type, such as "read".
 func (c call) hasType(kind string) bool { return string(c.request["type"]) == `"`+kind+`"` }
 
-// describe returns a noun phrase for the call, with its client, request, node and time.
+// describe returns a noun phrase for a client's Maelstrom request, with the client, the request,
+// the node and the time.
 func (c call) describe() i18n.Message {
 	return i18n.New("maelstrom.call", "Client", c.Client, "Request", c.DescribeRequest(), "Node", c.Node, "Time", time.Duration(c.Invoke))
 }
 
-// successfulCalls returns the calls of the given type that have the outcome OK.
+// successfulCalls returns the clients' Maelstrom requests of the given type that got a successful
+// reply.
 func (ch *checker) successfulCalls(kind string) []call {
 	return slices.DeleteFunc(slices.Clone(ch.calls), func(c call) bool { return !c.hasType(kind) || c.Outcome != history.OK })
 }
 
-// reportViolation records that the reply to c violates the workload, with the message that has
-// the given ID and arguments. It adds the argument "Call", which describes c. Of all violations,
-// the checker keeps the one whose call returned first.
+// reportViolation records that the reply to a client's request violates the rules of the Maelstrom
+// workload. The remaining arguments are the ID and parameters of the translatable explanation; the
+// parameter "Call", which describes the request, is added. Of all violations, only the one whose
+// reply came first is kept.
 func (ch *checker) reportViolation(c call, id string, namesAndValues ...any) {
 	if ch.offender == nil || c.Return < ch.offender.Return {
 		ch.offender, ch.explanation = c.Operation, i18n.New(id, append(namesAndValues, "Call", c.describe())...)
 	}
 }
 
-// decodeReply decodes one field of the JSON reply to c into the given pointer. If that fails, it
-// reports a violation and returns false. `expected` is the ID of the message that names the field's
-// proper type.
+// decodeReply decodes one field of the JSON reply to a client's request into the given pointer. If
+// that fails, it reports a violation and returns false. The last argument is the ID of the
+// translatable message that names the field's proper type.
 func (ch *checker) decodeReply(c call, field string, into any, expected string) bool {
 	if json.Unmarshal(parseObject(c.Out.Text)[field], into) != nil {
 		ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(expected))
@@ -249,7 +258,8 @@ func checkEcho(ch *checker) {
 	}
 }
 
-// checkUniqueIDs checks that no two generate requests returned the same ID.
+// checkUniqueIDs checks Maelstrom's unique-ids workload: no two requests of type "generate" may
+// return the same ID.
 func checkUniqueIDs(ch *checker) {
 	first := map[string]call{}
 	for _, c := range ch.successfulCalls("generate") {
@@ -270,8 +280,8 @@ func checkUniqueIDs(ch *checker) {
 // abbreviate shortens a long JSON value for use in an explanation.
 func abbreviate(value string) string { return maelstrom.Abridge(value, 60) }
 
-// RegisterRequest returns the lin-kv request for a read, write or CAS. It sends texts that are
-// integers as JSON numbers, as Maelstrom does.
+// RegisterRequest returns the request for a read, write or CAS in Maelstrom's key-value workload,
+// lin-kv. Keys and values that are integers are sent as JSON numbers, as Maelstrom does.
 func RegisterRequest(kind history.Kind, key, expected, value string) external.Request {
 	body := `{"type":"` + string(kind) + `","key":` + toJSON(key)
 	switch kind {

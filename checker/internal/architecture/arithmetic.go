@@ -15,6 +15,8 @@ import (
 // product prevents this. So a floating-point product must be converted at once, or used where no
 // sum can absorb it: in a comparison, a division or another product.
 
+// roundProduct is the advice for a floating-point product that the compiler could fuse with an
+// addition. An explicit conversion prevents that.
 const roundProduct = "round it: float64(x * y)"
 
 // visitOperator reports a floating-point product that the compiler could fuse with an addition,

@@ -14,7 +14,7 @@ type Finding struct {
 	File string
 	// Line is the line in the file, or 0 if the finding is about the whole file or folder.
 	Line int
-	// Rule is the rule that is violated.
+	// Rule is the group of source-code rules that is violated, such as "imports" or "size".
 	Rule Rule
 	// Text describes how the source code violates the rule.
 	Text string
@@ -27,22 +27,23 @@ type Finding struct {
 type Rule string
 
 const (
-	// Layout limits what the root folder and main.go may hold.
+	// Layout is the rule that limits what the repository's root folder and main.go may hold.
 	Layout Rule = "layout"
-	// Imports limits which packages may import which.
+	// Imports is the rule that limits which of the project's packages may import which.
 	Imports Rule = "imports"
-	// Pure requires certain packages to be deterministic: the same input must give the same output
-	// on every machine.
+	// Pure is the rule that certain packages must be deterministic: the same input must give the
+	// same output on every machine.
 	Pure Rule = "pure"
-	// Size limits the size of packages, files and functions.
+	// Size is the rule that limits the size of the project's packages, files and functions.
 	Size Rule = "size"
-	// Documentation requires comments on packages and on the fields of exported structs.
+	// Documentation is the rule that requires comments on packages and on the fields of exported
+	// structs.
 	Documentation Rule = "documentation"
-	// Style forbids init functions, dot imports, and sleeping in tests.
+	// Style is the rule that forbids init functions, dot imports, and sleeping in tests.
 	Style Rule = "style"
 )
 
-// String formats the finding as one line: position, rule, problem, remedy.
+// String formats a violation of a source-code rule as one line: position, rule, problem and remedy.
 func (f Finding) String() string {
 	place := f.File
 	if f.Line > 0 {

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// checkImport describes what is wrong with one import of a package, and how to correct it. Both
-// results are "" if the import is allowed.
+// checkImport checks one import path against a package's entry in the table of allowed imports. It
+// returns what is wrong with the import, and how to correct it. Both results are "" if the import
+// is allowed.
 func checkImport(m *module, row Row, path string) (text, instead string) {
 	inside, within := strings.CutPrefix(path, m.path+"/")
 	if path == m.path {
@@ -38,7 +39,8 @@ func checkImport(m *module, row Row, path string) (text, instead string) {
 	return "", ""
 }
 
-// packageName returns the name by which a violation refers to a package: its folder, or "the root".
+// packageName returns a package's name for error messages, given its entry in the table of allowed
+// imports. That is its folder, or "the root".
 func packageName(row Row) string {
 	if row.Folder == "." {
 		return "the root"

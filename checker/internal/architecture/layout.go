@@ -58,7 +58,8 @@ func ignoredInRoot(root string) ([]string, error) {
 	return patterns, err
 }
 
-// checkFile applies the rules that need no type information to one Go file, which may be a test.
+// checkFile checks one Go file against those of the project's source-code rules that need no type
+// information. The argument is the file's full path; it may be a test file.
 func (m *module) checkFile(full string) error {
 	text, err := os.ReadFile(full)
 	if err != nil {
@@ -156,9 +157,9 @@ func (m *module) checkFunction(name string, test bool, function *ast.FuncDecl) {
 	}
 }
 
-// checkSleeps reports the uses of time.Sleep in a test file. The parameter `clock` is the name
-// under which the file imports package time. It needs no types, so it also covers tests that are
-// not compiled on this machine.
+// checkSleeps reports the uses of time.Sleep in a test file. The last argument is the name under
+// which the file imports package time. It needs no type information, so it also covers tests that
+// are not compiled on this machine.
 func (m *module) checkSleeps(name string, syntax *ast.File, clock string) {
 	for n := range ast.Preorder(syntax) {
 		if selector, ok := n.(*ast.SelectorExpr); ok && selector.Sel.Name == "Sleep" && types.ExprString(selector.X) == clock {

@@ -17,22 +17,24 @@ type module struct {
 	root string // root is the absolute path of the module, with symbolic links resolved.
 	path string // path is the module path in go.mod.
 	fset *token.FileSet
-	// documented has an entry for each folder with production files, which is true if one of them
-	// has a package comment.
+	// documented says, for each folder with non-test Go files, whether one of them has a package
+	// comment.
 	documented map[string]bool
-	// files counts the production files of each folder.
+	// files counts the non-test Go files of each folder.
 	files    map[string]int
 	rows     []Row
 	findings []Finding
 }
 
-// found records a violation of a rule at a line of a file, with advice on what to do instead.
+// found records that a line of a file violates one of the project's source-code rules. The last two
+// arguments describe the problem and how to correct it.
 func (m *module) found(file string, line int, rule Rule, text, instead string) {
 	m.findings = append(m.findings, Finding{File: file, Line: line, Rule: rule, Text: text, Instead: instead})
 }
 
-// readModule reads go.mod, and applies the rules that need no type information to every Go file.
-// Unlike the go command, it includes the files of all platforms.
+// readModule reads the go.mod in the given folder, and checks every Go file against those of the
+// project's source-code rules that need no type information. Unlike the go command, it includes the
+// files of all platforms.
 func readModule(root string) (*module, error) {
 	text, err := os.ReadFile(filepath.Join(root, "go.mod"))
 	if err != nil {
@@ -51,7 +53,8 @@ func readModule(root string) (*module, error) {
 	return m, err
 }
 
-// visit checks one Go file, or skips a folder that the go command would ignore.
+// visit is the callback for walking the module's file tree. It checks a Go file against the
+// project's source-code rules, and skips a folder that the go command would ignore.
 func (m *module) visit(name string, entry fs.DirEntry, err error) error {
 	if err != nil {
 		// The tree may change during the walk; skip entries that have vanished.
@@ -73,7 +76,7 @@ func (m *module) visit(name string, entry fs.DirEntry, err error) error {
 	return m.checkFile(name)
 }
 
-// relative returns the name of a file relative to the root, with slashes.
+// relative returns the path of a file relative to the module's root folder, with slashes.
 func (m *module) relative(name string) string {
 	short, err := filepath.Rel(m.root, name)
 	if err != nil {

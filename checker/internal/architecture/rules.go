@@ -11,8 +11,8 @@ const (
 	maxPackageFiles      = 25 // Test files do not count.
 )
 
-// rootEntries lists what the root folder may hold, besides dot-files and the names that
-// .gitignore lists there.
+// rootEntries lists what the repository's root folder may hold, besides dot-files and the names
+// that .gitignore lists there.
 var rootEntries = []string{
 	"main.go", "go.mod", "go.sum", "LICENSE", "README.md",
 	"protocols", "network", "sim", "checker", "scenarios", "reports", "tui",
@@ -28,7 +28,8 @@ var PublicPackages = []string{
 // MaxPublicNames limits the exported top-level names of all public packages together.
 const MaxPublicNames = 350
 
-// commonImports lists the small packages at the bottom of the module that any package may import.
+// commonImports lists the small, low-level packages of this module that every other package may
+// import.
 var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display"}
 
 // table says what each package may import. Imports run one way: protocols, network (the virtual

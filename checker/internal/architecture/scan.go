@@ -20,8 +20,8 @@ type scan struct {
 	settled map[ast.Node]bool
 }
 
-// found records that the syntax node n could make the code nondeterministic, with advice on what to
-// do instead.
+// found records that a syntax node could make the code nondeterministic. The two strings describe
+// the problem and how to correct it.
 func (s *scan) found(n ast.Node, text, instead string) {
 	place := s.fset.Position(n.Pos())
 	s.module.found(s.module.relative(place.Filename), place.Line, Pure, text, instead)
@@ -103,8 +103,9 @@ func (s *scan) visitUse(name *ast.Ident) {
 	}
 }
 
-// visitCall reports calls of print and println, and builtins that modify a package variable. It
-// also marks the argument of a conversion or of slices.Sorted as deterministic.
+// visitCall checks a call in a package that must be deterministic. It reports calls of print and
+// println, and builtins that modify a package variable. It also exempts the argument of a
+// conversion or of slices.Sorted from other checks, because those calls make it deterministic.
 func (s *scan) visitCall(call *ast.CallExpr) {
 	if s.info.Types[call.Fun].IsType() {
 		s.settled[ast.Unparen(call.Args[0])] = true
@@ -182,13 +183,14 @@ func (s *scan) isPackageVariable(name *ast.Ident) bool {
 	return ok && v.Pkg() != nil && v.Parent() == v.Pkg().Scope()
 }
 
-// foundWrite records a forbidden write to the named package variable.
+// foundWrite reports a write to the named package variable, which is forbidden in a package that
+// must be deterministic.
 func (s *scan) foundWrite(name *ast.Ident) {
 	s.found(name, "write to the package variable "+name.Name, "hold it in a value that the caller owns")
 }
 
 // isMap reports whether a range over a value of this type iterates over a map. For a type
-// parameter, it is enough that one of its terms is a map.
+// parameter, it is enough that its constraint lists a map type.
 func isMap(t types.Type) bool {
 	if t == nil {
 		return false

@@ -65,8 +65,8 @@ func matches(pattern, folder string) bool {
 	return folder == pattern || isTree && strings.HasPrefix(folder+"/", prefix)
 }
 
-// mayImport reports whether the package that r describes may have the given import. A package of
-// this module is given by its folder, and any other by its import path.
+// mayImport reports whether this entry of the table of allowed imports permits the given import. A
+// package of this module is given by its folder, and any other by its import path.
 func (r Row) mayImport(path string) bool {
 	return slices.Contains(commonImports, path) || slices.ContainsFunc(r.Imports, func(allowed string) bool {
 		if isThirdParty(path) || isThirdParty(allowed) {
@@ -82,8 +82,8 @@ func isThirdParty(path string) bool {
 	return strings.Contains(strings.Trim(first, "."), ".")
 }
 
-// allowed lists the third-party imports that a package may have, or else its other permitted
-// imports, for an error message.
+// allowed lists, for an error message, what a package may import. It lists the third-party imports
+// if the argument is true, and all others if it is false.
 func (r Row) allowed(thirdParty bool) string {
 	names := slices.DeleteFunc(slices.Clone(r.Imports), func(name string) bool { return isThirdParty(name) != thirdParty })
 	return cmp.Or(strings.Join(names, ", "), "nothing")
@@ -93,14 +93,15 @@ func (r Row) allowed(thirdParty bool) string {
 type ban struct {
 	// in is the import path of the standard package.
 	in string
-	// names lists the banned names, separated by spaces. If it is empty, all functions and
-	// variables are banned except those in allowed.
+	// names lists the banned functions and variables, separated by spaces. If it is empty, all are
+	// banned except those that the field `allowed` lists.
 	names, allowed string
 	// instead tells the author what to use in place of the banned function or variable.
 	instead string
 }
 
-// bans reports whether the ban covers the function or variable with the given name.
+// bans reports whether deterministic packages are forbidden to use the named function or variable
+// of this standard package.
 func (b ban) bans(name string) bool {
 	if b.names == "" {
 		return !slices.Contains(strings.Fields(b.allowed), name)

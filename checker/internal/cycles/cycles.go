@@ -7,9 +7,12 @@ package cycles
 
 import "slices"
 
-// Components returns the number of each vertex's strongly connected component, counted from 1. Two
-// vertices have the same number if and only if each can reach the other, so every cycle lies within
-// one component. It uses Gabow's path-based algorithm (2000), without recursion.
+// Components returns the number of each vertex's strongly connected component, counted from 1. The
+// graph is given by each vertex's outgoing edges, and by a function that returns the vertex to
+// which an edge leads.
+//
+// Two vertices have the same number if and only if each can reach the other, so every cycle lies
+// within one component. It uses Gabow's path-based algorithm (2000), without recursion.
 func Components[E any](out [][]E, target func(E) int) []int {
 	preorder, nextEdge, component := make([]int, len(out)), make([]int, len(out)), make([]int, len(out))
 	count, found := 0, 0
@@ -54,7 +57,8 @@ func Components[E any](out [][]E, target func(E) int) []int {
 
 // ShortestPath returns the edges of a shortest path that starts at the given vertex and ends with
 // an edge for which isLast is true. It returns nil if there is no such path. The path may be a
-// cycle.
+// cycle. The graph is given by each vertex's outgoing edges, and by a function that returns the
+// vertex to which an edge leads.
 func ShortestPath[E any](out [][]E, target func(E) int, from int, isLast func(E) bool) []E {
 	type arrival struct {
 		from int

@@ -16,7 +16,7 @@ type Cost struct {
 
 // Operations holds the total cost of all reads, or of all writes, in a run.
 type Operations struct {
-	// Kind is Read or Write.
+	// Kind says whether these are the costs of the reads ("read") or of the writes ("write").
 	Kind string `json:"kind"`
 	// Answered is the number of operations that a node answered with a result.
 	Answered int64 `json:"answered"`
@@ -27,11 +27,11 @@ type Operations struct {
 	Usage
 }
 
-// The values of Operations.Kind.
+// The two kinds of client operation whose costs are measured separately.
 const (
-	// Read is the kind of a command that the state machine answers as a query.
+	// Read labels the costs of client commands that do not change the state machine.
 	Read = "read"
-	// Write is the kind of every other command.
+	// Write labels the costs of all client commands that are not read-only.
 	Write = "write"
 )
 
@@ -109,8 +109,8 @@ func (s Usage) FsyncCount(role string) int64 {
 	return sum
 }
 
-// findOrAppend returns a pointer to the first element of the list that matches. If there is none,
-// it appends the given element and returns a pointer to that.
+// findOrAppend returns a pointer to the first element of the list that satisfies the predicate. If
+// there is none, it appends the given element and returns a pointer to that.
 func findOrAppend[T any](list *[]T, matches func(*T) bool, added T) *T {
 	for i := range *list {
 		if one := &(*list)[i]; matches(one) {

@@ -19,8 +19,8 @@ type Meter struct {
 	accounts [accountCount]Operations
 	// open holds the requests that have reached a node and have not been answered.
 	open map[requestID]openRequest
-	// nodes[i] holds the role of node i+1, and the client requests behind its pending writes and
-	// timers.
+	// nodes[i] holds the role of node i+1, and which client requests caused its pending disk writes
+	// and timers.
 	nodes []nodeState
 	// packets records which client requests caused each packet in flight, by packet ID. Packets
 	// unrelated to any request have no entry.
@@ -33,7 +33,7 @@ type Meter struct {
 	setup   *sim.Setup
 	// buffer is scratch space for encoding messages.
 	buffer []byte
-	// current says which client requests caused the step that is being observed.
+	// current says which client requests caused the simulator step that is being observed.
 	current attribution
 }
 
@@ -59,8 +59,8 @@ type openRequest struct {
 // timers. It is reset when the node restarts.
 type nodeState struct {
 	role string
-	// known holds the unanswered client requests that the node has heard of, each with the number
-	// of message delays after which it first did.
+	// known holds the unanswered client requests that have reached this node, directly or through a
+	// chain of messages. Each has the number of message delays that it first took to get here.
 	known []chain
 	// writes holds the node's unfinished disk writes that are connected with client requests.
 	writes []pendingWrite
@@ -76,13 +76,14 @@ type pendingWrite struct {
 	attribution
 }
 
-// NewMeter returns a Meter that has seen no step. If codec is not nil, the Meter also measures the
-// size of messages, and the codec must know all their types.
+// NewMeter returns a Meter, which counts the messages and fsyncs of a simulated run. If a codec is
+// given, the Meter also measures the size of messages; the codec must then know all their types.
 func NewMeter(codec *codec.Codec) *Meter {
 	return &Meter{codec: codec, open: map[requestID]openRequest{}, packets: map[uint64]attribution{}, pruneAt: minPruneSize}
 }
 
-// Cost returns the cost of the steps observed so far.
+// Cost returns what the simulated run has cost so far in messages, bytes, fsyncs and message
+// delays.
 func (m *Meter) Cost() Cost {
 	c := Cost{Operations: []Operations{}, Background: Usage{Messages: []Messages{}, Fsyncs: []Fsyncs{}}}
 	if m.setup == nil {
@@ -125,8 +126,8 @@ func (m *Meter) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// attributeStep works out which client requests caused a step, from the request, message, disk
-// write or timer that triggered it. It stores the result in m.current.
+// attributeStep works out which client requests caused a simulator step, from the request, message,
+// disk write or timer that triggered it. It stores the result in m.current.
 func (m *Meter) attributeStep(step *sim.Step) {
 	n := &m.nodes[step.Node-1]
 	m.current = attribution{chains: m.current.chains[:0]}
@@ -160,8 +161,10 @@ func (m *Meter) attributeStep(step *sim.Step) {
 	m.mergeKnownRequests(n)
 }
 
-// mergeKnownRequests makes the current step and its node know the same unanswered client requests.
-// It drops answered requests from both, and adds to each the requests that only the other has.
+// mergeKnownRequests tracks how knowledge of unanswered client requests spreads, in order to count
+// message delays. The node learns of the requests that led to the event it is handling. In turn,
+// its outputs are taken to follow from all the requests that it already knew of. Answered requests
+// are dropped.
 func (m *Meter) mergeKnownRequests(n *nodeState) {
 	closed := func(d chain) bool { return !m.isOpen(d) }
 	m.current.chains = slices.DeleteFunc(m.current.chains, closed)
@@ -179,15 +182,16 @@ func (m *Meter) mergeKnownRequests(n *nodeState) {
 	}
 }
 
-// isOpen reports whether the client request that d tracks is still unanswered.
+// isOpen reports whether a client request whose message delays are being counted is still
+// unanswered.
 func (m *Meter) isOpen(d chain) bool {
 	_, open := m.open[d.requestID]
 	return open
 }
 
-// chargeEffects counts the fsync, messages and replies of a step. It also tags the step's packets,
-// disk writes and timers with the client requests that caused the step, so that the steps which
-// they trigger are charged to the same requests.
+// chargeEffects counts the fsync, messages and replies of a simulator step. It also tags the new
+// packets, disk writes and timers with the client requests that caused the step. Whatever they
+// trigger later is then charged to the same requests.
 func (m *Meter) chargeEffects(step *sim.Step) {
 	n := &m.nodes[step.Node-1]
 	if _, ended := step.Event.(protocols.Persisted); ended {
@@ -237,8 +241,9 @@ func (n *nodeState) setTimer(timer protocols.Timer, s attribution) {
 	n.timers[timer] = s
 }
 
-// forEachAccount calls the given function with the totals of each category that the current step is
-// charged to: reads, writes or both, or else background work.
+// forEachAccount calls the given function with each running total that the observed simulator step
+// is charged to. Those are the totals of reads, of writes or of both, or else that of background
+// work.
 func (m *Meter) forEachAccount(count func(*Operations)) {
 	if m.current.accounts == 0 {
 		count(&m.accounts[backgroundAccount])
@@ -251,8 +256,8 @@ func (m *Meter) forEachAccount(count func(*Operations)) {
 	}
 }
 
-// countMessage adds one sent message and its size to the cost of whatever caused the current step:
-// reads, writes or background work.
+// countMessage adds one sent message and its size to the cost of whatever caused it: reads, writes
+// or background work.
 func (m *Meter) countMessage(message protocols.Message) {
 	bytes := 0
 	if m.codec != nil {
@@ -269,8 +274,8 @@ func (m *Meter) countMessage(message protocols.Message) {
 	})
 }
 
-// countReply counts a request as answered, and records its message delays. A refusal leaves the
-// request open, because the client may try another node.
+// countReply counts a client request as answered, and records how many message delays it took. If
+// the reply is a refusal, the request stays unanswered, because the client may try another node.
 func (m *Meter) countReply(e *protocols.Reply) {
 	r := requestID{e.Client, e.Request}
 	pending, open := m.open[r]
@@ -300,7 +305,8 @@ func (m *Meter) accountOf(command protocols.Command) int {
 	return writeAccount
 }
 
-// minPruneSize is the number of tracked packets from which the Meter starts to look for lost ones.
+// minPruneSize is how many packets in flight the cost meter must be tracking before it starts to
+// discard the entries of lost ones.
 const minPruneSize = 4096
 
 // prune forgets tracked packets that are no longer in the network, once their number has reached a
@@ -322,19 +328,19 @@ func (m *Meter) prune(w *sim.World) {
 	m.pruneAt = max(minPruneSize, 2*len(left))
 }
 
-// attribution says which requests caused a step. The step's messages, writes and timers pass it on
-// to the steps that they trigger.
+// attribution says which client requests caused a simulator step, so that its cost can be charged
+// to them. The step's messages, disk writes and timers pass it on to the steps that they trigger.
 type attribution struct {
-	// accounts is a bit set that says whether the step is charged to reads, to writes or to both.
-	// If it is 0, the step is background work.
+	// accounts is a bit set that says whether costs are charged to reads, to writes or to both. If
+	// it is 0, they are charged to background work.
 	accounts uint8
-	// chains holds the unanswered client requests that are known in the step, each with the number
-	// of message delays since it arrived.
+	// chains holds the unanswered client requests that causally precede the simulator step. Each
+	// has the number of message delays since it reached the cluster.
 	chains []chain
 }
 
-// chain tracks one client request. It counts the consecutive messages that lead from the request's
-// arrival to some step.
+// chain measures the latency of one client request in message delays. It counts the consecutive
+// messages that have been sent since the request reached the cluster.
 type chain struct {
 	requestID
 	delays int
@@ -346,8 +352,8 @@ type requestID struct {
 	number uint64
 }
 
-// indexOfChain returns the index of the entry that counts the message delays of request r, or -1 if
-// there is none.
+// indexOfChain returns the index of the given client request in a list of requests with their
+// counts of message delays, or -1 if it is not there.
 func indexOfChain(chains []chain, r requestID) int {
 	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == r })
 }
@@ -369,8 +375,8 @@ func (s attribution) afterMessages(messages int) attribution {
 // background work.
 func (s attribution) isEmpty() bool { return s.accounts == 0 && len(s.chains) == 0 }
 
-// merge adds the causes in `other` to s: the kinds of operation to charge, and the tracked client
-// requests. If both track a request, the larger count of message delays is kept.
+// merge adds the causes in the argument to s: whether to charge reads or writes, and which client
+// requests are responsible. If both list a request, the larger count of message delays is kept.
 func (s *attribution) merge(other attribution) {
 	s.accounts |= other.accounts
 	for _, d := range other.chains {
