@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
@@ -204,6 +205,8 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	}
 	result.Hash = x.trace.Hash()
 	for _, v := range result.Verdicts {
+		// A replay compares these lines, so they hold no messages: a later build may reword those.
+		v.Measured, v.Bound, v.Detail = i18n.Message{}, i18n.Message{}, i18n.Message{}
 		x.trace.Verdict(v)
 	}
 	return result, x.trace.Close()
