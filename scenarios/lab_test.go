@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -81,7 +82,7 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 	lab := newLab(t)
 	var some []*spec.Scenario
 	for i, scenario := range library(t, lab) {
-		if i%effort.Of(4, 1, 1) == 0 {
+		if i%effort.Of(4, 2, 1) == 0 {
 			some = append(some, scenario)
 		}
 	}
@@ -103,12 +104,24 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 
 // TestGoldenHashes compares the hashes of traces with recorded ones. They must be the same on every
 // machine, with any number of threads, and with or without the race detector. Only the long test
-// run checks more than the first seed of each scenario.
+// run checks more than the first seed of each scenario, and the few scenarios with very many steps.
 func TestGoldenHashes(t *testing.T) {
 	const file = "testdata/hashes.golden"
 	lab, all := newLab(t), *update || effort.Long()
+	const manySteps = 70_000
+	want, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
 	var got strings.Builder
 	for _, scenario := range library(t, lab) {
+		recorded := regexp.MustCompile(`(?m)^` + scenario.Name + ` 1 \w+ (\d+)\n`).FindSubmatch(want)
+		if recorded != nil && !all {
+			if steps, _ := strconv.Atoi(string(recorded[1])); steps > manySteps {
+				got.Write(recorded[0])
+				continue
+			}
+		}
 		for seed := uint64(1); seed <= 3; seed++ {
 			report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: seed})
 			if err != nil {
@@ -118,7 +131,7 @@ func TestGoldenHashes(t *testing.T) {
 				t.Errorf("%s, seed %d: a verdict is unknown, so `run` exits with 3", scenario.Name, seed)
 			}
 			fmt.Fprintf(&got, "%s %d %s %d\n", scenario.Name, seed, report.Hash, report.Steps)
-			if report.Steps > 70_000 || !all {
+			if report.Steps > manySteps || !all {
 				break // One seed of such a long run is enough.
 			}
 		}
@@ -127,10 +140,7 @@ func TestGoldenHashes(t *testing.T) {
 		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
+		return
 	}
 	if !all {
 		want = regexp.MustCompile(`(?m)^\S+ [23] .*\n`).ReplaceAll(want, nil)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/effort"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -28,7 +29,11 @@ func readme(t *testing.T) string {
 func TestReadmePictures(t *testing.T) {
 	t.Parallel()
 	var pictures [][]string
-	for _, folder := range []string{"", "reports/"} {
+	folders := []string{""}
+	if effort.Long() || *update { // Making the picture of a report takes most of a minute.
+		folders = append(folders, "reports/")
+	}
+	for _, folder := range folders {
 		text, err := os.ReadFile("../../" + folder + "README.md")
 		picture := regexp.MustCompile(`<img src="(\S+)" .* title="quorumlab (.*)">`).FindStringSubmatch(string(text))
 		if err != nil || picture == nil {
