@@ -59,6 +59,7 @@ runs:
       AP without C: "Each side answers from its own copy, as Cassandra does at consistency level ONE: always available, not linearizable."
     protocol: quorumstore
     parameters: {n: 3, r: 1, w: 1}
+    check: {from: 2900ms} # the first requests after this time can show the stale read; later ones cannot
     timeline:
       - {at: 1s, say: "Now each node answers from its own copy and tells the others afterwards."}
       - {at: 5s, say: "n1 is cut off from the other two, as before."}
