@@ -52,14 +52,13 @@ func (n *Node) lastProposableSlot(c *Configuration) uint64 {
 	return last
 }
 
-// takeBatch removes and returns the values for the leader's next Accept message, which begins at
-// its next free slot. The argument last is the highest slot that the batch may fill. Values that
-// phase 1 reported come first, with no-ops for the holes between them. Queued client commands
-// follow.
-func (n *Node) takeBatch(last uint64) []protocols.Record {
+// takeBatch returns the values for the leader's next Accept message, which covers slots from
+// Proposer.Next up to at most lastSlot, and removes them from their queues. Values that phase 1
+// reported come first, with no-ops for the holes between them. Queued client commands follow.
+func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 	proposer := &n.Proposer
 	var values []protocols.Record
-	for slot, bytes := proposer.Next, 0; slot <= last && len(values) < n.Options.MaxBatchSize && bytes < maxBatchBytes; slot++ {
+	for slot, bytes := proposer.Next, 0; slot <= lastSlot && len(values) < n.Options.MaxBatchSize && bytes < maxBatchBytes; slot++ {
 		switch {
 		case len(proposer.Inherited) > 0 && proposer.Inherited[0].Slot == slot:
 			values = append(values, proposer.Inherited[0].Value)
@@ -97,9 +96,8 @@ func sizeOf(value protocols.Record) int {
 	return 0
 }
 
-// proposalReason returns the text that explains in the trace why the given value is proposed: it is
-// a no-op, or an earlier leader left its slot undecided. The text is empty for a client's new
-// command.
+// proposalReason returns the text that explains in the trace why value is proposed: it is a no-op,
+// or an earlier leader left its slot undecided. The text is empty for a client's new command.
 func (proposer *Proposer) proposalReason(value protocols.Record) string {
 	switch _, noop := value.(Noop); {
 	case noop:
@@ -110,9 +108,9 @@ func (proposer *Proposer) proposalReason(value protocols.Record) string {
 	return ""
 }
 
-// sendAccept proposes the given values, for the leader's next free slots, to the acceptors of
-// configuration c. The leader also writes them to its own log, which counts as a vote only if the
-// leader is an acceptor of those slots.
+// sendAccept proposes values, for the leader's next free slots, to the acceptors of configuration
+// c. The leader also writes the values to its own log, which counts as a vote only if the leader is
+// an acceptor of those slots.
 func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *protocols.Effects) {
 	proposer := &n.Proposer
 	first := proposer.Next
@@ -136,11 +134,11 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 	}
 }
 
-// newAccept returns the Accept message that proposes the given values for consecutive slots. The
-// argument first is the slot of values[0].
-func (n *Node) newAccept(first uint64, values []protocols.Record) Accept {
+// newAccept returns the Accept message that proposes values for consecutive slots, beginning at
+// firstSlot.
+func (n *Node) newAccept(firstSlot uint64, values []protocols.Record) Accept {
 	return Accept{
-		Ballot: n.Proposer.Ballot, First: first, Values: values, Chosen: n.Chosen, Lineage: n.Lineage,
+		Ballot: n.Proposer.Ballot, First: firstSlot, Values: values, Chosen: n.Chosen, Lineage: n.Lineage,
 	}
 }
 
@@ -195,9 +193,9 @@ func (n *Node) raisePromise(ballot Ballot) {
 // is higher.
 func (n *Node) observeBallot(ballot Ballot) { n.HighestSeen = max(n.HighestSeen, ballot) }
 
-// sendWhenDurable sends a promise or an Accepted message to n.Nodes[to] as soon as all writes
-// queued so far are on disk. The argument values holds the accepted values, if any, so that they
-// can be reported in the trace.
+// sendWhenDurable sends message, a promise or an Accepted, to n.Nodes[to] as soon as all writes
+// queued so far are on disk. For an Accepted, values holds the accepted values, which are reported
+// in the trace.
 func (n *Node) sendWhenDurable(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	if n.Storage.Durable < n.Storage.Queued {
 		n.deferMessage(to, message, values)
@@ -207,9 +205,9 @@ func (n *Node) sendWhenDurable(to int, message protocols.Message, values []proto
 	out.Send(n.Nodes[to], message)
 }
 
-// noteDurable reports to the trace and the checkers that a promise, or the acceptance of values,
-// has reached the disk. The argument message is the Promise, PromisePart or Accepted that is about
-// to be sent.
+// noteDurable reports to the trace and the checkers that what message claims has reached the disk.
+// message is a Promise, PromisePart or Accepted that is about to be sent. For an Accepted, values
+// holds the accepted values.
 func (n *Node) noteDurable(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	switch m := message.(type) {
 	case PromisePart:
@@ -225,8 +223,8 @@ func (n *Node) noteDurable(message protocols.Message, values []protocols.Record,
 	}
 }
 
-// onPersisted handles the completion of a disk write, and sends the messages that were waiting for
-// it. The argument mark is the write's sequence number.
+// onPersisted handles the completion of the disk write with sequence number mark, and sends the
+// messages that were waiting for it.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
 	if !s.Done(mark) {
@@ -249,9 +247,9 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	}
 }
 
-// coalesceAccepted returns what to send for a message that was held back until its disk write
-// completed. An Accepted message is merged with the other Accepted messages that are ready for the
-// same node and cover the following slots. Any other message is returned unchanged.
+// coalesceAccepted returns what to send for held, a message whose disk write has completed. An
+// Accepted is merged with the deferred Accepted messages that are ready for the same node and cover
+// the following slots. Any other message is returned unchanged.
 func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
 	accepted, ok := held.Message.(Accepted)
 	if !ok {
@@ -325,11 +323,11 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 	n.establish(now, out)
 }
 
-// informLearners sends newly chosen values to the non-voting nodes, which receive no proposals. The
-// argument first is the first slot to send.
-func (n *Node) informLearners(first uint64, out *protocols.Effects) {
-	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(first).Voters &^ bit(n.Position); learners != 0 && first >= n.Log.First {
-		n.broadcast(learners, n.newLearn(first), out)
+// informLearners sends the chosen values from firstSlot on to the non-voting nodes, which receive
+// no proposals.
+func (n *Node) informLearners(firstSlot uint64, out *protocols.Effects) {
+	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(firstSlot).Voters &^ bit(n.Position); learners != 0 && firstSlot >= n.Log.First {
+		n.broadcast(learners, n.newLearn(firstSlot), out)
 	}
 }
 
@@ -342,8 +340,8 @@ func (n *Node) broadcastCommit(out *protocols.Effects) {
 // allNodes is the bit set that contains every node. Bit i stands for Node.Nodes[i].
 const allNodes = ^uint64(0)
 
-// broadcast sends a message to each of the receivers except this node. The receivers are given as a
-// bit set in which bit i stands for n.Nodes[i].
+// broadcast sends message to each node in receivers except this node. receivers is a bit set in
+// which bit i stands for n.Nodes[i].
 func (n *Node) broadcast(receivers uint64, message protocols.Message, out *protocols.Effects) {
 	for p, id := range n.Nodes {
 		if p != n.Position && receivers&bit(p) != 0 {
@@ -379,11 +377,11 @@ func (n *Node) resendAccepts(out *protocols.Effects) {
 	}
 }
 
-// needsResend reports whether it is time to send the proposal for an undecided slot again to the
-// acceptor n.Nodes[position]. The argument open holds the votes and the age of that proposal.
-func (n *Node) needsResend(position int, open *OpenSlot, slot uint64) bool {
-	return open.Age > 1 && !open.Chosen && open.Votes&bit(position) == 0 && n.configurationAt(slot).Voters&bit(position) != 0 &&
-		open.Age%resendInterval(sizeOf(n.Log.entryAt(slot).Value)) == 0
+// needsResend reports whether it is time to resend the proposal for slot to the acceptor
+// n.Nodes[position]. proposal holds that proposal's votes and age.
+func (n *Node) needsResend(position int, proposal *OpenSlot, slot uint64) bool {
+	return proposal.Age > 1 && !proposal.Chosen && proposal.Votes&bit(position) == 0 && n.configurationAt(slot).Voters&bit(position) != 0 &&
+		proposal.Age%resendInterval(sizeOf(n.Log.entryAt(slot).Value)) == 0
 }
 
 // A few large commands can keep links and disks busy for seconds. If they were resent as
@@ -404,8 +402,8 @@ const (
 	minBytesPerHalfTick = 64 << 10
 )
 
-// resendInterval returns the number of half ticks (heartbeat intervals) between retransmissions of
-// a value of the given size.
+// resendInterval returns the number of heartbeat intervals between retransmissions of a value that
+// is bytes long.
 func resendInterval(bytes int) uint64 { return 1 + uint64(bytes/maxBatchBytes) }
 
 // shouldForward reports whether a client's pending write should be forwarded to the leader now, for
@@ -439,9 +437,9 @@ func (n *Node) stageTimeout() uint64 {
 	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }
 
-// onValueApplied subtracts an applied value from the leader's count of bytes in flight. If the
-// value is large, a leader that is still finishing earlier leaders' slots gets its full timeout
-// again.
+// onValueApplied subtracts the size of value from the leader's count of proposed but unapplied
+// bytes. If value is large, it also restarts the timeout of a new leader that is still finishing
+// earlier leaders' slots.
 func (n *Node) onValueApplied(value protocols.Record) {
 	proposer := &n.Proposer
 	bytes := sizeOf(value)

@@ -23,14 +23,18 @@ type PendingWrite struct {
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command
-	// Submitted is true once the command was queued or forwarded, so that it may take effect.
+	// Submitted is true once the command was forwarded to the leader or, at the leader, queued for
+	// proposal. From then on it may take effect.
 	Submitted bool
 	// Age counts the half ticks (heartbeat intervals) since the client last sent the request.
 	Age uint64
-	// ForwardedTo is the leader to which a large command was last forwarded. It is 0 for a small one.
+	// ForwardedTo is the leader to which the command was last forwarded, so that it can be resent
+	// at once to a new leader. It is set only for commands of at least maxBatchBytes, which are
+	// otherwise resent rarely.
 	ForwardedTo protocols.NodeID
-	// ReplyAfter is 0 unless the write is a membership change that has been applied. It is then the
-	// first slot of the new configuration, which must be chosen before the client gets its reply.
+	// ReplyAfter is the slot that must be chosen before the client gets its reply. It is set only
+	// for an applied membership change, to the first slot of the new configuration; otherwise it is
+	// 0.
 	ReplyAfter uint64
 }
 
@@ -90,13 +94,14 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 // all of them are chosen.
 func (n *Node) outOfSlots() bool { return n.Options.MaxSlot > 0 && n.Chosen >= n.Options.MaxSlot }
 
-// isPending reports whether the request is already among the node's pending writes.
+// isPending reports whether the client request e is already in n.Writes, the writes that wait to be
+// applied.
 func (n *Node) isPending(e protocols.Requested) bool {
 	return slices.ContainsFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && w.Request == e.Request })
 }
 
-// addPendingWrite records a request and returns its entry. The entry replaces an earlier request of
-// the same client, which the client has abandoned.
+// addPendingWrite adds the client request e to n.Writes and returns its entry. The entry replaces
+// an earlier request of the same client, which the client has abandoned.
 func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && e.Client != 0 })
 	if at < 0 {
@@ -148,11 +153,10 @@ func (m Forward) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects)
 	}
 }
 
-// enqueue adds a command to the leader's queue of values to propose, unless it is already queued or
-// in flight. It replaces any earlier command of the same client, which the client has abandoned.
-// Otherwise, after an outage, the leader would be busy with commands that nobody waits for, while
-// the waiting clients give up in turn (Bronson, Aghayev, Charapko, Zhu, "Metastable failures in
-// distributed systems", HotOS 2021).
+// enqueue adds c to the leader's queue of values to propose, unless c is already queued or in
+// flight. c replaces any earlier queued command of the same client, which the client has abandoned.
+// Otherwise, after an outage, the leader would stay busy with commands that nobody waits for
+// (Bronson et al., "Metastable failures in distributed systems", HotOS 2021).
 func (n *Node) enqueue(c Command) {
 	proposer := &n.Proposer
 	c.Nonce = proposer.Nonce
@@ -199,8 +203,8 @@ func (n *Node) serveWaitingClients(now time.Duration, out *protocols.Effects) {
 	n.requestReadIndex(now, out)
 }
 
-// replyToWrite sends the result of an applied command to its client, if the client waits at this
-// node. The argument fresh is false if the command was a duplicate.
+// replyToWrite sends result to the client of the applied command c, if the client waits at this
+// node. fresh is false if c was a duplicate.
 func (n *Node) replyToWrite(c *Command, result protocols.Result, fresh bool, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == c.Client && w.Request == c.Request })
 	if at < 0 {

@@ -14,8 +14,8 @@ import "quorumlab/protocols"
 // promise and those votes that it has not compacted. If the follower has already compacted the
 // reported slot, it detects the divergence when the others reach a slot that it still has.
 
-// lineageAt returns the checksum of the log up to a slot, or 0 if the slot is compacted or not yet
-// applied.
+// lineageAt returns the checksum of the log up to slot. It returns 0 if slot is compacted or not
+// yet applied.
 func (n *Node) lineageAt(slot uint64) protocols.Nonce {
 	switch e := n.Log.entryAt(slot); {
 	case slot == n.Chosen:
@@ -26,12 +26,11 @@ func (n *Node) lineageAt(slot uint64) protocols.Nonce {
 	return 0
 }
 
-// detectDivergence reports whether this node's log differs from that of the peer n.Nodes[from], up
-// to the given slot. The argument lineage is the peer's checksum of those slots. The logs can
-// differ only after a disk was restored from an older copy. If they do, the node requests the
-// peer's snapshot.
-func (n *Node) detectDivergence(from int, slot uint64, lineage protocols.Nonce, out *protocols.Effects) bool {
-	if own := n.lineageAt(slot); own == lineage || own == 0 || lineage == 0 {
+// detectDivergence reports whether this node's log up to slot differs from that of the peer
+// n.Nodes[from], whose checksum of those slots is peerChecksum. The logs can differ only after a
+// disk was restored from an older copy. If they do, the node requests the peer's snapshot.
+func (n *Node) detectDivergence(from int, slot uint64, peerChecksum protocols.Nonce, out *protocols.Effects) bool {
+	if own := n.lineageAt(slot); own == peerChecksum || own == 0 || peerChecksum == 0 {
 		return false
 	}
 	n.stepDown("its log diverges from the others'", out)
@@ -42,8 +41,9 @@ func (n *Node) detectDivergence(from int, slot uint64, lineage protocols.Nonce, 
 	return true
 }
 
-// shouldHandle reports whether the node processes a message. A node whose log was found to conflict
-// with a peer's processes only the parts of the snapshot that will replace that log.
+// shouldHandle reports whether the node processes the message in e. Normally it does. But a node
+// whose log was found to conflict with a peer's processes only the parts of that peer's snapshot,
+// which will replace the log.
 func (n *Node) shouldHandle(e protocols.Received) bool {
 	_, part := e.Message.(SnapshotPart)
 	return n.DivergedFrom == 0 || part && e.From == n.DivergedFrom

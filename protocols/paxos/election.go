@@ -73,15 +73,15 @@ func (n *Node) stepDown(reason string, out *protocols.Effects) {
 	n.Proposer = Proposer{}
 }
 
-// transferLeadership handles an operator's request e to transfer leadership, and answers it. The
-// argument to names the new leader, or is 0 for any member.
-func (n *Node) transferLeadership(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
+// transferLeadership handles and answers an operator's request e to transfer leadership to
+// successor. If successor is 0, any responsive member may take over.
+func (n *Node) transferLeadership(e protocols.Requested, successor protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case !n.isLeader():
 		out.Refuse(e.Client, e.Request, protocols.NotLeader)
-	case to == n.Self:
+	case successor == n.Self:
 		out.Reply(e.Client, e.Request, nil)
-	case !n.handOver(to, out):
+	case !n.handOver(successor, out):
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
 	default:
 		out.Reply(e.Client, e.Request, nil)
@@ -89,15 +89,15 @@ func (n *Node) transferLeadership(e protocols.Requested, to protocols.NodeID, ou
 	}
 }
 
-// handOver asks another member to take over as the leader. The argument to names that member; if it
-// is 0, the member heard most recently is chosen. It returns false if no such member is responsive.
-// The successor runs phase 1 like any candidate. If the message is lost, the others hold an
+// handOver asks the member successor to take over as the leader. If successor is 0, the member
+// heard from most recently is chosen. handOver returns false if no such member is responsive. The
+// successor runs phase 1 like any candidate. If the message is lost, the other nodes hold an
 // election.
-func (n *Node) handOver(to protocols.NodeID, out *protocols.Effects) bool {
+func (n *Node) handOver(successor protocols.NodeID, out *protocols.Effects) bool {
 	proposer, best := &n.Proposer, -1
 	for p, id := range n.Nodes {
 		if p != n.Position && proposer.AckedRound[p] > 0 && proposer.Silence[p] <= n.Options.ElectionTimeout && n.configurationAt(n.Chosen+1).hasAcceptor(id, proposer.AckedDisk[p]) &&
-			(to == 0 || to == id) && (best < 0 || proposer.Silence[p] < proposer.Silence[best]) {
+			(successor == 0 || successor == id) && (best < 0 || proposer.Silence[p] < proposer.Silence[best]) {
 			best = p
 		}
 	}
@@ -117,7 +117,8 @@ func (m Handover) handle(n *Node, now time.Duration, _ int, out *protocols.Effec
 	}
 }
 
-// handle ends the attempt to lead whose ballot was rejected, and schedules another.
+// handle ends this node's attempt to lead, or its leadership, if m rejects its current ballot. It
+// then schedules another attempt.
 func (m Reject) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
 	n.observeBallot(m.Promised)
 	if n.Proposer.Stage < Preparing || m.Ballot != n.Proposer.Ballot || m.Promised <= m.Ballot {
@@ -139,8 +140,9 @@ func (n *Node) retryElection(out *protocols.Effects) {
 	n.setElectionTimer(longest, out)
 }
 
-// electionOnTick repeats or times out the current attempt to lead. If there is no attempt and the
-// leader has been silent for the election timeout, it sets the election timer.
+// electionOnTick runs once per heartbeat interval. During an attempt to lead, it retransmits the
+// unanswered messages or gives up after a timeout. Otherwise it sets the election timer if the
+// leader has been silent for the election timeout.
 func (n *Node) electionOnTick(out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage != 0 && proposer.Stage != Established {

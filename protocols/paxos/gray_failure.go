@@ -10,18 +10,17 @@ import (
 )
 
 // A degraded minority must not stop a healthy majority. Heartbeats are small and need no disk, so
-// they
-// prove little:
+// they prove little:
 //
-//   - A node whose fsync takes longer than protocols.StallTimeout gives up its ballot, and ignores
+//   - A node whose fsync takes longer than grayfailure.StallTimeout gives up its ballot and ignores
 //     all messages until the fsync returns. It takes no values, so its memory is bounded.
-//   - A leader whose heartbeats are answered but whose values are not chosen gives way: its
-//     election timer runs longer. So does one that twice in a row gets no quorum of
-//     promises or votes: its PREPAREs keep the others from trying.
-// - If a follower reports lost writes, either it or the leader may be at fault. The leader pads its
-//     heartbeats, and gives way if no quorum answers those.
-//   - A candidate that could not learn what a promise called chosen makes its next attempt without
-//     that promise. The other acceptors have those values as votes.
+//   - A leader whose heartbeats are answered but whose values are not chosen steps down and backs
+//     off: its election timer runs longer. So does a node that twice in a row gets no quorum of
+//     promises or votes, because its Prepare messages keep the others from trying.
+//   - If a follower reports lost writes, either it or the leader may be at fault. The leader pads
+//     its heartbeats, and backs off if no quorum answers those.
+//   - A candidate that could not learn the slots that a promise reported as chosen makes its next
+//     attempt without that promise. The other acceptors have those values as votes.
 
 // electionTimeout returns the election timeout as a duration.
 func (o *Options) electionTimeout() time.Duration {
@@ -39,11 +38,11 @@ func (o *Options) commitTimeout() time.Duration {
 // election timers to fire first.
 func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
 
-// setElectionTimer sets the election timer to a random delay between 0 and the given maximum. A
-// node that has recently failed as a leader waits an extra time, so that other candidates go first.
-func (n *Node) setElectionTimer(longest time.Duration, out *protocols.Effects) {
+// setElectionTimer sets the election timer to a random delay between 0 and maxDelay. A node that
+// has recently failed as a leader waits an extra time, so that other candidates go first.
+func (n *Node) setElectionTimer(maxDelay time.Duration, out *protocols.Effects) {
 	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
-	out.SetTimer(protocols.Timer{Name: timerElection}, backoff, backoff+longest)
+	out.SetTimer(protocols.Timer{Name: timerElection}, backoff, backoff+maxDelay)
 }
 
 // checkHealth makes the node step down if its disk has stalled, or if it leads and gets no value
@@ -64,9 +63,10 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// stepDownWithoutQuorum makes a candidate or leader give up because no quorum has answered in time.
-// If it was waiting for promises, for votes, or for replies to the oversized heartbeats that test
-// its links, this counts as its own failure. It then waits longer before it tries to lead again.
+// stepDownWithoutQuorum makes a candidate or leader give up because no quorum has answered in time,
+// and records reason in the trace. The step-down counts as the node's own failure if it was waiting
+// for promises, for votes, or for replies to the oversized heartbeats that test its links. After
+// such failures the node waits longer before it tries to lead again.
 func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	proposer := &n.Proposer
 	switch {
@@ -86,12 +86,12 @@ func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	n.stepDown(reason, out)
 }
 
-// ignoresPromise reports whether a candidate should disregard the promise of n.Nodes[from]. The
-// argument chosen is the slot up to which that promise says the log is decided. The promise is
-// disregarded if the candidate lacks some of those slots and the same node failed to deliver them
-// in an earlier attempt. The candidate would only wait in vain again.
-func (n *Node) ignoresPromise(from int, chosen uint64) bool {
-	return n.IgnoredPromisers&bit(from) != 0 && chosen > n.Chosen
+// ignoresPromise reports whether a candidate should disregard the promise of n.Nodes[from], which
+// says that all slots up to lastChosen are chosen. It should if it lacks some of those slots and
+// the same node failed to deliver them in an earlier attempt. The candidate would only wait in vain
+// again.
+func (n *Node) ignoresPromise(from int, lastChosen uint64) bool {
+	return n.IgnoredPromisers&bit(from) != 0 && lastChosen > n.Chosen
 }
 
 // ForwardedWrites returns this node's detector of lost writes. It notices when client writes that
@@ -120,9 +120,9 @@ func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout)
 }
 
-// probeLargeMessages lets the leader test whether large messages get through. If the follower's
-// reply m says that writes it forwarded were lost, the leader begins to pad its heartbeats to the
-// size of those writes. It stops once a quorum has echoed the padding.
+// probeLargeMessages lets the leader test whether large messages get through. m is a heartbeat
+// reply from n.Nodes[from]. If m reports that forwarded writes were lost, the leader begins to pad
+// its heartbeats to the size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
 	switch proposer := &n.Proposer; {
 	case proposer.Padding == "" && m.StarvedBytes > 0:

@@ -29,9 +29,9 @@ func (m Commit) handle(n *Node, _ time.Duration, from int, out *protocols.Effect
 	}
 }
 
-// learnCommit applies the slots that the leader reports as chosen. It can do so only for those in
-// which this node accepted a value in the leader's ballot. It requests the values of the remaining
-// slots from the leader.
+// learnCommit applies the slots up to m.Chosen, which the leader n.Nodes[from] reports as chosen.
+// This node knows a slot's chosen value only if it accepted a value there in the leader's ballot.
+// It requests the other values from the leader.
 func (n *Node) learnCommit(from int, m Commit, out *protocols.Effects) {
 	if n.Proposer.Stage >= Recovering || n.detectDivergence(from, m.Chosen, m.Lineage, out) || n.Chosen >= m.Chosen {
 		return
@@ -97,12 +97,12 @@ func (m LearnRequest) handle(n *Node, _ time.Duration, from int, out *protocols.
 // chosen, or it never catches up.
 const minLearnBatch = 64
 
-// newLearn returns a message that carries one batch of chosen values to a lagging node. The
-// argument first is the first slot to send, and must still be in the log.
-func (n *Node) newLearn(first uint64) Learn {
-	m := Learn{First: first, Chosen: n.Chosen, Lineage: n.lineageAt(first - 1)}
+// newLearn returns a message that carries one batch of chosen values, beginning at firstSlot, to a
+// lagging node. firstSlot must not have been compacted.
+func (n *Node) newLearn(firstSlot uint64) Learn {
+	m := Learn{First: firstSlot, Chosen: n.Chosen, Lineage: n.lineageAt(firstSlot - 1)}
 	maxValues := max(n.Options.MaxBatchSize, minLearnBatch)
-	for slot, bytes := first, 0; slot <= n.Chosen && len(m.Values) < maxValues && bytes < maxBatchBytes; slot++ {
+	for slot, bytes := firstSlot, 0; slot <= n.Chosen && len(m.Values) < maxValues && bytes < maxBatchBytes; slot++ {
 		e := n.Log.entryAt(slot)
 		m.Ballots = append(m.Ballots, e.Ballot)
 		m.Values = append(m.Values, e.Value)

@@ -33,12 +33,12 @@ type Member struct {
 // bit returns the bit set that contains only the node with the given index in Node.Nodes.
 func bit(position int) uint64 { return 1 << uint(position) }
 
-// newConfiguration returns a set of acceptors made of the given members. Each is listed with the
-// disk that the cluster last accepted for it, because a replaced disk may not vote. The argument
-// from is the first slot on which these acceptors vote. The argument decided is the slot of the
-// command that changed the membership.
-func (n *Node) newConfiguration(from, decided uint64, members []protocols.NodeID) Configuration {
-	c := Configuration{From: from, DecidedIn: decided}
+// newConfiguration returns the configuration in which members vote on the slots from firstSlot on.
+// decidedIn is the slot of the command that changed the membership. Each member is listed with the
+// disk that the cluster last accepted for it, because a member may not vote with a replacement
+// disk.
+func (n *Node) newConfiguration(firstSlot, decidedIn uint64, members []protocols.NodeID) Configuration {
+	c := Configuration{From: firstSlot, DecidedIn: decidedIn}
 	for _, id := range members {
 		position, _ := n.positionOf(id)
 		c.Members = append(c.Members, Member{id, n.Disks[position]})
@@ -56,15 +56,15 @@ func (c *Configuration) nodeIDs() []protocols.NodeID {
 	return ids
 }
 
-// hasAcceptor reports whether the node id, with the given disk, is an acceptor of the
-// configuration.
+// hasAcceptor reports whether node id is a member of c and disk is the serial number of the disk
+// with which c lets it vote.
 func (c *Configuration) hasAcceptor(id protocols.NodeID, disk uint64) bool {
 	return slices.Contains(c.Members, Member{id, disk})
 }
 
-// configurationsFrom returns the configuration that votes on a slot, followed by the later ones. A
-// membership change takes effect a fixed number of slots (Options.Alpha) after it is chosen. The
-// result is therefore certain only up to that many slots beyond the last applied one.
+// configurationsFrom returns the configuration that votes on slot, followed by the later ones. A
+// membership change takes effect Options.Alpha slots after the slot in which it is chosen. The
+// result is therefore certain only up to slot n.Chosen+Alpha.
 func (n *Node) configurationsFrom(slot uint64) []Configuration {
 	i := len(n.Configurations) - 1
 	for i > 0 && n.Configurations[i].From > slot {
@@ -81,7 +81,8 @@ func (n *Node) latestConfiguration() *Configuration {
 	return &n.Configurations[len(n.Configurations)-1]
 }
 
-// openSlotVoters returns the bit set of the nodes that vote on any slot that is not yet chosen.
+// openSlotVoters returns the nodes that vote on any slot that is not yet chosen, as a bit set in
+// which bit i stands for n.Nodes[i].
 func (n *Node) openSlotVoters() uint64 {
 	var voters uint64
 	for _, c := range n.configurationsFrom(n.Chosen + 1) {
@@ -90,13 +91,13 @@ func (n *Node) openSlotVoters() uint64 {
 	return voters
 }
 
-// quorumSize returns the configured quorum size, given as the first argument. If that is 0, it
-// returns a majority of the given number of members.
-func quorumSize(wanted, members int) int {
-	if wanted == 0 {
-		return members/2 + 1
+// quorumSize returns configured if it is not 0, and otherwise the size of a majority of memberCount
+// members.
+func quorumSize(configured, memberCount int) int {
+	if configured == 0 {
+		return memberCount/2 + 1
 	}
-	return wanted
+	return configured
 }
 
 // phase1Quorum returns the number of promises that a candidate needs from configuration c.
@@ -105,9 +106,9 @@ func (n *Node) phase1Quorum(c *Configuration) int { return quorumSize(n.Options.
 // phase2Quorum returns the number of votes that choose a value in configuration c.
 func (n *Node) phase2Quorum(c *Configuration) int { return quorumSize(n.Options.Q2, len(c.Members)) }
 
-// isAcceptor reports whether this node, with its current disk, votes on a slot. If the node does
-// not know the slot's configuration yet, it uses the latest one it knows. A wrong guess is
-// harmless, because the leader checks each vote against the true configuration.
+// isAcceptor reports whether this node, with its current disk, votes on slot. If the node does not
+// know the slot's configuration yet, it uses the latest one it knows. A wrong guess is harmless,
+// because the leader checks each vote against the true configuration.
 func (n *Node) isAcceptor(slot uint64) bool {
 	return n.configurationAt(slot).hasAcceptor(n.Self, n.Incarnation.Disk)
 }
@@ -132,12 +133,12 @@ func (n *Node) isValidMembership(members []protocols.NodeID) bool {
 
 // quorumProblem explains why the configured quorum sizes do not work for the given number of
 // members. It returns "" if they do.
-func (o *Options) quorumProblem(members int) string {
-	first, second := quorumSize(o.Q1, members), quorumSize(o.Q2, members)
+func (o *Options) quorumProblem(memberCount int) string {
+	first, second := quorumSize(o.Q1, memberCount), quorumSize(o.Q2, memberCount)
 	switch {
-	case first > members || second > members:
+	case first > memberCount || second > memberCount:
 		return "a quorum is larger than the number of members"
-	case first+second <= members:
+	case first+second <= memberCount:
 		return "q1 + q2 must be more than the number of members, or two quorums may miss each other"
 	}
 	return ""
@@ -229,8 +230,8 @@ func (n *Node) proposeReadmissions(out *protocols.Effects) {
 	n.propose(out)
 }
 
-// isProposing reports whether the leader has already queued the given value, or has proposed it and
-// not yet applied it.
+// isProposing reports whether the leader has value in its queue of values to propose, or has
+// proposed it and not yet applied it.
 func (n *Node) isProposing(value protocols.Record) bool {
 	for slot := n.Chosen + 1; slot < n.Proposer.Next; slot++ {
 		if n.Log.entryAt(slot).Value == value {

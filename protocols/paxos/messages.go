@@ -20,10 +20,12 @@ type Vote struct {
 	// Value is a Command, a Noop or a Readmission. It is an interface so that the log, the disk and
 	// the messages to all peers share one copy.
 	Value protocols.Record
-	// Chosen is the slot up to which the acceptor's log is known to hold chosen values.
+	// Chosen is the last slot of the prefix of the log that the acceptor knew to be chosen when it
+	// wrote this vote. In a promise it is 0 if Promise.Chosen already covers that prefix.
 	Chosen uint64
 	// EarlierVotes is an upper bound on the slots and ballots of all votes that the acceptor wrote
-	// before this one. If an earlier record is damaged, it tells what that record may have held.
+	// before this one. If an earlier record is damaged, EarlierVotes tells which votes that record
+	// may have held.
 	EarlierVotes VoteBound
 }
 
@@ -226,7 +228,8 @@ type Learn struct {
 	// Lineage is the checksum of the sender's log before First. Nodes compare it to detect logs
 	// that conflict because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
-	// Ballots holds the ballot of each value.
+	// Ballots holds, for each element of Values, the ballot in which the sender accepted or learned
+	// it.
 	Ballots []Ballot
 	// Values are the chosen values, in slot order.
 	Values []protocols.Record
@@ -303,15 +306,16 @@ type Meta struct {
 	// LostVotes is an upper bound on the slots and ballots of the votes that may be missing because
 	// records were damaged.
 	LostVotes VoteBound
-	// DurableChosen is the slot up to which the values in the log on disk are chosen.
+	// DurableChosen is the last slot of the prefix of the log on disk that is known to hold chosen
+	// values.
 	DurableChosen uint64
 }
 
 // VoteBound is an upper limit on the slots and ballots of a set of votes.
 type VoteBound struct {
-	// Slot is an upper bound on the slots of a set of votes.
+	// Slot is at least the slot of every vote in the set that the bound describes.
 	Slot uint64
-	// Ballot is an upper bound on the ballots of a set of votes.
+	// Ballot is at least the ballot of every vote in the set that the bound describes.
 	Ballot Ballot
 }
 
@@ -358,8 +362,8 @@ func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkPromiseDurable verifies that the disk holds a promise of the given ballot or a higher one.
-// The result describes the problem, and is empty if there is none.
+// checkPromiseDurable returns an error text if the promised ballot stored in durable is below
+// ballot, and an empty text otherwise.
 func checkPromiseDurable(durable protocols.Disk, ballot Ballot) i18n.Message {
 	if meta, _ := durable.Meta.(Meta); meta.Promised < ballot {
 		return i18n.New("paxos.not-durable.promise", "Ballot", ballot.String())
@@ -367,8 +371,8 @@ func checkPromiseDurable(durable protocols.Disk, ballot Ballot) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkVotesDurable verifies that all the given votes are on the disk. The result describes the
-// first missing one, and is empty if none is missing.
+// checkVotesDurable returns a description of the first of votes that is missing from the disk
+// contents durable, or an empty text if none is missing.
 func checkVotesDurable(durable protocols.Disk, votes []Vote) i18n.Message {
 	for _, v := range votes {
 		if missing := checkVoteDurable(durable, v.Slot, v.Ballot); !missing.IsZero() {
@@ -378,9 +382,9 @@ func checkVotesDurable(durable protocols.Disk, votes []Vote) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkVoteDurable verifies that the disk holds a vote for the given slot in the given ballot or a
-// higher one. The slot's chosen value, in the log or the snapshot, suffices too. The result
-// describes the problem, and is empty if there is none.
+// checkVoteDurable verifies that the disk contents durable include a vote for slot in ballot or a
+// higher one. The slot's chosen value, in the log or the snapshot, suffices too. It returns a
+// description of what is missing, or an empty text.
 func checkVoteDurable(durable protocols.Disk, slot uint64, ballot Ballot) i18n.Message {
 	if s, ok := durable.Snapshot.(Snapshot); ok && slot <= s.Slot {
 		return i18n.Message{}

@@ -14,14 +14,16 @@ const Deposed protocols.NoteKind = "deposed"
 // These texts explain in the trace why a leader proposes a value that does not come from a client's
 // request.
 const (
-	textNoop       = "no-op"       // the slot would stay a hole, or a new configuration is to come into force
-	textReproposed = "re-proposed" // an earlier leader left the slot open
+	textNoop       = "no-op"       // fills a slot that would otherwise stay empty
+	textReproposed = "re-proposed" // an earlier leader left the slot undecided
 )
 
 // These texts say in the trace how a lagging node caught up: from another node's log, or from a
 // snapshot.
 const (
-	textFromLog      = "log"
+	// textFromLog says in the trace that a lagging node caught up from another node's log.
+	textFromLog = "log"
+	// textFromSnapshot says in the trace that a lagging node caught up from a snapshot.
 	textFromSnapshot = "snapshot"
 )
 

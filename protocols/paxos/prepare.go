@@ -22,8 +22,8 @@ import (
 // known configuration. It then has every command that was ever acknowledged.
 
 // prepare starts phase 1 with a ballot higher than any that the node has seen. If the node has
-// granted a lease that is still valid, it may not promise its own ballot either, and tries again
-// later.
+// granted another node a lease that is still valid, it may not promise even its own ballot, so it
+// only schedules a later attempt.
 func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 	if n.leaseForbids(now, n.Self) {
 		n.Proposer = Proposer{}
@@ -76,8 +76,8 @@ func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 	}
 }
 
-// tryPromise promises a ballot unless a lease or a higher promise forbids that, and reports whether
-// it did.
+// tryPromise promises ballot to the candidate n.Nodes[from], unless a lease or a higher promise
+// forbids that. It reports whether it promised.
 func (n *Node) tryPromise(now time.Duration, from int, ballot Ballot, out *protocols.Effects) bool {
 	if n.leaseForbids(now, n.Nodes[from]) || n.rejectIfStale(from, ballot, out) {
 		return false
@@ -110,10 +110,10 @@ func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 	n.countPromise(now, from, m.Disk, m.LostVotes, out)
 }
 
-// countPromise counts the promise of n.Nodes[from] once all the votes that it reports have been
-// received, and continues the attempt to lead. The argument disk is the serial number of that
-// acceptor's disk. The argument lostVotes bounds the slots and ballots of any votes that it lost to
-// disk damage.
+// countPromise counts the promise of n.Nodes[from] toward the phase 1 quorum, and continues the
+// attempt to lead. It is called once all votes in the promise have arrived. disk is the serial
+// number of that acceptor's disk. lostVotes bounds the slots and ballots of any votes that the
+// acceptor lost to disk damage.
 func (n *Node) countPromise(now time.Duration, from int, disk uint64, lostVotes VoteBound, out *protocols.Effects) {
 	proposer := &n.Proposer
 	proposer.Responders |= bit(from)
@@ -149,35 +149,34 @@ func (n *Node) dismissLostVotes() {
 	}
 }
 
-// stepDownIfBehind makes an established leader step down, and returns true, if a late promise
-// reports more chosen slots than the leader has. The argument chosen is the last chosen slot
-// according to that promise. This happens only if a disk in the leader's quorum had been restored,
-// unnoticed, from an older copy. As a follower the node learns those slots or detects that its log
-// diverges; as the leader it would wait forever.
-func (n *Node) stepDownIfBehind(chosen uint64, out *protocols.Effects) bool {
-	if n.Proposer.Stage != Established || chosen <= n.Chosen {
+// stepDownIfBehind makes an established leader step down, and returns true, if lastChosen, the last
+// chosen slot according to a late promise, is beyond n.Chosen. This happens only if a disk in the
+// leader's quorum had been restored, unnoticed, from an older copy. As a follower the node learns
+// those slots or detects that its log diverges; as the leader it would wait forever.
+func (n *Node) stepDownIfBehind(lastChosen uint64, out *protocols.Effects) bool {
+	if n.Proposer.Stage != Established || lastChosen <= n.Chosen {
 		return false
 	}
 	n.stepDown("a late promise reports more chosen slots", out)
 	return true
 }
 
-// mergeVotes adds the votes reported in the promise of n.Nodes[from] to those that the candidate
-// must propose again. The argument chosen is the last chosen slot according to that promise. If the
-// candidate lacks slots up to there, it requests them.
-func (n *Node) mergeVotes(from int, chosen uint64, votes []Vote, out *protocols.Effects) {
+// mergeVotes adds votes, from the promise of n.Nodes[from], to the votes whose values the candidate
+// must propose again. The promise says that all slots up to lastChosen are chosen; the candidate
+// requests any of those that it lacks.
+func (n *Node) mergeVotes(from int, lastChosen uint64, votes []Vote, out *protocols.Effects) {
 	proposer := &n.Proposer
-	if chosen > max(proposer.MaxPromiseChosen, n.Chosen) {
+	if lastChosen > max(proposer.MaxPromiseChosen, n.Chosen) {
 		proposer.Ahead = bit(from)
 	}
-	proposer.MaxPromiseChosen = max(proposer.MaxPromiseChosen, chosen)
+	proposer.MaxPromiseChosen = max(proposer.MaxPromiseChosen, lastChosen)
 	for _, vote := range votes {
 		proposer.MaxVoteChosen = max(proposer.MaxVoteChosen, vote.Chosen)
 		if vote.Slot > n.Chosen && (proposer.Stage == Preparing || vote.Slot >= proposer.Next) {
 			n.inheritVote(vote)
 		}
 	}
-	if chosen > n.Chosen {
+	if lastChosen > n.Chosen {
 		n.requestChosen(from, out)
 	}
 }
@@ -197,16 +196,16 @@ func (n *Node) inheritVote(vote Vote) {
 	}
 }
 
-// hasPhase1Quorum reports whether a phase 1 quorum of configuration c has promised the ballot or,
-// during a pre-vote, has granted it.
+// hasPhase1Quorum reports whether a phase 1 quorum of configuration c has promised this node's
+// ballot or, during a pre-vote, has granted the pre-vote.
 func (n *Node) hasPhase1Quorum(c *Configuration) bool {
 	count, _ := n.countResponders(c)
 	return count >= n.phase1Quorum(c)
 }
 
-// countResponders counts the members of configuration c whose promise or pre-vote is valid for a
-// quorum. The result lost lists the members that replied but do not count, because their disk was
-// replaced or they lost a vote for an undecided slot.
+// countResponders returns the number of members of c whose promise or pre-vote counts toward a
+// quorum. lost lists the members that replied but do not count, because their disk was replaced or
+// they lost a vote for an undecided slot.
 func (n *Node) countResponders(c *Configuration) (count int, lost []protocols.NodeID) {
 	proposer := &n.Proposer
 	for _, m := range c.Members {
@@ -309,20 +308,20 @@ func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
 	return p
 }
 
-// votesFrom returns the node's votes, beginning at the given slot. The argument skip is a ballot
-// whose votes are left out. The list ends once its size reaches maxBytes. The result next is then
-// the first slot that did not fit, and is 0 if all did.
-func (n *Node) votesFrom(from uint64, maxBytes int, skip Ballot) (votes []Vote, next uint64) {
+// votesFrom returns the node's votes for the undecided slots from firstSlot on, except votes in
+// skipBallot. The list ends once its size reaches maxBytes. next is the first slot that did not
+// fit, or 0 if all did.
+func (n *Node) votesFrom(firstSlot uint64, maxBytes int, skipBallot Ballot) (votes []Vote, next uint64) {
 	bytes := 0
 	settled := n.DurableChosen
 	if settled <= n.Chosen {
 		settled = 0 // Promise.Chosen already says as much.
 	}
-	for slot := max(n.Chosen+1, from, n.Log.First); slot < n.Log.nextSlot(); slot++ {
+	for slot := max(n.Chosen+1, firstSlot, n.Log.First); slot < n.Log.nextSlot(); slot++ {
 		if bytes >= maxBytes {
 			return votes, slot
 		}
-		if e := n.Log.entryAt(slot); e != nil && e.Ballot != skip {
+		if e := n.Log.entryAt(slot); e != nil && e.Ballot != skipBallot {
 			votes = append(votes, Vote{Slot: slot, Ballot: e.Ballot, Value: e.Value, Chosen: settled})
 			bytes += voteBytes + sizeOf(e.Value)
 		}
@@ -370,8 +369,8 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 }
 
 // requestNextPart reports whether the acceptor n.Nodes[position] has sent only some parts of a
-// promise that is too large for one message. If so, it requests the next part again. It does that
-// only every second heartbeat interval, because parts are large.
+// promise that is too large for one message. If so, every second call requests the next part again;
+// parts are too large to request at every heartbeat.
 func (n *Node) requestNextPart(position int, out *protocols.Effects) bool {
 	proposer := &n.Proposer
 	if proposer.PartialPromises == nil || proposer.PartialPromises[position].Next == 0 {

@@ -130,11 +130,11 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 	return parameters["slots"] == "0" && len(healthy) >= max(quorumSize(readQuorumSize(r, "q1"), n), quorumSize(readQuorumSize(r, "q2"), n))
 }
 
-// latencies returns the lower limit for each timeout parameter. The unit is one commit latency (a
-// round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may fail to keep its
-// leader and its sessions. A ballot is written to the candidate's disk and then to the acceptors'.
-// The result is nil if all nodes propose or candidates do not back off, because they then depose
-// each other by design.
+// latencies returns the minimum of each timeout parameter, by name, as a multiple of the commit
+// latency (a round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may lose
+// its leader or its sessions. An election takes two: the ballot is written to the candidate's disk
+// and then to the acceptors'. The result is nil if all nodes propose or candidates do not back off,
+// because nodes then depose each other by design.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["proposers"] == "all" || parameters["backoff"] == "off" {
 		return nil

@@ -31,7 +31,8 @@ type PendingRead struct {
 	Request uint64
 	// Command is the read-only command.
 	Command protocols.Command
-	// Index is the slot that must be applied before the reply.
+	// Index is the read index: the slot that this node must apply before it answers. It is valid
+	// only if HasIndex is true.
 	Index uint64
 	// HasIndex is true once the leader has said up to which slot the log must be applied before the
 	// read is answered.
@@ -129,9 +130,9 @@ func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// isConfirmed reports whether the leader has confirmed, for the read r, that it still leads. That
-// takes answers to the read's round of heartbeats from enough members to intersect every phase 1
-// quorum. The members are those that vote on the slot after the read index.
+// isConfirmed reports whether the leader has confirmed that it still led when read r arrived.
+// Enough members to intersect every phase 1 quorum must have answered heartbeat round r.Round or a
+// later one. The members are those that vote on slot r.Index+1.
 func (n *Node) isConfirmed(r *UnconfirmedRead) bool {
 	proposer := &n.Proposer
 	if r.Index+1 < n.Configurations[0].From {
@@ -315,8 +316,8 @@ type LeaseGrant struct {
 // lease.
 const maxTrackedRounds = 8
 
-// leaseForbids reports whether a lease that this node has granted forbids it to promise a ballot to
-// the given candidate.
+// leaseForbids reports whether this node has granted a read lease that is still valid at now, and
+// so must not promise a ballot to candidate. It is false if candidate holds that lease.
 func (n *Node) leaseForbids(now time.Duration, candidate protocols.NodeID) bool {
 	return n.Options.Reads == ReadLease && n.Lease.To != candidate && now < n.Lease.Until
 }
@@ -328,8 +329,8 @@ func (n *Node) grantLease(now time.Duration, leader protocols.NodeID) {
 	}
 }
 
-// grantOwnLease records the start time of a round of heartbeats, and makes the leader grant itself
-// a lease like any other member.
+// grantOwnLease records now as the start time of the current round of heartbeats, and makes the
+// leader grant itself a read lease like any other member.
 func (n *Node) grantOwnLease(now time.Duration) {
 	if n.Options.Reads != ReadLease {
 		return
@@ -347,8 +348,8 @@ func (n *Node) grantOwnLease(now time.Duration) {
 	proposer.GrantExpiry[n.Position] = now + n.Options.HolderLease
 }
 
-// recordGrant makes the leader record that n.Nodes[from] has renewed its grant of the lease, by
-// answering the given round of heartbeats.
+// recordGrant makes the leader record that n.Nodes[from] has renewed the leader's read lease by
+// answering the heartbeat of round.
 func (n *Node) recordGrant(from int, round uint64) {
 	proposer := &n.Proposer
 	if n.Options.Reads == ReadLease && round+maxTrackedRounds > proposer.Round {
@@ -356,8 +357,8 @@ func (n *Node) recordGrant(from int, round uint64) {
 	}
 }
 
-// quorumLeaseExpiry returns the local time up to which the leader has grants from enough members to
-// intersect every phase 1 quorum. It returns 0 if it has too few.
+// quorumLeaseExpiry returns the local time until which the leader holds read leases from enough
+// members to intersect every phase 1 quorum. It returns 0 if too few members have granted one.
 func (n *Node) quorumLeaseExpiry() time.Duration {
 	proposer := &n.Proposer
 	c := n.configurationAt(n.Chosen + 1)

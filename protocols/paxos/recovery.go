@@ -26,8 +26,8 @@ import (
 //   - in a slot where some node has a vote in ballot k, if no lost vote has a ballot above k.
 //     If a value was chosen in a ballot below the candidate's, a member of the quorum voted in
 //     that ballot, so it was at most k. If it was k, the vote in k is for the chosen value, because
-// a ballot has one value per slot. If it was lower, phase 1 of k found the value and proposed it
-//     again. Without lost votes this is the ordinary rule of Paxos.
+//     a ballot has one value per slot. If it was lower, phase 1 of k found the value and proposed
+//     it again. Without lost votes this is the ordinary rule of Paxos.
 //
 // So one bad record on each of a majority of disks does no harm if another disk has its contents
 // (Alagappan et al., "Protocol-aware recovery for consensus-based storage", FAST 2018). Otherwise
@@ -124,16 +124,17 @@ func (n *Node) loadVotes(disk protocols.Disk) (lastIntact uint64) {
 	return lastIntact
 }
 
-// applyUpTo applies the log up to the given slot, but stops at the first slot that has no value.
-// The caller knows that those slots are chosen.
-func (n *Node) applyUpTo(last uint64, out *protocols.Effects) {
-	for n.Chosen < last && n.Log.entryAt(n.Chosen+1) != nil {
+// applyUpTo applies the log up to lastSlot, but stops at the first slot that has no value. The
+// caller must know that those slots are chosen.
+func (n *Node) applyUpTo(lastSlot uint64, out *protocols.Effects) {
+	for n.Chosen < lastSlot && n.Log.entryAt(n.Chosen+1) != nil {
 		n.applyNext(out)
 	}
 }
 
-// applyRecoveredSlots applies the slots that the disk showed to be chosen at startup, once the node
-// has learned the damaged slots from other nodes.
+// applyRecoveredSlots applies the slots that the disk showed to be chosen at startup. It does
+// nothing until the node has applied all slots whose records may have been damaged, which it must
+// learn from other nodes.
 func (n *Node) applyRecoveredSlots(out *protocols.Effects) {
 	if n.Chosen >= n.LastDamagedSlot {
 		n.applyUpTo(n.DurableChosen, out)

@@ -47,23 +47,25 @@ type Node struct {
 	// Lineage is the checksum of the log up to Chosen. Nodes compare it to detect logs that
 	// conflict because a disk was restored from an older copy; see divergence.go.
 	Lineage protocols.Nonce
-	// DivergedFrom is 0 unless this node's log was found to conflict with a peer's after a disk was
-	// restored from an older copy. It is then that peer, whose snapshot will replace the log.
+	// DivergedFrom is the peer whose log was found to conflict with this node's, or 0. That can
+	// happen after a disk was restored from an older copy. The peer's snapshot will replace this
+	// node's log.
 	DivergedFrom protocols.NodeID
-	// CatchUp is the outstanding request for chosen slots.
+	// CatchUp is this node's unanswered request for chosen values that it lacks.
 	CatchUp CatchUp
-	// DurableChosen is the slot up to which the log was chosen according to the disk at startup.
+	// DurableChosen is the last slot of the prefix of the log that the disk showed to be chosen at
+	// startup.
 	DurableChosen uint64
 	// LastDamagedSlot is the last slot whose vote may have been in a damaged disk record. Up to
 	// this slot the log may lack the chosen values, even where the disk says that the slots are
 	// chosen.
 	LastDamagedSlot uint64
-	// Configurations lists the successive sets of acceptors, in slot order. The first is in force
-	// at the log's first slot or earlier.
+	// Configurations lists the successive sets of acceptors, in slot order. Configurations[0] takes
+	// effect at or before Log.First.
 	Configurations []Configuration
 	// Disks holds, for each node in Nodes, the serial number of the disk that the cluster last
-	// accepted for it. A replaced disk has forgotten its promises, so future configurations let the
-	// node vote only with this one.
+	// accepted for it. Future configurations let the node vote only with that disk, because a
+	// replacement disk lacks the node's promises.
 	Disks []uint64
 	// Sessions is the state machine with its client sessions.
 	kv.Sessions
@@ -98,8 +100,9 @@ type Node struct {
 	Candidacy grayfailure.Candidacy
 	// Starvation detects forwarded writes that never reach the leader.
 	Starvation grayfailure.Starvation
-	// IgnoredPromisers is the bit set of nodes that reported chosen slots in a promise and then
-	// failed to deliver them. The next attempt to lead does without their promises.
+	// IgnoredPromisers is the set of nodes that reported chosen slots in a promise and then failed
+	// to deliver the values. The next attempt to lead ignores their promises. Bit i stands for
+	// Nodes[i].
 	IgnoredPromisers uint64
 
 	// Writes are the clients' commands that wait at this node to be applied, oldest first.
@@ -118,7 +121,8 @@ type Node struct {
 func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 
 // UncommittedEntries returns the values that the node has accepted but not yet applied, in slot
-// order and with nil for each hole. The result epoch is the ballot of the last vote.
+// order and with nil for each hole. epoch is the ballot of the last vote in the log, or the
+// promised ballot if the log is empty.
 func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	epoch = uint64(n.Promised) // if the log was cut behind a snapshot
 	if last := n.Log.entryAt(n.Log.nextSlot() - 1); last != nil {
@@ -191,10 +195,15 @@ type ReadMode uint8
 
 // These are the ways to answer a read-only command, as selected by the parameter "reads".
 const (
-	ReadLog     ReadMode = iota + 1 // as a command in the log
-	ReadByIndex                     // confirmed by a round of heartbeats
-	ReadLease                       // by the leader's lease; without one as ReadByIndex
-	ReadLocal                       // from the node's own state, however stale
+	// ReadLog sends a read through the log, like a write.
+	ReadLog ReadMode = iota + 1
+	// ReadByIndex answers a read once a round of heartbeats has confirmed the leader (read index).
+	ReadByIndex
+	// ReadLease answers a read under the leader's lease, and like ReadByIndex if there is no valid
+	// lease.
+	ReadLease
+	// ReadLocal answers a read from the node's own state, however stale.
+	ReadLocal
 )
 
 // Stage is the progress of a node's attempt to lead.
@@ -223,20 +232,21 @@ func (s Stage) String() string {
 type Proposer struct {
 	// Stage is the progress of the attempt to lead.
 	Stage Stage
-	// Ballot is the ballot of the attempt.
+	// Ballot is the ballot in which this node leads or tries to lead.
 	Ballot Ballot
 	// Nonce is the clock reading at the start of the ballot. Each new command carries it, so that
 	// logs that differ after a disk was restored from an older copy can be told apart; see
 	// divergence.go.
 	Nonce protocols.Nonce
-	// Age counts the half ticks (heartbeat intervals) of the current stage, until the leader is
-	// established.
+	// Age counts the heartbeat intervals that the candidate has spent in the current Stage. It
+	// stops counting once the leader is established.
 	Age uint64
 	// Timeout is the number of half ticks (heartbeat intervals) that a candidate may spend on one
 	// stage of becoming the leader, such as phase 1. A leader waits equally long for replies from a
 	// quorum.
 	Timeout uint64
-	// Responders is the bit set of nodes that granted the pre-vote or, later, promised the ballot.
+	// Responders is the set of nodes that have granted the pre-vote or, in later stages, promised
+	// Ballot. Bit i stands for Node.Nodes[i].
 	Responders uint64
 	// Disks holds, for each node that has granted the pre-vote or promised the ballot, the serial
 	// number of the disk with which it did so.
@@ -248,8 +258,8 @@ type Proposer struct {
 	// acceptor lost votes for those slots to disk damage, and counts in quorums again once they are
 	// decided.
 	FillUpTo uint64
-	// MaxVoteChosen is the highest slot that any vote in a promise marks as already chosen. No hole
-	// up to this slot may be filled with a no-op.
+	// MaxVoteChosen is the highest Vote.Chosen among the votes that promises have reported. All
+	// slots up to it are already chosen, so the leader must not fill a hole there with a no-op.
 	MaxVoteChosen uint64
 	// PartialPromises tracks, for each node, how much has arrived of a promise that is too large
 	// for one message. It is nil if no such promise has begun to arrive.
@@ -257,9 +267,9 @@ type Proposer struct {
 	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The
 	// candidate must learn the slots up to it before it proposes.
 	MaxPromiseChosen uint64
-	// Ahead marks the node from which this candidate expects the chosen slots that it lacks: the
-	// first whose promise reported the most of them. It is a bit set with at most one node, and is
-	// empty if no promise reported more than the candidate has.
+	// Ahead names the node from which this candidate expects the chosen slots that it lacks. That
+	// is the node whose promise reported the most chosen slots. Bit i stands for Node.Nodes[i]; no
+	// bit is set if no promise reported more slots than the candidate has.
 	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
 	Progress grayfailure.Watchdog
@@ -279,7 +289,7 @@ type Proposer struct {
 	// OpenBytes is the total size of the values that are proposed but not yet applied. Until phase
 	// 1 is complete it counts this node's own unapplied votes instead.
 	OpenBytes int
-	// Batches holds the last slot of each Accept in flight.
+	// Batches holds the last slot of each Accept message whose slots are not all chosen yet.
 	Batches []uint64
 	// Queue holds the values that wait to be proposed.
 	Queue []protocols.Record
@@ -290,8 +300,8 @@ type Proposer struct {
 	Activity kv.IdleTracker
 	// Round is the number of the latest round of heartbeats.
 	Round uint64
-	// SentAt is a ring buffer of the local times at which the last rounds of heartbeats began. Only
-	// leases use it.
+	// SentAt holds the local times at which the last maxTrackedRounds rounds of heartbeats began,
+	// indexed by round modulo maxTrackedRounds. Read leases are counted from those times.
 	SentAt []time.Duration
 	// AckedRound holds the last round of heartbeats that each node has answered.
 	AckedRound []uint64

@@ -70,11 +70,11 @@ type Storage struct {
 	First uint64
 	// Next is the index that the next appended record will have.
 	Next uint64
-	// VoteLimit is the upper bound on the slots and ballots of all votes, as last queued for
-	// writing in the metadata.
+	// VoteLimit is the value of Meta.VoteLimit that was last queued for writing: an upper bound on
+	// the slots and ballots of all votes.
 	VoteLimit VoteBound
-	// DurableChosen is the slot up to which the log on disk holds chosen values, as last queued for
-	// writing in the metadata.
+	// DurableChosen is the value of Meta.DurableChosen that was last queued for writing: the slot
+	// up to which the log on disk holds chosen values.
 	DurableChosen uint64
 	// Deferred holds the messages that wait for a write, in the order of the writes.
 	Deferred []DeferredMessage
@@ -109,7 +109,8 @@ func (n *Node) appendVote(slot uint64, ballot Ballot, value protocols.Record) {
 	n.VoteLimit = n.VoteLimit.union(VoteBound{slot, ballot})
 }
 
-// deferMessage holds back a message to n.Nodes[to] until all writes queued so far are on disk.
+// deferMessage holds back message to n.Nodes[to] until all writes queued so far are on disk. If
+// message is an Accepted, values holds the accepted values, for the trace.
 func (n *Node) deferMessage(to int, message protocols.Message, values []protocols.Record) {
 	n.Storage.Deferred = append(n.Storage.Deferred, DeferredMessage{Write: n.Storage.Queued, To: to, Message: message, Values: values})
 }
@@ -153,7 +154,8 @@ type OutgoingSnapshot struct {
 	// Snapshot is the snapshot being sent, without its state, which is in Chunks. Its Slot is 0 if
 	// no transfer is in progress.
 	Snapshot
-	// Chunks holds the encoded state machine and sessions, one chunk for each part.
+	// Chunks holds the encoded state machine and sessions, split into pieces that each fit in one
+	// message.
 	Chunks []kv.Chunk
 	// Idle counts the half ticks (heartbeat intervals) since another node last requested a part of
 	// this snapshot.
@@ -214,19 +216,19 @@ func (n *Node) takeSnapshot() Snapshot {
 	return s
 }
 
-// saveSnapshot queues a snapshot for the disk and compacts the log. The argument first is the first
-// slot that the log keeps. The argument redundant is true if the log on disk already holds the
-// chosen values that the snapshot covers, so that the snapshot may be written in the background.
-func (n *Node) saveSnapshot(s Snapshot, first uint64, redundant bool) {
+// saveSnapshot queues s for writing to disk, and drops the slots before firstKept from the log.
+// redundant is true if the log on disk already holds the chosen values that s covers, so that s may
+// be written in the background.
+func (n *Node) saveSnapshot(s Snapshot, firstKept uint64, redundant bool) {
 	n.Snapshot = s
 	n.Log.Compaction.Reset(s.Sessions)
 	n.VoteLimit.Slot = max(n.VoteLimit.Slot, s.Slot)
 	l := &n.Log
-	if dropped := min(max(first, l.First), l.nextSlot()) - l.First; dropped > 0 {
+	if dropped := min(max(firstKept, l.First), l.nextSlot()) - l.First; dropped > 0 {
 		l.Entries = slices.Delete(l.Entries, 0, int(dropped))
 		l.First += dropped
 	}
-	l.First = max(l.First, first)
+	l.First = max(l.First, firstKept)
 	n.Configurations = n.configurationsFrom(min(l.First, n.Chosen+1))
 	before := n.Storage.Next
 	for i := range l.Entries {
@@ -246,23 +248,23 @@ func (n *Node) saveSnapshot(s Snapshot, first uint64, redundant bool) {
 	n.Storage.Queue(protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
 }
 
-// offerSnapshot sends the first part of a snapshot to the lagging node n.Nodes[from]. The argument
-// first is the first slot that this peer lacks, or 0 if any snapshot will do.
-func (n *Node) offerSnapshot(from int, first uint64, out *protocols.Effects) {
+// offerSnapshot sends the first part of a snapshot to the lagging node n.Nodes[peer], provided that
+// the snapshot covers firstMissing, the first slot that the peer lacks. If firstMissing is 0, any
+// snapshot will do.
+func (n *Node) offerSnapshot(peer int, firstMissing uint64, out *protocols.Effects) {
 	v := &n.Outgoing
 	// A snapshot that is being fetched is not replaced by a newer one.
 	if s, ok := n.Snapshot.(Snapshot); ok && (v.Slot == 0 || v.Slot+1 < n.Log.First && v.Idle > 1) {
 		*v = OutgoingSnapshot{Snapshot: s, Chunks: n.Sessions.Split(s.Sessions, n.Options.SnapshotPartBytes)}
 		v.Sessions = nil
 	}
-	if v.Slot >= first { // Otherwise the snapshot is too old to help, and is left to become idle.
-		n.sendPart(from, 0, out)
+	if v.Slot >= firstMissing { // Otherwise the snapshot is too old to help, and is left to become idle.
+		n.sendPart(peer, 0, out)
 	}
 }
 
-// sendPart sends the part of the outgoing snapshot with the given index, counted from 0, to
-// n.Nodes[from].
-func (n *Node) sendPart(from int, part uint32, out *protocols.Effects) {
+// sendPart sends chunk number part, counted from 0, of the snapshot n.Outgoing to n.Nodes[peer].
+func (n *Node) sendPart(peer int, part uint32, out *protocols.Effects) {
 	v := &n.Outgoing
 	if v.Slot == 0 || int(part) >= len(v.Chunks) {
 		return
@@ -272,7 +274,7 @@ func (n *Node) sendPart(from int, part uint32, out *protocols.Effects) {
 	if int(part) == len(v.Chunks)-1 {
 		m.Configurations, m.Disks = v.Configurations, v.Disks
 	}
-	out.Send(n.Nodes[from], m)
+	out.Send(n.Nodes[peer], m)
 }
 
 // handle sends the requested part of a snapshot. If that snapshot is no longer offered, it sends

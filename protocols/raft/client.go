@@ -113,7 +113,8 @@ func (n *Node) onForward(from protocols.NodeID, c Command, out *protocols.Effect
 }
 
 // proposeCommand appends c to the leader's log, unless c is already there or applied. It returns
-// false if the leader cannot accept c now.
+// false if the leader cannot accept c now, for example during a leadership transfer or with too
+// many uncommitted entries.
 func (n *Node) proposeCommand(c Command, out *protocols.Effects) bool {
 	l := &n.Leadership
 	_, answered, superseded := n.Sessions.CachedResult(c.Client, c.Request)

@@ -87,11 +87,10 @@ func (n *Node) isEligible() bool {
 	return false
 }
 
-// isUpToDate reports whether a candidate's log has every entry that this node may have acknowledged
-// (Raft thesis, section 3.6.1). The argument last is the term and index of the candidate's last
-// entry.
-func (n *Node) isUpToDate(last Position) bool {
-	return !last.isBefore(maxPosition(n.Log.last(), n.Meta.LastBeforeDamage))
+// isUpToDate reports whether a candidate's log, which ends at candidateLast, has every entry that
+// this node may have acknowledged (Raft thesis, section 3.6.1).
+func (n *Node) isUpToDate(candidateLast Position) bool {
+	return !candidateLast.isBefore(maxPosition(n.Log.last(), n.Meta.LastBeforeDamage))
 }
 
 // onPreVote grants a pre-vote if the sender's log is up to date and this node has not heard from a
@@ -102,14 +101,15 @@ func (n *Node) onPreVote(now time.Duration, from protocols.NodeID, m PreVote, ou
 }
 
 // campaign starts an election in the next term. The node's own vote counts only once it is on disk,
-// like any other. The argument transfer is true if the leader has asked for this election.
-func (n *Node) campaign(transfer bool, out *protocols.Effects) {
+// like any other. isTransfer is true if the leader has asked for this election in order to transfer
+// leadership.
+func (n *Node) campaign(isTransfer bool, out *protocols.Effects) {
 	n.Meta.Term, n.Meta.VotedFor = n.Meta.Term+1, n.Self
 	n.saveMeta(out)
 	n.becomeRole(Candidate, out)
 	n.resetElectionTimer(out)
 	for id := range n.otherNodes {
-		n.sendWhenDurable(id, RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: n.Log.last(), Transfer: transfer}, out)
+		n.sendWhenDurable(id, RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: n.Log.last(), Transfer: isTransfer}, out)
 	}
 	n.sendWhenDurable(n.Self.Node, Vote{Term: n.Meta.Term, Disk: n.Self.Disk, For: n.Self}, out)
 }
@@ -128,9 +128,9 @@ func (n *Node) onRequestVote(from protocols.NodeID, m RequestVote, out *protocol
 	}
 }
 
-// tallyVote counts a vote or pre-vote. The argument role is Candidate for a vote and PreCandidate
-// for a pre-vote; the reply is ignored if the node no longer has that role. With a quorum, a
-// pre-candidate starts an election and a candidate becomes the leader.
+// tallyVote counts the reply of voter to a request for a vote (role is Candidate) or a pre-vote
+// (role is PreCandidate). The reply is ignored if the node no longer has that role. With a quorum,
+// a pre-candidate starts an election and a candidate becomes the leader.
 func (n *Node) tallyVote(now time.Duration, role Role, voter Server, granted bool, out *protocols.Effects) {
 	p := n.progressOf(voter.Node)
 	if n.Role != role || p == nil {

@@ -15,8 +15,8 @@ import (
 //   - A leader whose heartbeats are answered but whose entries never arrive steps down and backs
 //     off: its election timer runs longer. So does a leader that twice in a row loses its quorum
 //     while it waits to commit.
-// - If a follower reports lost writes, the fault may be the follower's or the leader's. The leader
-//     pads its heartbeats, and backs off if no quorum answers them.
+//   - If a follower reports lost writes, the fault may be the follower's or the leader's. The
+//     leader pads its heartbeats, and backs off if no quorum answers them.
 
 // commitTimeout returns how long a leader waits for any progress of replication before it steps
 // down. It allows for an entry to wait for an earlier fsync, and for a retransmission.
@@ -80,9 +80,9 @@ func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks)
 }
 
-// probeLargeMessages lets the leader test whether large messages get through. If the follower's
-// reply m says that writes it forwarded were lost, the leader begins to pad its heartbeats to the
-// size of those writes. It stops once a quorum has echoed the padding.
+// probeLargeMessages lets the leader test whether large messages get through. If m, a reply from
+// the follower p, reports that forwarded writes were lost, the leader begins to pad its heartbeats
+// to the size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 	switch l := &n.Leadership; {
 	case l.Padding == "" && m.StarvedBytes > 0:
@@ -98,10 +98,10 @@ func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 	}
 }
 
-// recordLostQuorum is called when the leader has lost contact with a quorum. It counts that as this
-// node's failure, which makes the node wait longer before it runs for election again. It does so
-// only if the leader was waiting to commit, or was testing whether large messages get through. An
-// idle leader is not to blame.
+// recordLostQuorum counts the loss of contact with a quorum as this leader's failure, so that the
+// node waits longer before it runs for election again. It does nothing unless the leader was
+// waiting to commit or was testing whether large messages get through: an idle leader is not to
+// blame.
 func (n *Node) recordLostQuorum(out *protocols.Effects) {
 	switch l := &n.Leadership; {
 	case l.Padding != "":

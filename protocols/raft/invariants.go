@@ -28,13 +28,17 @@ const (
 	SteppedDown protocols.NoteKind = "stepped-down"
 )
 
-// These texts appear in trace notes. The first two say how a node caught up, and the last two say
-// why a leader stepped down.
+// These texts appear in trace notes.
 const (
+	// syncedBySnapshot says in the trace that a node caught up by installing a snapshot.
 	syncedBySnapshot = "snapshot"
-	syncedByRepair   = "fetching damaged entries"
-	reasonNoQuorum   = "no contact with a quorum"
-	reasonTransfer   = "handed over to a successor"
+	// syncedByRepair says in the trace that a node caught up by fetching copies of its damaged
+	// entries.
+	syncedByRepair = "fetching damaged entries"
+	// reasonNoQuorum says in the trace that a leader stepped down because no quorum answered.
+	reasonNoQuorum = "no contact with a quorum"
+	// reasonTransfer says in the trace that a leader stepped down to transfer leadership.
+	reasonTransfer = "handed over to a successor"
 )
 
 // invariants returns Raft's own safety properties. Each comes with a checker that receives the
@@ -61,13 +65,13 @@ func invariants() []protocols.Invariant {
 	}
 }
 
-// loadOrStore returns the value that the map holds for the given key, and true. If the key is
-// absent, it stores the given value and returns that, and false.
-func loadOrStore[K comparable, V any](m map[K]V, key K, value V) (first V, earlier bool) {
-	if _, earlier = m[key]; !earlier {
+// loadOrStore returns m[key] and true if key is present. Otherwise it sets m[key] to value, and
+// returns value and false.
+func loadOrStore[K comparable, V any](m map[K]V, key K, value V) (actual V, loaded bool) {
+	if _, loaded = m[key]; !loaded {
 		m[key] = value
 	}
-	return m[key], earlier
+	return m[key], loaded
 }
 
 // ElectionSafety checks that at most one leader is elected in a term.
@@ -76,9 +80,8 @@ type ElectionSafety struct {
 	Leaders map[uint64]string
 }
 
-// Observe records that a node has won an election, and reports a violation if that term already had
-// a leader. The result tested says whether the event put the invariant to the test; here it is
-// always true.
+// Observe records that a node has won an election, and returns a violation if that term already had
+// a leader. tested is always true, because every election exercises the invariant.
 func (w *ElectionSafety) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	first, earlier := loadOrStore(w.Leaders, event.Term, event.Name)
 	if earlier {
@@ -94,9 +97,9 @@ type LogMatching struct {
 	Entries map[Position]Entry
 }
 
-// Observe records that a node has appended an entry, and reports a violation if a different entry
-// was appended with the same term and index. The result tested is true if there was an earlier
-// entry to compare with.
+// Observe records that a node has appended an entry, and returns a violation if a different entry
+// was appended with the same term and index. tested is true if there was an earlier entry to
+// compare with.
 func (w *LogMatching) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	e := event.Value.(Entry)
 	first, earlier := loadOrStore(w.Entries, e.At, e)
@@ -117,10 +120,10 @@ type LeaderCompleteness struct {
 	Committed map[uint64]Position
 }
 
-// Observe records an election or a commit, and reports a violation if a leader lacks an entry
+// Observe records an election or a commit, and returns a violation if a leader lacks an entry
 // committed in an earlier term. Either event can reveal that, because a deposed leader may still
-// commit after a later one was elected. The result tested is true if there was a leader and an
-// earlier commit to compare.
+// commit after a later one was elected. tested is true if there was a leader and an earlier commit
+// to compare.
 func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	leaders, commits := []uint64{event.Term}, []uint64{event.Term}
 	if event.Kind == Elected {
@@ -140,9 +143,9 @@ func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, vi
 	return tested, i18n.Message{}
 }
 
-// leaderLacks reports whether the given entry was missing from the log of the given term's leader
-// when that leader was elected. It reconstructs that log backwards, term by term: the entries of a
-// term follow the log with which that term's leader was elected.
+// leaderLacks reports whether entry was missing from the log of the leader of term when that leader
+// was elected. It reconstructs that log backwards from w.Elected: the entries of each term follow
+// the log with which that term's leader was elected.
 func (w *LeaderCompleteness) leaderLacks(term uint64, entry Position) bool {
 	end := Position{Term: term}
 	for end.Term > entry.Term {
@@ -162,8 +165,8 @@ type StateMachineSafety struct {
 	Terms map[uint64]uint64
 }
 
-// Observe records that a node has applied an entry, and reports a violation if an entry of another
-// term was applied at that index. The result tested is true if the index had been applied before.
+// Observe records that a node has applied an entry, and returns a violation if an entry of another
+// term was applied at that index. tested is true if some node had applied that index before.
 func (w *StateMachineSafety) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	first, earlier := loadOrStore(w.Terms, event.Slot, event.Term)
 	if first != event.Term {

@@ -61,8 +61,8 @@ type Command struct {
 	Request uint64
 	// Command is the change to apply to the state machine.
 	Command protocols.Command
-	// Via is the node that received the request. It is set only for requests without a session
-	// (client ID 0), whose sequence numbers are unique only per node.
+	// Via is the node that received the request from the client. It is set only for requests
+	// without a session (client ID 0), whose sequence numbers are unique only per node.
 	Via protocols.NodeID
 }
 
@@ -109,8 +109,8 @@ func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.posi
 func (l *Log) entriesAfter(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
 
 // findConflictByTerm finds where this log may last agree with another log that contains the entry
-// p. It returns the last entry whose index and term do not exceed those of p. The second result is
-// false if that entry has been replaced by a snapshot.
+// p. It returns the position of the last entry whose index and term do not exceed those of p, and
+// true. It returns false if that entry has been replaced by a snapshot.
 func (l *Log) findConflictByTerm(p Position) (Position, bool) {
 	count := sort.Search(len(l.Entries), func(i int) bool {
 		return l.Entries[i].At.Index > p.Index || l.Entries[i].At.Term > p.Term

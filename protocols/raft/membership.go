@@ -65,9 +65,9 @@ func (c Configuration) hasVoter(s Server) bool {
 	return slices.Contains(c.Voters, s) || slices.Contains(c.OldVoters, s)
 }
 
-// serverOf returns the voter that configuration c lists for the given node. A voter is a node ID
-// together with the serial number of the node's disk. For a node that c does not list, the serial
-// number is 0, which stands for its original disk.
+// serverOf returns the voter that c lists for node id. A voter is a node ID together with the
+// serial number of the node's disk. For a node that c does not list, the serial number is 0, which
+// stands for its original disk.
 func (c Configuration) serverOf(id protocols.NodeID) Server {
 	for _, s := range c.Voters {
 		if s.Node == id {
@@ -80,8 +80,8 @@ func (c Configuration) serverOf(id protocols.NodeID) Server {
 // configuration returns the configuration in effect, which is the last one in the log.
 func (n *Node) configuration() *Configuration { return &n.Configurations[len(n.Configurations)-1] }
 
-// hasQuorum reports whether the given predicate is true for a quorum of the configuration c. A node
-// does not count if its disk has been replaced since c admitted it.
+// hasQuorum reports whether holds is true for a quorum of the voters of c. A node does not count if
+// its disk has been replaced since c admitted it.
 func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 	majority := func(voters []Server) bool {
 		count := 0
@@ -95,8 +95,8 @@ func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 	return majority(c.Voters) && (!c.isJoint() || majority(c.OldVoters))
 }
 
-// quorumValue returns the highest value that a quorum of the servers has reached, for example the
-// highest index that a quorum has replicated. The given function extracts each server's value.
+// quorumValue returns the highest v such that value(p) >= v for a quorum of the servers p. For
+// example, if value returns p.Match, the result is the highest index that a quorum has replicated.
 func quorumValue[T cmp.Ordered](n *Node, value func(*Progress) T) (highest T) {
 	for i := range n.Peers {
 		if v := value(&n.Peers[i]); v > highest && n.hasQuorum(n.configuration(), func(p *Progress) bool { return value(p) >= v }) {
@@ -119,9 +119,9 @@ func (n *Node) isCaughtUp(p *Progress) bool {
 	return n.isResponsive(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.CommitIndex
 }
 
-// reconfigure starts to change the cluster's members to the given nodes, as a client's request
-// asks. It returns false if the change is not possible now, for example because a new member has
-// not caught up.
+// reconfigure starts to change the cluster's members to ids, on behalf of a client's request. It
+// returns false if the change is not possible now, for example because a new member has not caught
+// up.
 func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protocols.Effects) bool {
 	current := n.configuration()
 	if !n.canChangeMembers() || current.isJoint() || !protocols.ValidMembers(ids, n.Nodes) {
@@ -140,9 +140,8 @@ func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protoco
 	return n.proposeConfiguration(Configuration{Voters: voters, Request: request}, out)
 }
 
-// proposeConfiguration makes the leader propose a change to the voters of the given configuration,
-// by way of joint consensus if necessary. It returns false if too few of those voters respond to
-// form a quorum.
+// proposeConfiguration makes the leader propose next.Voters as the new voters, by way of joint
+// consensus if necessary. It returns false if too few of next.Voters respond to form a quorum.
 func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) bool {
 	current := n.configuration()
 	if !n.hasQuorum(&next, n.isResponsive) {
@@ -179,23 +178,23 @@ func (n *Node) advanceMembership(out *protocols.Effects) {
 	}
 }
 
-// hasReplacement reports whether the given voter's node has had its disk replaced and has since
-// caught up with the leader. The node with its new disk then takes the voter's place, by an
-// ordinary change of members (recovery.go).
+// hasReplacement reports whether voter.Node has had its disk replaced and has since caught up with
+// the leader. With its new disk the node counts as a new server, which then takes the place of
+// voter by an ordinary change of members (recovery.go).
 func (n *Node) hasReplacement(voter Server) bool {
 	p := n.progressOf(voter.Node)
 	return p != nil && p.Server != voter && n.isCaughtUp(p)
 }
 
-// applyConfiguration applies the committed configuration c. The argument at is the term and index
-// of its log entry. Unless c is joint, this completes the client's request to change the members.
-func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.Effects) {
+// applyConfiguration applies the committed configuration c, whose log entry has the term and index
+// in position. Unless c is joint, this completes the client's request to change the members.
+func (n *Node) applyConfiguration(position Position, c Configuration, out *protocols.Effects) {
 	n.Configurations = slices.Delete(n.Configurations, 0, 1)
 	if c.isJoint() {
 		return
 	}
-	if n.Meta.AppliedConfig.isBefore(at) {
-		n.Meta.AppliedConfig = at
+	if n.Meta.AppliedConfig.isBefore(position) {
+		n.Meta.AppliedConfig = position
 		n.saveMeta(out)
 	}
 	n.noteMembers(c.Index, c.Voters, out)
@@ -204,12 +203,12 @@ func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.E
 	}
 }
 
-// noteMembers reports in the trace that the given voters are the cluster's members from the given
-// log index on. It halts the node if it does not know the address of one of them.
+// noteMembers reports in the trace that voters are the cluster's members from the log entry at
+// index on. It halts the node if it does not know the address of one of them.
 func (n *Node) noteMembers(index uint64, voters []Server, out *protocols.Effects) {
-	now := reconfigureCommand(voters)
-	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: index, Value: now})
-	if !protocols.ValidMembers(now.Members, n.Nodes) {
-		n.halt(fmt.Sprintf("the members are %v, but this node does not know all their addresses: add them to the peers", now.Members), out)
+	command := reconfigureCommand(voters)
+	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: index, Value: command})
+	if !protocols.ValidMembers(command.Members, n.Nodes) {
+		n.halt(fmt.Sprintf("the members are %v, but this node does not know all their addresses: add them to the peers", command.Members), out)
 	}
 }

@@ -40,7 +40,8 @@ type RequestVote struct {
 	Disk uint64
 	// Last is the term and index of the last entry in the sender's log.
 	Last Position
-	// Transfer is true if the last leader has stepped down in the sender's favour.
+	// Transfer is true if the last leader has stepped down in the sender's favour. The receiver may
+	// then vote even if it has granted that leader a read lease.
 	Transfer bool
 }
 
@@ -179,7 +180,8 @@ type RepairReply struct {
 	Entry Entry
 }
 
-// termMessage is a message that is valid only in its sender's term.
+// termMessage is a message that is valid only in its sender's term. The method term returns that
+// term.
 type termMessage interface{ term() uint64 }
 
 func (m PreVote) term() uint64         { return m.Term }

@@ -15,7 +15,8 @@ var (
 	heartbeatTimer = protocols.Timer{Name: "heartbeat"}
 	// retryTimer fires every tick while clients wait.
 	retryTimer = protocols.Timer{Name: "retry"}
-	// forgetTimer makes the node forget its failures as a leader.
+	// forgetTimer makes the node forget its past failures as a leader, which lengthen its election
+	// timeout.
 	forgetTimer = protocols.Timer{Name: grayfailure.ForgetFailuresTimer}
 )
 
@@ -132,7 +133,7 @@ func (n *Node) otherNodes(yield func(protocols.NodeID) bool) {
 
 // halt makes the node ignore all events until it is restarted. Staying silent is safe, whereas a
 // wrong vote is not.
-func (n *Node) halt(why string, out *protocols.Effects) {
+func (n *Node) halt(reason string, out *protocols.Effects) {
 	n.Halted = true
-	out.Note(protocols.Note{Kind: protocols.Halted, Text: why})
+	out.Note(protocols.Note{Kind: protocols.Halted, Text: reason})
 }

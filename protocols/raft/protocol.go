@@ -97,10 +97,10 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies returns the lower limit for the election timeout, keyed by the name of that parameter.
-// The unit is one commit latency (a round trip plus two fsyncs). With a shorter timeout, even a
-// healthy cluster may fail to keep its leader. An election writes the vote to the candidate's disk
-// and then to the voters'.
+// latencies returns the minimum of the parameter electionTimeout, as a multiple of the commit
+// latency (a round trip plus two fsyncs). With a shorter timeout, even a healthy cluster may lose
+// its leader. An election takes two: the vote is written to the candidate's disk and then to the
+// voters'.
 func latencies(map[string]string) map[string]int { return map[string]int{"electionTimeout": 2} }
 
 // Options holds the parsed protocol parameters of a Node.
@@ -109,7 +109,8 @@ type Options struct {
 	Tick time.Duration
 	// ElectionTicks is the shortest election timeout, in ticks.
 	ElectionTicks uint64
-	// Lease is how long the leader relies on a lease. Zero disables leases.
+	// Lease is how long a leader may answer reads on its own after it has sent a heartbeat that a
+	// quorum answers. Zero disables read leases.
 	Lease time.Duration
 	// PreVote makes a node check that it could win before it starts an election (Raft thesis,
 	// section 9.6).

@@ -50,20 +50,20 @@ type ReadID struct {
 type UnconfirmedRead struct {
 	// From is the node that received the read from its client.
 	From protocols.NodeID
-	// ID identifies the read at that node.
+	// ID identifies the read at node From.
 	ID ReadID
-	// Index is the read index to send to that node.
+	// Index is the read index: the log index that node From must apply before it answers the read.
 	Index uint64
 	// Round is the round of heartbeats that a quorum must answer.
 	Round uint64
 }
 
-// onRead handles a client's read. The argument local is the result according to the node's current
+// onRead handles a client's read e. localResult is the answer according to the node's current
 // state; it is sent at once if the node is configured for local (possibly stale) reads. Otherwise
 // the node requests a read index.
-func (n *Node) onRead(now time.Duration, e protocols.Requested, local protocols.Result, out *protocols.Effects) {
+func (n *Node) onRead(now time.Duration, e protocols.Requested, localResult protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
-		out.Reply(e.Client, e.Request, local)
+		out.Reply(e.Client, e.Request, localResult)
 		return
 	}
 	n.Clients.ReadCount++
@@ -160,8 +160,8 @@ func (n *Node) answerReads(out *protocols.Effects) {
 	})
 }
 
-// retryReads refuses the client reads that have waited for more than the given number of ticks. For
-// the others it asks the leader for a read index again.
+// retryReads refuses the client reads that have waited for more than timeoutTicks. For the others
+// it asks the leader for a read index again.
 func (n *Node) retryReads(now time.Duration, timeoutTicks uint64, out *protocols.Effects) {
 	c := &n.Clients
 	for i := range c.Reads {
@@ -174,7 +174,7 @@ func (n *Node) retryReads(now time.Duration, timeoutTicks uint64, out *protocols
 }
 
 // renewLease makes the leader's next heartbeats ask the followers for a read lease that starts at
-// the given time.
+// now.
 func (n *Node) renewLease(now time.Duration) {
 	if n.Options.Lease > 0 {
 		n.progressOf(n.Self.Node).Lease = now + n.Options.Lease

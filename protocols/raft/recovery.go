@@ -104,11 +104,12 @@ func (n *Node) discardDamage(out *protocols.Effects) {
 }
 
 // repairLog tries to rebuild a log that has damaged records on disk, without the help of a leader.
-// Starting from the entry at which the log used to end, it walks back through the intact entries
-// that it has kept or fetched. It asks all nodes for the first entry that is missing. Once these
-// entries connect to the undamaged part of the log, they are appended. A crash during that rewrite
-// loses this node's copies. It cannot lead to a wrong vote, because the node still knows where its
-// log used to end.
+// It walks back from the log's former end through n.Storage.Salvaged, the intact entries that the
+// node has kept or fetched. If an entry is missing, it asks all nodes for it. Once the entries
+// connect to the undamaged part of the log, it appends them.
+//
+// A crash during that rewrite loses this node's copies, but cannot lead to a wrong vote: the node
+// still knows where its log used to end.
 func (n *Node) repairLog(out *protocols.Effects) {
 	if !n.isDamaged() {
 		return
@@ -130,13 +131,13 @@ func (n *Node) repairLog(out *protocols.Effects) {
 	}
 }
 
-// onRepairRequest helps the sender to repair its damaged log. The argument at is the term and index
-// of the entry that the sender needs. If this node has that entry, it replies with it.
-func (n *Node) onRepairRequest(from protocols.NodeID, at Position, out *protocols.Effects) {
-	if e, ok := n.Storage.Salvaged[at]; ok {
+// onRepairRequest replies with the log entry at position, if this node has it, so that the sender
+// can repair its damaged log.
+func (n *Node) onRepairRequest(from protocols.NodeID, position Position, out *protocols.Effects) {
+	if e, ok := n.Storage.Salvaged[position]; ok {
 		out.Send(from, RepairReply{Entry: e})
-	} else if at.Index > n.Log.Base.Index && n.Log.matches(at) {
-		out.Send(from, RepairReply{Entry: n.Log.entriesAfter(at.Index - 1)[0]})
+	} else if position.Index > n.Log.Base.Index && n.Log.matches(position) {
+		out.Send(from, RepairReply{Entry: n.Log.entriesAfter(position.Index - 1)[0]})
 	}
 }
 
@@ -149,10 +150,10 @@ func (n *Node) onRepairReply(e Entry, out *protocols.Effects) {
 	}
 }
 
-// checkDiskAccepted records on disk that the cluster has accepted this node's replacement disk,
-// which completes its recovery. That is so if the committed configuration lists the node with this
-// disk, or does not list the node at all. It is called when the node has applied everything that
-// its leader has committed.
+// checkDiskAccepted completes the recovery from a disk replacement, by storing the new disk's
+// serial number in n.Meta. It does so only if the committed configuration lists this node with the
+// new disk, or does not list the node at all. The node must have applied everything that its leader
+// has committed.
 func (n *Node) checkDiskAccepted(out *protocols.Effects) {
 	if n.Meta.Disk == n.Self.Disk || len(n.Configurations) > 1 || n.Log.positionAt(n.CommitIndex).Term != n.Meta.Term {
 		return

@@ -52,10 +52,10 @@ func (n *Node) replicate(out *protocols.Effects) {
 	}
 }
 
-// nextBatch returns the entries for one AppendEntries message, at least one. The argument first is
-// the log index at which they begin.
-func (n *Node) nextBatch(first uint64) []Entry {
-	entries := n.Log.entriesAfter(first - 1)
+// nextBatch returns the entries for one AppendEntries message, beginning at firstIndex. It returns
+// at least one.
+func (n *Node) nextBatch(firstIndex uint64) []Entry {
+	entries := n.Log.entriesAfter(firstIndex - 1)
 	count := 0
 	for bytes := 0; count < min(len(entries), n.Options.MaxBatchEntries) && bytes < maxBatchBytes; count++ {
 		bytes += kv.SizeOf(entries[count].Value)
@@ -63,13 +63,13 @@ func (n *Node) nextBatch(first uint64) []Entry {
 	return entries[:count:count]
 }
 
-// sendAppend sends the given entries to the server p. The argument prev is the log index just
-// before them. Without entries the message is a heartbeat.
-func (n *Node) sendAppend(p *Progress, prev uint64, entries []Entry, out *protocols.Effects) {
+// sendAppend sends entries to the server p in an AppendEntries message. prevIndex is the log index
+// just before entries. Without entries the message is a heartbeat.
+func (n *Node) sendAppend(p *Progress, prevIndex uint64, entries []Entry, out *protocols.Effects) {
 	own := n.progressOf(n.Self.Node)
 	p.SentCommit = max(p.SentCommit, min(n.CommitIndex, p.Match))
 	out.Send(p.Server.Node, AppendEntries{
-		Term: n.Meta.Term, Prev: n.Log.positionAt(prev), Entries: entries, Commit: n.CommitIndex, Round: own.Round, Lease: own.Lease,
+		Term: n.Meta.Term, Prev: n.Log.positionAt(prevIndex), Entries: entries, Commit: n.CommitIndex, Round: own.Round, Lease: own.Lease,
 		Padding: n.Leadership.Padding,
 	})
 }

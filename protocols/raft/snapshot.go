@@ -39,13 +39,13 @@ func (n *Node) takeSnapshot() Snapshot {
 	return Snapshot{Last: n.Log.positionAt(n.CommitIndex), Configuration: n.Configurations[0], Sessions: n.Sessions.Snapshot()}
 }
 
-// saveSnapshot writes the snapshot s to disk and drops the old log records. The argument before is
-// the number on disk of the first record to keep. The argument redundant is true if the disk
-// already holds the same state in its log, so that the snapshot may be written in the background.
-func (n *Node) saveSnapshot(s Snapshot, before uint64, redundant bool, out *protocols.Effects) {
+// saveSnapshot writes s to disk and drops the log records whose number on disk is below firstKept.
+// redundant is true if the log on disk already holds the entries that s covers, so that s may be
+// written in the background.
+func (n *Node) saveSnapshot(s Snapshot, firstKept uint64, redundant bool, out *protocols.Effects) {
 	n.Meta.LastSnapshot = maxPosition(n.Meta.LastSnapshot, s.Last)
 	n.Compaction.Reset(s.Sessions)
-	n.persist(out, protocols.SetMeta{Meta: n.Meta}, protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
+	n.persist(out, protocols.SetMeta{Meta: n.Meta}, protocols.SaveSnapshot{Snapshot: s, Before: firstKept, Redundant: redundant})
 }
 
 // compactLog takes a snapshot when one is due. Some entries before the snapshot stay in memory, for
@@ -139,12 +139,12 @@ func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
 	n.restoreSnapshot(s, end, out)
 }
 
-// restoreSnapshot resets the node's state to the snapshot s, with an empty log. The argument next
-// is the record number that the first entry after the snapshot will have on disk.
-func (n *Node) restoreSnapshot(s Snapshot, next uint64, out *protocols.Effects) {
+// restoreSnapshot resets the node's state to s, with an empty log. nextRecord is the record number
+// on disk that the first entry after the snapshot will have.
+func (n *Node) restoreSnapshot(s Snapshot, nextRecord uint64, out *protocols.Effects) {
 	n.Sessions.Restore(s.Sessions)
 	n.Log, n.CommitIndex, n.Configurations = Log{Base: s.Last}, s.Last.Index, []Configuration{s.Configuration}
-	n.Storage.Offset = int64(next - (s.Last.Index + 1))
+	n.Storage.Offset = int64(nextRecord - (s.Last.Index + 1))
 	out.Note(protocols.Note{Kind: protocols.Restored, Term: s.Last.Term, Slot: s.Last.Index})
 	if c := s.Configuration; c.isJoint() {
 		n.noteMembers(c.Index, c.OldVoters, out)

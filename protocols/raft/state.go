@@ -22,8 +22,8 @@ type Node struct {
 
 	// Meta is the persistent metadata. It is on disk, or is being written.
 	Meta Meta
-	// Log is the Raft log, which is also on disk. The fields declared after this one are lost in a
-	// crash.
+	// Log is the Raft log since the last compaction. The entries after the latest snapshot are also
+	// on disk, or are being written.
 	Log Log
 
 	// Role is follower, pre-candidate, candidate or leader.
@@ -110,9 +110,13 @@ type Role uint8
 
 // These are the roles of a server. A learner is a follower that the configuration does not name.
 const (
+	// Follower is the role of a server that accepts a leader's entries, or waits for a leader.
 	Follower Role = iota
+	// PreCandidate is the role of a server that asks whether it could win an election (pre-vote).
 	PreCandidate
+	// Candidate is the role of a server that has started an election and collects votes.
 	Candidate
+	// Leader is the role of the server that has won the election of the current term.
 	Leader
 )
 
@@ -141,8 +145,8 @@ type Progress struct {
 	// PendingSnapshot is the snapshot that is being sent to the server. It has no chunks if
 	// there is none.
 	PendingSnapshot SnapshotTransfer
-	// AwaitedIndex is an index whose commit the server should learn of at once, usually because
-	// its clients wait for it.
+	// AwaitedIndex is a log index that the server waits to see committed, usually on behalf of its
+	// clients. The leader reports that commit at once, instead of with the next heartbeat.
 	AwaitedIndex uint64
 	// SentCommit is the highest commit index that the leader has sent to the server, capped at the
 	// server's match index at that time.
@@ -165,7 +169,8 @@ type Progress struct {
 type Leadership struct {
 	// NoopIndex is the index of the no-op entry with which the leader began its term.
 	NoopIndex uint64
-	// Proposed maps a client to its request that is in the log but not applied yet.
+	// Proposed maps each client to the sequence number of its request that is in the log but not
+	// applied yet.
 	Proposed map[protocols.ClientID]uint64
 	// CommitWatchdog measures how long entries have stayed uncommitted while no voter's log
 	// advanced.

@@ -52,18 +52,18 @@ func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 // saveMeta starts a write of n.Meta.
 func (n *Node) saveMeta(out *protocols.Effects) { n.persist(out, protocols.SetMeta{Meta: n.Meta}) }
 
-// sendWhenDurable sends a message once everything written so far is on stable storage. The receiver
-// may be the node itself, but only if a write is still in flight.
-func (n *Node) sendWhenDurable(to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+// sendWhenDurable sends message to receiver once all writes started so far are fsynced. receiver
+// may be this node, but only if a write is still in flight.
+func (n *Node) sendWhenDurable(receiver protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if s := &n.Storage; s.DurableMark < s.IssuedMark {
-		s.Deferred = append(s.Deferred, DeferredMessage{Mark: s.IssuedMark, To: to, Message: message})
+		s.Deferred = append(s.Deferred, DeferredMessage{Mark: s.IssuedMark, To: receiver, Message: message})
 	} else {
-		out.Send(to, message)
+		out.Send(receiver, message)
 	}
 }
 
-// onPersisted records that disk writes have completed, and sends the messages that waited for them.
-// The argument mark is the sequence number of the last completed write.
+// onPersisted records that all disk writes up to sequence number mark are fsynced, and sends the
+// messages that waited for them.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
 	s.DurableMark = mark

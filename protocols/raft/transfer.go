@@ -5,27 +5,26 @@ import "quorumlab/protocols"
 // In a leadership transfer (section 3.10) the leader stops accepting commands, waits until its
 // successor has the whole log, and tells it to start an election at once.
 
-// onTransferRequested handles an operator's request e to transfer leadership, and answers it. The
-// argument to names the new leader, or is 0 to let this node choose.
-func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
+// onTransferRequested handles and answers an operator's request e to transfer leadership to
+// successor. If successor is 0, this node chooses one.
+func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != Leader:
 		out.Refuse(e.Client, e.Request, protocols.NotLeader)
-	case to == n.Self.Node || n.startTransfer(to):
+	case successor == n.Self.Node || n.startTransfer(successor):
 		out.Reply(e.Client, e.Request, nil)
 	default:
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
 	}
 }
 
-// startTransfer begins a leadership transfer. The argument to names the new leader; if it is 0, the
-// voter with the longest log is chosen. It returns false if the target is not a voter that has
-// caught up.
-func (n *Node) startTransfer(to protocols.NodeID) bool {
+// startTransfer begins to transfer leadership to successor or, if successor is 0, to the voter with
+// the longest log. It returns false if the target is not a voter that has caught up.
+func (n *Node) startTransfer(successor protocols.NodeID) bool {
 	var best *Progress
 	for id := range n.otherNodes {
 		p := n.progressOf(id)
-		if (to == 0 || to == id) && n.configuration().hasVoter(p.Server) && n.isCaughtUp(p) && (best == nil || p.Match > best.Match) {
+		if (successor == 0 || successor == id) && n.configuration().hasVoter(p.Server) && n.isCaughtUp(p) && (best == nil || p.Match > best.Match) {
 			best = p
 		}
 	}

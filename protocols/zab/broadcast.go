@@ -153,10 +153,10 @@ func (n *Node) hasAckQuorum(zxid Zxid) bool {
 // announceCommit tells the followers and observers how far the leader has committed. Those that
 // already have the transactions get COMMIT; the other observers get the transactions themselves, by
 // INFORM. The argument activates is true if the last committed transaction changes the membership.
-func (n *Node) announceCommit(activates bool, out *protocols.Effects) {
+func (n *Node) announceCommit(changesMembers bool, out *protocols.Effects) {
 	leading := &n.Leading
 	var commit protocols.Message = Commit{Epoch: leading.Epoch, Zxid: leading.Committed}
-	if activates {
+	if changesMembers {
 		commit = CommitAndActivate{Epoch: leading.Epoch, Zxid: leading.Committed}
 	}
 	for p := range leading.Learners {
@@ -168,7 +168,7 @@ func (n *Node) announceCommit(activates bool, out *protocols.Effects) {
 		default:
 			for _, entry := range n.History.entriesBetween(l.LastSent, leading.Committed) {
 				inform := Inform{Epoch: leading.Epoch, Transaction: entry.Transaction}
-				if activates && entry.Zxid == leading.Committed {
+				if changesMembers && entry.Zxid == leading.Committed {
 					out.Send(n.Nodes[p], InformAndActivate(inform))
 				} else {
 					out.Send(n.Nodes[p], inform)

@@ -46,9 +46,9 @@ func (n *Node) awaitsSnapshot() bool {
 // stepDownAndBackOff makes a leader that has failed to do its job start an election. For a while it
 // does not vote for itself, so that another node can win. The argument why gives the reason, for
 // the trace.
-func (n *Node) stepDownAndBackOff(why string, out *protocols.Effects) {
-	n.Candidacy.GiveWay(why, n.Options.syncTimeout(), out)
-	n.startLooking(why, out)
+func (n *Node) stepDownAndBackOff(reason string, out *protocols.Effects) {
+	n.Candidacy.GiveWay(reason, n.Options.syncTimeout(), out)
+	n.startLooking(reason, out)
 }
 
 // checkHealth makes the node give up its role and return to the election if its disk has stalled,
@@ -88,14 +88,14 @@ func (n *Node) isCandidate() bool { return n.isEligible() && !n.BackingOff }
 // waiting to establish its epoch or to commit, this is recorded as its failure, and repeated
 // failures make it hold back in elections. An idle leader is not to blame when its followers go
 // away.
-func (n *Node) stepDownWithoutQuorum(why string, out *protocols.Effects) {
+func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	switch leading := &n.Leading; {
 	case leading.Probe.Round != 0:
 		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.syncTimeout(), out)
 	case leading.Progress.Waited > 0:
 		n.Candidacy.Fail(n.Options.syncTimeout(), out)
 	}
-	n.startLooking(why, out)
+	n.startLooking(reason, out)
 }
 
 // startBackoff keeps a node that has failed as a leader from voting for itself until the backoff

@@ -176,10 +176,10 @@ func (n *Node) truncateLog(count int) {
 
 // truncateDisk queues a write that removes the log record with the given index, and all later ones,
 // from the disk.
-func (n *Node) truncateDisk(from uint64) {
-	n.Storage.LogWrite = n.Storage.Queue(protocols.Truncate{From: from})
-	n.Storage.SubmittedIndex = min(n.Storage.SubmittedIndex, from-1)
-	n.Storage.DurableIndex = min(n.Storage.DurableIndex, from-1)
+func (n *Node) truncateDisk(start uint64) {
+	n.Storage.LogWrite = n.Storage.Queue(protocols.Truncate{From: start})
+	n.Storage.SubmittedIndex = min(n.Storage.SubmittedIndex, start-1)
+	n.Storage.DurableIndex = min(n.Storage.DurableIndex, start-1)
 }
 
 // writeMeta queues a write of the node's current metadata.

@@ -80,39 +80,39 @@ func (d DiskID) String() string {
 // newQuorumVerifier converts the configuration c into a table for counting votes. If c names a node
 // whose address this node does not know, it sets n.UnknownMember, which makes this node halt.
 func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
-	e := QuorumVerifier{Configuration: c, Voters: slices.Repeat([]DiskID{noDisk}, len(n.Nodes)), Quorum: len(c.Members)/2 + 1}
+	v := QuorumVerifier{Configuration: c, Voters: slices.Repeat([]DiskID{noDisk}, len(n.Nodes)), Quorum: len(c.Members)/2 + 1}
 	for i, id := range c.Members {
 		position, ok := n.positionOf(id)
 		if !ok {
 			n.UnknownMember = id
 			continue
 		}
-		e.Voters[position] = 0
+		v.Voters[position] = 0
 		if c.Disks != nil {
-			e.Voters[position] = DiskID(c.Disks[i])
+			v.Voters[position] = DiskID(c.Disks[i])
 		}
 	}
-	return e
+	return v
 }
 
 // isVoter reports whether a node is a member and still has the disk with which it was admitted; a
 // replaced disk has no vote. The argument position is the node's index in Node.Nodes. The argument
 // disks holds each node's current disk, in the same order.
-func (e *QuorumVerifier) isVoter(disks []DiskID, position int) bool {
-	return e.Voters[position] == disks[position]
+func (v *QuorumVerifier) isVoter(disks []DiskID, position int) bool {
+	return v.Voters[position] == disks[position]
 }
 
 // containsQuorum reports whether the given predicate is true for a majority of the members. The
 // predicate receives a member's index in Node.Nodes. The argument disks holds each node's current
 // disk; a member counts only if that is the disk with which it was admitted.
-func (e *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position int) bool) bool {
+func (v *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position int) bool) bool {
 	count := 0
-	for p := range e.Voters {
-		if e.isVoter(disks, p) && supports(p) {
+	for p := range v.Voters {
+		if v.isVoter(disks, p) && supports(p) {
 			count++
 		}
 	}
-	return count >= e.Quorum
+	return count >= v.Quorum
 }
 
 // hasQuorum reports whether the given predicate is true for a quorum of the members. The predicate
@@ -150,8 +150,8 @@ func (n *Node) Repaired() bool {
 // assumeVotingDisks resets this node's record of which disk each member has. Until a member reports
 // otherwise, it is assumed to have the disk with which it was admitted, and so to have a vote.
 func (n *Node) assumeVotingDisks() {
-	for _, e := range []*QuorumVerifier{&n.ActiveConfig, &n.PendingConfig} {
-		for p, disk := range e.Voters {
+	for _, v := range []*QuorumVerifier{&n.ActiveConfig, &n.PendingConfig} {
+		for p, disk := range v.Voters {
 			if disk != noDisk {
 				n.Disks[p] = disk
 			}
@@ -215,8 +215,8 @@ func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction) {
 
 // dropPendingAfter forgets the uncommitted membership change if a truncation of the log has removed
 // it. The argument after is the last zxid that the log keeps.
-func (n *Node) dropPendingAfter(after Zxid) {
-	if n.PendingConfig.Configuration.Version > after {
+func (n *Node) dropPendingAfter(lastKept Zxid) {
+	if n.PendingConfig.Configuration.Version > lastKept {
 		n.PendingConfig = QuorumVerifier{}
 	}
 }

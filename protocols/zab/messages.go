@@ -328,108 +328,110 @@ type Close struct {
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m Propose) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Propose) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m Commit) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Commit) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m Inform) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Inform) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m CommitAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m CommitAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m InformAndActivate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m InformAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m Ping) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Ping) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m ReadIndexReply) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m ReadIndexReply) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m HandOver) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m HandOver) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
 // the message's epoch. The second would be the number of a follower's attempt to join the leader,
 // but is always 0 for this type of message.
-func (m RequestRefused) epochAndAttempt() (Epoch, uint64) { return m.Epoch, 0 }
+func (m RequestRefused) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
 // leader. A message is dropped as stale if either is out of date.
-func (m Diff) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m Diff) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
 // leader. A message is dropped as stale if either is out of date.
-func (m Trunc) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m Trunc) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
 // leader. A message is dropped as stale if either is out of date.
-func (m Snap) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m Snap) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
 // leader. A message is dropped as stale if either is out of date.
-func (m SnapPart) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m SnapPart) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
 // leader. A message is dropped as stale if either is out of date.
-func (m NewLeader) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m NewLeader) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
 // leader. A message is dropped as stale if either is out of date.
-func (m UpToDate) epochAndAttempt() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m UpToDate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // of returns the values by which a receiver recognizes a stale message. The first is the message's
 // epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
 // for this type of message.
-func (m Ack) of() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Ack) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // of returns the values by which a receiver recognizes a stale message. The first is the message's
 // epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
 // for this type of message.
-func (m Request) of() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Request) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // of returns the values by which a receiver recognizes a stale message. The first is the message's
 // epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
 // for this type of message.
-func (m Pong) of() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Pong) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // of returns the values by which a receiver recognizes a stale message. The first is the message's
 // epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
 // for this type of message.
-func (m ReadIndex) of() (Epoch, uint64) { return m.Epoch, 0 }
+func (m ReadIndex) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // of returns the values by which a receiver recognizes a stale message. The first is the message's
 // epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
 // for this type of message.
-func (m Touch) of() (Epoch, uint64) { return m.Epoch, 0 }
+func (m Touch) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // of returns the message's epoch and the number of the sender's attempt to join the leader. A
 // message is dropped as stale if either is out of date.
-func (m AckEpoch) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m AckEpoch) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // of returns the message's epoch and the number of the sender's attempt to join the leader. A
 // message is dropped as stale if either is out of date.
-func (m SnapNext) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m SnapNext) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
 // of returns the message's epoch and the number of the sender's attempt to join the leader. A
 // message is dropped as stale if either is out of date.
-func (m AckNewLeader) of() (Epoch, uint64) { return m.Epoch, m.Attempt }
+func (m AckNewLeader) senderEpochAndAttempt() (epoch Epoch, attempt uint64) {
+	return m.Epoch, m.Attempt
+}
 
 // CheckDurable verifies that the leader had the new epoch on disk as acceptedEpoch before it sent
 // this message. The result is a text that describes what is missing, and is empty if nothing is.

@@ -80,7 +80,7 @@ type (
 	learnerMessage interface {
 		// of returns the message's epoch and the number of the sender's attempt to join the leader,
 		// or 0 if it names none. Messages with stale values are dropped.
-		of() (epoch Epoch, attempt uint64)
+		senderEpochAndAttempt() (epoch Epoch, attempt uint64)
 		// handleAtLeader processes the message at the leader n. The sender is n.Nodes[position].
 		handleAtLeader(n *Node, position int, out *protocols.Effects)
 	}
@@ -109,7 +109,7 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 			m.handleAtLearner(n, out)
 		}
 	case learnerMessage:
-		epoch, attempt := m.of()
+		epoch, attempt := m.senderEpochAndAttempt()
 		if l := n.checkFromLearner(position, epoch); l != nil && (attempt == 0 || attempt == l.Attempt) {
 			m.handleAtLeader(n, position, out)
 		}
@@ -121,9 +121,9 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 // checkFromLeader reports whether a message from the given node and epoch comes from this node's
 // current leader. If so, it restarts the timeout after which this node would give up on that
 // leader.
-func (n *Node) checkFromLeader(from protocols.NodeID, epoch Epoch) bool {
+func (n *Node) checkFromLeader(sender protocols.NodeID, epoch Epoch) bool {
 	f := &n.Following
-	if !n.isLearner() || from != f.Leader || epoch != f.Epoch || epoch == 0 {
+	if !n.isLearner() || sender != f.Leader || epoch != f.Epoch || epoch == 0 {
 		return false
 	}
 	f.SilentTicks = 0

@@ -46,14 +46,14 @@ type UnconfirmedRead struct {
 // onRead handles a client's read. The argument result is the answer according to the node's current
 // state; it is sent at once if the node is configured for local (possibly stale) reads. Otherwise
 // the node asks the leader for a read index.
-func (n *Node) onRead(e protocols.Requested, result protocols.Result, out *protocols.Effects) {
+func (n *Node) onRead(e protocols.Requested, localResult protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
 		if n.Role == LeadingFollowers {
 			n.touchSession(e.Client)
 		} else if n.Options.SessionTimeout > 0 && !slices.Contains(n.TouchedClients, e.Client) {
 			n.TouchedClients = append(n.TouchedClients, e.Client)
 		}
-		out.Reply(e.Client, e.Request, result)
+		out.Reply(e.Client, e.Request, localResult)
 		return
 	}
 	n.ReadCount++
@@ -89,10 +89,10 @@ func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects)
 // queueRead makes the leader hold a read until a quorum has answered the next round of pings, and
 // starts that round unless one is in flight. The read arrived at n.Nodes[position], and has the
 // given sequence number there.
-func (n *Node) queueRead(position int, number uint64, out *protocols.Effects) {
+func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Reads = append(leading.Reads, UnconfirmedRead{
-		From: position, Number: number, Zxid: leading.Committed, Round: leading.Round + 1,
+		From: position, Number: readNumber, Zxid: leading.Committed, Round: leading.Round + 1,
 	})
 	if leading.ConfirmedRound == leading.Round {
 		n.ping(out)
@@ -184,8 +184,8 @@ func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
 }
 
 // answerReads answers all waiting reads up to the given sequence number from the current state.
-func (n *Node) answerReads(number uint64, out *protocols.Effects) {
-	for len(n.Reads) > 0 && n.Reads[0].Number <= number {
+func (n *Node) answerReads(upTo uint64, out *protocols.Effects) {
+	for len(n.Reads) > 0 && n.Reads[0].Number <= upTo {
 		read := n.Reads[0]
 		n.Reads = dropFirst(n.Reads)
 		if result, ok := n.Sessions.Query(read.Command); ok {

@@ -40,11 +40,11 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	}
 	n.activateConfiguration(n.SavedSnapshot.Configuration, out)
 	base := n.SavedSnapshot.Base
-	records, cutHead, ok := n.readableRecords(disk)
+	records, keepFrom, ok := n.readableRecords(disk)
 	if !ok {
 		return "a record of the log is not Zab's"
 	}
-	why := n.loadLog(max(disk.First, cutHead, 1), records, out)
+	why := n.loadLog(max(disk.First, keepFrom, 1), records, out)
 	if n.LastZxidBeforeDamage == 0 && n.DamagedTail.Records != nil {
 		n.LastZxidBeforeDamage = n.damagedLogEnd()
 	}
@@ -58,7 +58,7 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "the disk is not the one that had a vote: no vote until the others accept it"})
 	}
 	n.writeMeta()
-	if n.SavedSnapshot.Base != base || cutHead != 0 {
+	if n.SavedSnapshot.Base != base || keepFrom != 0 {
 		n.Storage.Queue(protocols.SaveSnapshot{Snapshot: n.SavedSnapshot, Before: n.History.First})
 	}
 	n.SavedSnapshot.State = nil
@@ -73,7 +73,7 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 // Everything from a damaged record on is set aside in n.DamagedTail, unless the snapshot covers the
 // damaged records. Going on with a hole would mean voting, and perhaps leading, without
 // acknowledged transactions.
-func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, cutHead uint64, ok bool) {
+func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, keepFrom uint64, ok bool) {
 	if disk.SnapshotDamaged { // Without the snapshot, no record can be applied.
 		n.DamagedTail = DamagedTail{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, SnapshotDamaged: true}
 		return nil, 0, true
@@ -97,12 +97,12 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 		}
 	}
 	if skip > 0 {
-		cutHead = disk.First + uint64(skip)
+		keepFrom = disk.First + uint64(skip)
 		records = records[skip:]
 	}
 	hole := slices.Index(records, nil)
 	if hole < 0 {
-		return records, cutHead, true
+		return records, keepFrom, true
 	}
 	n.DamagedTail = DamagedTail{Records: records[hole:], After: n.SavedSnapshot.Base}
 	if hole > 0 {
@@ -111,8 +111,8 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 	if n.DamagedTail.After < n.SavedSnapshot.Zxid {
 		n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce, hole = n.SavedSnapshot.Zxid, 0, 0
 	}
-	n.DamagedTail.From = max(disk.First, cutHead) + uint64(hole)
-	return records[:hole], cutHead, true
+	n.DamagedTail.From = max(disk.First, keepFrom) + uint64(hole)
+	return records[:hole], keepFrom, true
 }
 
 // loadLog builds the log in memory from the given disk records, and restores the snapshot's state.
@@ -155,7 +155,7 @@ func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.
 
 // halt makes the node ignore all events until it is restarted. Staying silent is safe, whereas a
 // wrong vote is not.
-func (n *Node) halt(why string, out *protocols.Effects) {
+func (n *Node) halt(reason string, out *protocols.Effects) {
 	n.Halted = true
-	out.Note(protocols.Note{Kind: protocols.Halted, Text: why})
+	out.Note(protocols.Note{Kind: protocols.Halted, Text: reason})
 }

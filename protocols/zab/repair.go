@@ -58,7 +58,7 @@ type RepairReply struct {
 // firstGap locates the first run of damaged records in the log, as n.DamagedTail.Records[from:to].
 // The range is empty if no record is damaged. The result before is the zxid that directly follows
 // the run, or would follow if the log went on. It is 0 if that zxid is unknown.
-func (n *Node) firstGap() (from, to int, before Zxid) {
+func (n *Node) firstGap() (from, to int, next Zxid) {
 	records := n.DamagedTail.Records
 	for from < len(records) && records[from] != nil {
 		from++
@@ -73,11 +73,11 @@ func (n *Node) firstGap() (from, to int, before Zxid) {
 	switch {
 	case n.DamagedTail.SnapshotDamaged: // Peers' log records cannot replace a snapshot.
 	case to < len(records):
-		before = zxidOfRecord(records[to])
+		next = zxidOfRecord(records[to])
 	case last.Epoch() == n.AcceptedEpoch: // The damaged records cannot belong to a later epoch.
-		before = last + Zxid(to-from) + 1
+		next = last + Zxid(to-from) + 1
 	}
-	return from, to, before
+	return from, to, next
 }
 
 // requestRepair asks all other nodes for copies of the first run of damaged records in this node's

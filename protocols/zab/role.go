@@ -8,7 +8,7 @@ import "quorumlab/protocols"
 
 // startLooking abandons the node's role, closes its connections and begins an election. The
 // argument why gives the reason, for the trace.
-func (n *Node) startLooking(why string, out *protocols.Effects) {
+func (n *Node) startLooking(reason string, out *protocols.Effects) {
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
 		if n.Following.Stage > PersistingIncarnation && n.Following.Leader != 0 {
@@ -22,7 +22,7 @@ func (n *Node) startLooking(why string, out *protocols.Effects) {
 		}
 	}
 	if n.Role != 0 && n.Role != Looking {
-		out.Note(protocols.Note{Kind: RoleAbandoned, Text: why})
+		out.Note(protocols.Note{Kind: RoleAbandoned, Text: reason})
 		out.CancelTimer(protocols.Timer{Name: timerTick})
 	}
 	n.abandonRequests(out)
@@ -87,32 +87,32 @@ func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	// A possibly lost vote is resent on timeout; resending at once would be a busy loop
 	// while the peer is away.
 	if position, ok := n.positionOf(peer); ok {
-		n.endAttempts(position, func(uint64) bool { return true }, "the link to the leader broke", out)
+		n.closeConnection(position, func(uint64) bool { return true }, "the link to the leader broke", out)
 	}
 }
 
 // handle ends the leader-follower connection that the sender has closed. A follower then starts an
 // election, and a leader drops the follower.
 func (m Close) handle(n *Node, position int, out *protocols.Effects) {
-	n.endAttempts(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
+	n.closeConnection(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
 }
 
-// endAttempts ends this node's leader-follower connection with n.Nodes[position], if the connection
+// closeConnection ends this node's leader-follower connection with n.Nodes[position], if the connection
 // is outdated. The given predicate decides that, from the number of the follower's attempt to join
 // that opened the connection. A node that loses its leader starts an election. The argument why
 // gives the reason, for the trace.
-func (n *Node) endAttempts(position int, superseded func(attempt uint64) bool, why string, out *protocols.Effects) {
-	if superseded(n.EarlyFollowers[position].Attempt) {
+func (n *Node) closeConnection(position int, matches func(attempt uint64) bool, reason string, out *protocols.Effects) {
+	if matches(n.EarlyFollowers[position].Attempt) {
 		n.EarlyFollowers[position] = FollowerInfo{}
 	}
 	switch f := &n.Following; n.Role {
 	case FollowingLeader, ObservingLeader:
-		if n.Nodes[position] == f.Leader && f.Stage > PersistingIncarnation && superseded(f.Attempt) {
+		if n.Nodes[position] == f.Leader && f.Stage > PersistingIncarnation && matches(f.Attempt) {
 			f.Leader = 0 // The leader needs no Close.
-			n.startLooking(why, out)
+			n.startLooking(reason, out)
 		}
 	case LeadingFollowers:
-		if l := &n.Leading.Learners[position]; l.Stage != 0 && superseded(l.Attempt) {
+		if l := &n.Leading.Learners[position]; l.Stage != 0 && matches(l.Attempt) {
 			n.dropLearner(position, out)
 		}
 	}
@@ -286,15 +286,15 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 
 // onTransferRequested handles an operator's request e to transfer leadership, and answers it. The
 // argument to names the new leader; if it is 0, the most up-to-date follower is chosen.
-func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, out *protocols.Effects) {
-	if to == 0 {
-		to = n.bestSuccessor()
+func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.NodeID, out *protocols.Effects) {
+	if successor == 0 {
+		successor = n.bestSuccessor()
 	}
-	position, known := n.positionOf(to)
+	position, known := n.positionOf(successor)
 	switch {
 	case n.Role != LeadingFollowers || n.Phase != Broadcast:
 		out.Refuse(e.Client, e.Request, protocols.NotLeader)
-	case to == n.Self:
+	case successor == n.Self:
 		out.Reply(e.Client, e.Request, nil)
 	case !known || !n.canTakeOver(position):
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
@@ -302,7 +302,7 @@ func (n *Node) onTransferRequested(e protocols.Requested, to protocols.NodeID, o
 		out.Refuse(e.Client, e.Request, protocols.Conflict)
 	default:
 		out.Reply(e.Client, e.Request, nil)
-		n.Leading.Successor = to
+		n.Leading.Successor = successor
 		n.handOverIfDue(out)
 	}
 }
@@ -340,16 +340,16 @@ func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
 // joinSuccessor ends the given epoch after its leader has named a successor, and begins discovery
 // with that successor, which may be this node. Waiting writes and reads are kept for the next
 // epoch.
-func (n *Node) joinSuccessor(epoch Epoch, leader protocols.NodeID, out *protocols.Effects) {
+func (n *Node) joinSuccessor(epoch Epoch, successor protocols.NodeID, out *protocols.Effects) {
 	n.HandoverEpoch = epoch
 	n.TouchedClients = nil
 	n.Following = FollowerState{}
 	n.Leading = LeaderState{}
 	n.Election.Vote = Vote{
-		Leader: leader, Zxid: n.History.Last(), Round: n.Election.Round, PeerEpoch: epoch,
+		Leader: successor, Zxid: n.History.Last(), Round: n.Election.Round, PeerEpoch: epoch,
 	}
-	out.Note(protocols.Note{Kind: Elected, Term: uint64(epoch), Slot: uint64(leader), Text: "by handover"})
-	n.follow(leader, out)
+	out.Note(protocols.Note{Kind: Elected, Term: uint64(epoch), Slot: uint64(successor), Text: "by handover"})
+	n.follow(successor, out)
 }
 
 // resubmitRequests resubmits the waiting client requests after a planned change of leader, once the

@@ -66,12 +66,12 @@ func (n *Node) synchronize(position int, out *protocols.Effects) {
 // sendHistory sends the leader's remaining transactions and then NEWLEADER to the follower or
 // observer n.Nodes[position]. The argument common is the last zxid that the receiver already shares
 // with the leader.
-func (n *Node) sendHistory(position int, common Zxid, out *protocols.Effects) {
+func (n *Node) sendHistory(position int, lastShared Zxid, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
 	id := n.Nodes[position]
 	h := &n.History
-	for _, entry := range h.Entries[h.countUpTo(common):] {
+	for _, entry := range h.Entries[h.countUpTo(lastShared):] {
 		out.Send(id, Propose{Epoch: leading.Epoch, Transaction: entry.Transaction})
 	}
 	out.Send(id, NewLeader{Attempt: l.Attempt, Epoch: leading.Epoch, Zxid: h.Last()})
