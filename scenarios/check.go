@@ -16,13 +16,14 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// CheckOptions says which run of a scenario to model-check, and within which bounds.
+// CheckOptions says which of a scenario's runs to model-check, and within which bounds.
 type CheckOptions struct {
 	// Run is the name of the run to check. If it is empty, the first run is checked.
 	Run string
 	// Mutant, if not empty, is the name of a known bug to plant in all nodes.
 	Mutant string
-	// Settings overrides the run's `check` section, with entries such as "crashes": "1".
+	// Settings overrides the search bounds in the scenario file's section `check`. An entry such as
+	// "crashes": "1" allows at most one crash.
 	Settings map[string]string
 	// Search sets the number of workers and the limits on states and memory. The zero value
 	// uses all processors and has no limits.
@@ -38,20 +39,23 @@ type CheckResult struct {
 	Bounds []i18n.Message
 	// Unexplored lists the kinds of event and the message types that never occurred in the search.
 	Unexplored []nodes.Gap
-	// OmittedFaults describes the faults of the run that the search did not inject.
+	// OmittedFaults describes the faults that the scenario schedules but the model checker did not
+	// inject.
 	OmittedFaults []i18n.Message
 	// Search holds the number of states, and the shortest path for each violated property.
 	Search *explore.Result
-	// Model can describe and replay the paths in Search.
+	// Model is the model that was checked. It can describe and replay the counterexamples in
+	// Search.
 	Model *nodes.Model
 }
 
-// Check model-checks one run of a scenario. It simulates the run with seed 1 up to the time in the
-// setting "from", which defaults to just before the first fault. From that state it explores every
-// order of events, with the later faults at any time and at any node.
+// Check model-checks one run of a scenario. It first simulates the run with seed 1 up to a start
+// time, which is options.Settings["from"] or by default just before the first fault. From that
+// state it explores every order of events, and lets the later faults happen at any time and at any
+// node.
 //
 // A violated property is not an error. Check returns an error if an option is invalid, if the model
-// checker cannot represent the state at "from", or if ctx ends.
+// checker cannot represent the state at the start time, or if ctx ends.
 func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOptions) (*CheckResult, error) {
 	at := slices.IndexFunc(scenario.Runs, func(run spec.Run) bool { return options.Run == "" || run.Name == options.Run })
 	if at < 0 {

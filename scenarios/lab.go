@@ -38,25 +38,26 @@ type Lab struct {
 	*runner.Runner
 }
 
-// NewLab returns a lab that knows the built-in protocols and the given ones. It returns an error
-// if a protocol's description is incomplete or its name is taken.
-func NewLab(more ...protocols.Protocol) (*Lab, error) {
-	r, err := runner.New(append(catalog.All(), more...))
+// NewLab returns a Lab that can run the built-in protocols and those in extraProtocols. It returns
+// an error if a protocol's description is incomplete or its name is taken.
+func NewLab(extraProtocols ...protocols.Protocol) (*Lab, error) {
+	r, err := runner.New(append(catalog.All(), extraProtocols...))
 	if err != nil {
 		return nil, err
 	}
 	return &Lab{r}, nil
 }
 
-// WithPrograms returns a copy of the lab that can run scenarios whose nodes are an external
-// program, as in Maelstrom. The given function loads such a program from a path.
+// WithPrograms returns a copy of l that can run scenarios whose nodes are an external program, as
+// in Maelstrom. The copy calls open to load such a program from its path.
 func (l *Lab) WithPrograms(open func(path string) (external.Program, error)) *Lab {
 	return &Lab{l.Runner.WithPrograms(open)}
 }
 
-// Load returns the scenario in the given file if the name ends in ".yaml" or ".yml", and the
-// built-in scenario with that name otherwise. Each override has the form path=value, such as
-// "cluster.nodes=5". An error in the scenario is reported with its line and column.
+// Load reads a scenario. If name ends in ".yaml" or ".yml" it is the path of a file, and otherwise
+// the name of a built-in scenario. Each override replaces one value of the scenario and has the
+// form path=value, such as "cluster.nodes=5". An error in the scenario is reported with its line
+// and column.
 func (l *Lab) Load(name string, overrides ...string) (*Scenario, error) {
 	if ext := filepath.Ext(name); ext != ".yaml" && ext != ".yml" {
 		return l.LoadBuiltin(name, overrides...)
@@ -76,8 +77,9 @@ func (l *Lab) Run(ctx context.Context, scenario *Scenario, options RunOptions) (
 	return l.Runner.Run(ctx, scenario, options)
 }
 
-// Replay executes the runs of a trace again, and compares every step with the recorded one. The
-// error is a *trace.Problem if the input is not a valid trace or if a run diverges from it.
+// Replay reads a trace file, executes the runs recorded in it again, and compares every step with
+// the recorded one. The error is a *trace.Problem if the input is not a valid trace or if a run
+// diverges from it.
 func (l *Lab) Replay(ctx context.Context, trace io.Reader) (*Report, error) {
 	return l.Runner.Replay(ctx, trace)
 }

@@ -65,8 +65,9 @@ func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Me
 	return sweep.Shrink(ctx, l.Runner, failure, progress)
 }
 
-// FailureInTrace replays a trace and returns its first failure, which can be passed to Shrink. The
-// error is a *trace.Problem if the trace is invalid or nothing fails in it.
+// FailureInTrace replays the runs recorded in a trace file, and returns the first unexpected
+// violation of a property, which can be passed to Shrink. The error is a *trace.Problem if the
+// trace is invalid or nothing fails in it.
 func (l *Lab) FailureInTrace(ctx context.Context, trace io.Reader) (Failure, error) {
 	return sweep.FailureInTrace(ctx, l.Runner, trace)
 }

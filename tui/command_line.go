@@ -94,10 +94,10 @@ func (m *Model) runTime(args []string) (cmd tea.Cmd, problem i18n.Message) {
 	return m.do(stepper.Command{Name: stepper.GoToTime, Time: at}), problem
 }
 
-// nodeCommand returns the handler for a typed debugger command that acts on nodes, such as crashing
-// one. The handler takes the names of one or two nodes, in upper or lower case, and executes the
-// given command on them.
-func nodeCommand(name stepper.CommandName) func(*Model, []string) (tea.Cmd, i18n.Message) {
+// nodeCommand returns the handler for a typed debugger command that acts on nodes, such as ":pause
+// n1". The handler takes the names of one or two nodes, in upper or lower case, and executes
+// command on them.
+func nodeCommand(command stepper.CommandName) func(*Model, []string) (tea.Cmd, i18n.Message) {
 	return func(m *Model, args []string) (cmd tea.Cmd, problem i18n.Message) {
 		var nodes [2]protocols.NodeID
 		names := m.tree().NodeNames()
@@ -108,7 +108,7 @@ func nodeCommand(name stepper.CommandName) func(*Model, []string) (tea.Cmd, i18n
 			}
 			nodes[i] = protocols.NodeID(index + 1)
 		}
-		return m.do(stepper.Command{Name: name, Node: nodes[0], Peer: nodes[1]}), problem
+		return m.do(stepper.Command{Name: command, Node: nodes[0], Peer: nodes[1]}), problem
 	}
 }
 

@@ -100,9 +100,8 @@ func (m *Model) visibleSteps(height int) []int {
 	return steps
 }
 
-// diagramLine draws one step of the run as a line of the space-time diagram. The argument
-// inCausalPast says whether that step happened before the one that the user is viewing, in
-// Lamport's sense.
+// diagramLine draws one step of the run as a line of the space-time diagram. inCausalPast says
+// whether that step happened before the one that the user is viewing, in Lamport's sense.
 func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width int) string {
 	t := m.tree()
 	b, row := t.Branch(), t.Row(step)
@@ -174,7 +173,8 @@ func (l *laneLayout) drawLanes(row *stepper.Row, faults *stepper.FaultState) []r
 	return cells
 }
 
-// drawArrow draws a horizontal arrow into a line of characters, between the two given indexes.
+// drawArrow draws a horizontal arrow from cells[from] to cells[to], where cells holds the
+// characters of one screen line.
 func drawArrow(cells []rune, from, to int) {
 	for x := min(from, to) + 1; x < max(from, to); x++ {
 		if cells[x] == ' ' {

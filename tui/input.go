@@ -82,9 +82,9 @@ func (m *Model) moveInPanel(n int) tea.Cmd {
 	return nil
 }
 
-// next moves on to the next step with commentary, a fault or a violation, or else to the next run
-// or lesson. If that reaches the end of a run or goes beyond it, it focuses the diagram panel,
-// where a run's summary and introduction appear.
+// next moves the debugger on to the next step with commentary, a fault or a violation, or else to
+// the next run or lesson. At the end of a run, and when it leaves one, it focuses the diagram
+// panel, which then shows the run's summary or the next run's introduction.
 func (m *Model) next() tea.Cmd {
 	wasAtEnd := m.tree().Step() == m.tree().StepCount()
 	cmd := m.do(stepper.Command{Name: stepper.Next})
@@ -94,10 +94,9 @@ func (m *Model) next() tea.Cmd {
 	return cmd
 }
 
-// handleEnter handles the Enter key. If the list of pending events has the focus, it makes the
-// selected event happen. Otherwise it opens or closes the panel with the details of the last step.
-// While a run's introduction is shown there is no last step, so it moves on to the next notable
-// one.
+// handleEnter handles the Enter key. While a run's introduction is shown, it moves on to the first
+// notable step. If the list of pending events has the focus, it makes the selected event happen.
+// Otherwise it opens or closes the panel with the details of the step being viewed.
 func (m *Model) handleEnter() tea.Cmd {
 	switch {
 	case m.showsFirstPage():
@@ -112,12 +111,12 @@ func (m *Model) handleEnter() tea.Cmd {
 	return nil
 }
 
-// applyToSelection delivers, drops, duplicates or delays the pending event that the user has
-// selected, such as a message in flight. The argument says which of these to do.
-func (m *Model) applyToSelection(name stepper.CommandName) tea.Cmd {
+// applyToSelection applies command to the pending event that the user has selected, such as a
+// message in flight. command is Deliver, Drop, Duplicate or Delay.
+func (m *Model) applyToSelection(command stepper.CommandName) tea.Cmd {
 	switch item := m.selection(); {
 	case item != nil:
-		return m.do(stepper.Command{Name: name, Number: item.Index})
+		return m.do(stepper.Command{Name: command, Number: item.Index})
 	case m.focus != panelInbox:
 		m.controller.Notice = i18n.New("terminal.inbox.select-first")
 	default:
@@ -182,7 +181,9 @@ func (m *Model) scheduleTick() tea.Cmd {
 	return callAfter(time.Second/time.Duration(playbackSpeeds[m.speedIndex]), func() tea.Cmd { return m.playStep(id) })
 }
 
-// playStep takes one step of automatic playback, unless the playback with the given ID has ended.
+// playStep advances the automatic playback of a run by one step, and schedules the next. It does
+// nothing if playback has stopped or restarted since the step was scheduled, in which case id
+// differs from m.playbackID.
 func (m *Model) playStep(id int) tea.Cmd {
 	if !m.playing || id != m.playbackID || m.tree() == nil {
 		return nil

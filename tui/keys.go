@@ -157,7 +157,7 @@ func Keys() (keys []string) {
 }
 
 // KeyTable returns a table, in English, of the terminal debugger's keyboard keys and what they do.
-// The argument is the indentation for each line.
+// Each line begins with indent.
 func KeyTable(indent string) string {
 	var table strings.Builder
 	for _, b := range bindings() {

@@ -42,7 +42,7 @@ func TestKeysWalk(t *testing.T) {
 		{"g", 0},
 		{"ctrl+d", 8},
 		{"ctrl+u", 0},
-		{"n", 6},  // what is told at 0.9 s
+		{"n", 6},  // the narration at 0.9 s
 		{"n", 13}, // the cut
 		{"n", 17}, // the question
 		{"n", 17}, // its answer
@@ -270,7 +270,7 @@ func TestPlay(t *testing.T) {
 	}
 	s.press("space", "space")
 	if s.playing {
-		t.Error("it plays on when it is told to stop")
+		t.Error("playback continues after the key to stop it")
 	}
 }
 

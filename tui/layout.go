@@ -47,15 +47,15 @@ type box struct {
 // layout is the division of the screen: boxes of the full width, and below them two columns of boxes.
 type layout struct {
 	fullWidth, left, right []box
-	bodyHeight             int // bodyHeight is the total height of the boxes with their titles.
-	narrationHeight        int
+	bodyHeight             int  // bodyHeight is the total height of the boxes with their titles.
+	narrationHeight        int  // narrationHeight is the number of lines for commentary below the boxes.
 	hasScrubber            bool // hasScrubber is true if the progress bar is shown.
 }
 
-// newLayout divides a screen into panels. The argument summaryHeight is the number of lines in the
-// table of node states, and the argument lower is the panel to show below that table. If the screen
-// is small, or the last argument is true, only the focused panel is shown.
-func newLayout(width, height, summaryHeight int, focus, lower panel, maximized bool) layout {
+// newLayout divides a screen of width by height characters into panels. The table of node states,
+// which has summaryHeight lines, is at the top, and lowerPanel is shown below it. If the screen is
+// small or maximized is true, only focusedPanel is shown.
+func newLayout(width, height, summaryHeight int, focusedPanel, lowerPanel panel, maximized bool) layout {
 	l := layout{narrationHeight: 3, hasScrubber: true}
 	if height < minTwoPanelHeight {
 		l.narrationHeight = 2
@@ -66,20 +66,20 @@ func newLayout(width, height, summaryHeight int, focus, lower panel, maximized b
 	}
 	l.bodyHeight = max(l.bodyHeight, 2)
 	if maximized || width < minTwoPanelWidth || height < minTwoPanelHeight {
-		l.fullWidth = []box{{focus, width, l.bodyHeight - 1}}
+		l.fullWidth = []box{{focusedPanel, width, l.bodyHeight - 1}}
 		return l
 	}
 	l.fullWidth = []box{{panelNodes, width, min(summaryHeight, l.bodyHeight-7)}}
 	rest := l.bodyHeight - l.fullWidth[0].height - 1
 	if width < minFivePanelWidth || height < minFivePanelHeight {
-		l.fullWidth = append(l.fullWidth, box{lower, width, rest - 1})
+		l.fullWidth = append(l.fullWidth, box{lowerPanel, width, rest - 1})
 		return l
 	}
-	if lower == panelDiagram || lower == panelHistory || lower == panelInbox { // These three have boxes of their own.
-		lower = panelVerdicts
+	if lowerPanel == panelDiagram || lowerPanel == panelHistory || lowerPanel == panelInbox { // These three have boxes of their own.
+		lowerPanel = panelVerdicts
 	}
 	left, upper := width*3/5, rest*3/5
 	l.left = []box{{panelDiagram, left, upper - 1}, {panelHistory, left, rest - upper - 1}}
-	l.right = []box{{panelInbox, width - left - 1, rest/2 - 1}, {lower, width - left - 1, rest - rest/2 - 1}}
+	l.right = []box{{panelInbox, width - left - 1, rest/2 - 1}, {lowerPanel, width - left - 1, rest - rest/2 - 1}}
 	return l
 }

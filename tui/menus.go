@@ -22,9 +22,9 @@ func (m *Model) newMenuItem(entry stepper.MenuEntry) menuItem {
 	}
 }
 
-// newNodeMenu returns the menu in which the user picks the node for a debugger command, such as a
-// crash. The cursor starts on the node of the selected event or of the last step if the command is
-// possible there, and otherwise on the first possible node.
+// newNodeMenu returns the menu in which the user picks the node to which command, such as Crash,
+// applies. The cursor starts on the node of the selected event or of the step being viewed, if
+// command is possible there. Otherwise it starts on the first node at which command is possible.
 func newNodeMenu(m *Model, title i18n.Message, command stepper.CommandName) *menu {
 	nodes := &menu{title: title, cursor: -1}
 	for i, entry := range m.controller.NodeMenu(command) {
@@ -37,8 +37,9 @@ func newNodeMenu(m *Model, title i18n.Message, command stepper.CommandName) *men
 	return nodes
 }
 
-// currentNode returns the node of the selected pending event, or else the node that took the last
-// step, or 0.
+// currentNode returns the node at which the selected pending event, such as a message delivery,
+// would happen. Without a selection it returns the node that took the step being viewed, or 0 if
+// none did.
 func (m *Model) currentNode() protocols.NodeID {
 	if item := m.selection(); item != nil {
 		return item.Node

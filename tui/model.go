@@ -86,8 +86,8 @@ func (m *Model) Init() tea.Cmd {
 	return tea.Batch(tea.RequestBackgroundColor, m.open())
 }
 
-// open returns the Bubble Tea command that opens the scenario or trace given in the options, at the
-// given run and step.
+// open returns the Bubble Tea command that opens the scenario or trace in m.options, at the run and
+// step that m.options gives.
 func (m *Model) open() tea.Cmd { return runTasks(m.controller.Open(m.options.Run, m.options.Step)) }
 
 // do executes a user's debugger command, such as moving to a step. It returns the Bubble Tea

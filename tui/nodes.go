@@ -72,8 +72,9 @@ func (m *Model) nodeTableLines(b box) []string {
 	return lines
 }
 
-// dropUniformRows removes rows in which all running nodes have the same value, from the bottom
-// up, until at most maxRows remain. It keeps the first two rows, and rows with a single value.
+// dropUniformRows shortens the table of node states to maxRows if it can, by removing rows in which
+// all running nodes have the same value, from the bottom up. It always keeps the first two rows,
+// and rows in which only one node has a value.
 func dropUniformRows(rows []stepper.SummaryRow, maxRows int) []stepper.SummaryRow {
 	rows = slices.Clone(rows)
 	for i := len(rows) - 1; i > 1 && len(rows) > maxRows; i-- {

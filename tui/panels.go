@@ -152,10 +152,10 @@ func (m *Model) historyLines(b box) (lines []string) {
 	return lines
 }
 
-// operationBar draws a client operation as a horizontal bar between two screen columns. Its last
-// character shows whether the operation succeeded, failed, has an unknown outcome or is still
-// pending.
-func operationBar(o *stepper.Operation, from, to int) []rune {
+// operationBar draws the client operation o as a horizontal bar from screen column startColumn to
+// endColumn. The bar's last character shows whether the operation succeeded, failed, has an unknown
+// outcome or is still pending.
+func operationBar(o *stepper.Operation, startColumn, endColumn int) []rune {
 	line, end := "─", '┤'
 	switch {
 	case o.Return == 0:
@@ -165,8 +165,8 @@ func operationBar(o *stepper.Operation, from, to int) []rune {
 	case o.Unknown:
 		line, end = "┄", '?'
 	}
-	bar := []rune(strings.Repeat(" ", from) + "├" + strings.Repeat(line, to-from))
-	bar[to] = end
+	bar := []rune(strings.Repeat(" ", startColumn) + "├" + strings.Repeat(line, endColumn-startColumn))
+	bar[endColumn] = end
 	return bar
 }
 

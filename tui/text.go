@@ -17,11 +17,10 @@ import (
 // printed as plain text.
 const maxTextLength = 800
 
-// WriteText prints a run as plain text in the given language, with one line for each step, and with
-// commentary and violations at their steps. It leaves out everything before the step
-// with the number from. The run is the one that is selected in t, the
-// debugger's collection of runs, and its properties must have been checked.
-func WriteText(w io.Writer, t *stepper.Tree, from int, lang string) error {
+// WriteText prints the run that is selected in t as plain text, in the language lang. It prints one
+// line for each step from firstStep on, with commentary and violations at their steps. The run's
+// properties must have been checked.
+func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string) error {
 	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
 	title := i18n.Plain(b.Run.Title)
 	if t.Recorded != nil { // A recording has no run title, so say which nodes it is from.
@@ -33,8 +32,8 @@ func WriteText(w io.Writer, t *stepper.Tree, from int, lang string) error {
 		fmt.Fprintf(out, "%7s %10s  %s\n", number, stepper.FormatTime(at), strings.TrimPrefix(glyph+" "+line, " "))
 	}
 	cues, violations := b.Cues(), b.Violations()
-	cues = slices.DeleteFunc(slices.Clone(cues), func(c stepper.Cue) bool { return c.Step < from })
-	violations = slices.DeleteFunc(violations, func(v stepper.PropertyProgress) bool { return v.ViolatedAt < from })
+	cues = slices.DeleteFunc(slices.Clone(cues), func(c stepper.Cue) bool { return c.Step < firstStep })
+	violations = slices.DeleteFunc(violations, func(v stepper.PropertyProgress) bool { return v.ViolatedAt < firstStep })
 	printCommentsUpTo := func(step int) {
 		for ; len(violations) > 0 && violations[0].ViolatedAt <= step; violations = violations[1:] {
 			printLine("", b.Time(step), violations[0].Line(), "")
@@ -50,7 +49,7 @@ func WriteText(w io.Writer, t *stepper.Tree, from int, lang string) error {
 	}
 	printCommentsUpTo(0)
 	for row := range b.AllRows() {
-		if row.Step < from {
+		if row.Step < firstStep {
 			continue
 		}
 		printLine(fmt.Sprint(row.Step), b.Time(row.Step), row.Text, string(row.Kind.Glyph()))

@@ -85,12 +85,12 @@ func applyStyle(style lipgloss.Style, lines []string) []string {
 	return lines
 }
 
-// Wrap breaks a text into one or more lines of at most the given width, at spaces and between
-// Chinese characters. The last argument is the number of columns that are already taken on the
-// first line. A word that is wider than a line is not split.
-func Wrap(text string, width, used int) []string {
+// Wrap breaks text into one or more lines of at most width columns, at spaces and between Chinese
+// characters. usedColumns is how many columns of the first line are already taken. A word that is
+// wider than a line is not split.
+func Wrap(text string, width, usedColumns int) []string {
 	var lines []string
-	line, length := "", used
+	line, length := "", usedColumns
 	for word := range strings.FieldsSeq(text) {
 		for i, piece := range splitAtBreaks(word) {
 			size, space := Columns(piece), ""

@@ -39,8 +39,9 @@ type Lesson struct {
 	Scenario *spec.Scenario `json:"-"`
 }
 
-// Chapters returns the course in the language with the given code. Later lessons build on earlier
-// ones. It returns an error if the language is unknown.
+// Chapters returns the chapters of the built-in course on distributed systems, in the language with
+// the code lang, such as "en". Later lessons build on earlier ones. It returns an error if the
+// language is unknown.
 func Chapters(l *scenarios.Lab, lang string) ([]Chapter, error) {
 	outline, err := spec.Decode[[]struct {
 		Title   map[string]string `yaml:"title" jsonschema:"required"` // by language

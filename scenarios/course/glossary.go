@@ -26,9 +26,9 @@ type Term struct {
 	Meaning i18n.Message
 }
 
-// Glossary returns the terms that the lessons use, followed by all invariants and properties. The
-// caller must render the definitions in the given language. If a term has a name in that language,
-// that name comes first.
+// Glossary returns the technical terms that the built-in lessons use, followed by all invariants
+// and properties. lang is a language code such as "en", and the caller must render the definitions
+// in the same language. If a term has a name in that language, that name comes first.
 func Glossary(l *scenarios.Lab, lang string) ([]Term, error) {
 	file := "glossary.yaml"
 	if lang != English {

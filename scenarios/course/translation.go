@@ -17,13 +17,13 @@ const English = "en"
 // Languages returns the codes of the languages in which lessons are available.
 func Languages() []string { return []string{English, "zh"} }
 
-// loadTranslation returns the translation of the named scenario's narration, or nil if there is
-// none. It returns an error if the language is unknown.
-func loadTranslation(scenario, to string) (spec.Translation, error) {
-	if !slices.Contains(Languages(), to) {
-		return nil, fmt.Errorf("no language %q; %s", to, hint.For(to, Languages()))
+// loadTranslation returns the translation of the named scenario's commentary into the language with
+// the code lang, or nil if there is none. It returns an error if the language is unknown.
+func loadTranslation(scenario, lang string) (spec.Translation, error) {
+	if !slices.Contains(Languages(), lang) {
+		return nil, fmt.Errorf("no language %q; %s", lang, hint.For(lang, Languages()))
 	}
-	file := to + "/" + scenario + ".yaml"
+	file := lang + "/" + scenario + ".yaml"
 	data, err := library.Files.ReadFile(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrInvalid): // A user's scenario may have a name that is not a valid path.
@@ -34,10 +34,10 @@ func loadTranslation(scenario, to string) (spec.Translation, error) {
 	return spec.Decode[spec.Translation](file, data)
 }
 
-// Translate returns a copy of the scenario with its narration in the given language. Text without a
-// translation stays in English. It returns an error if the language is unknown.
-func Translate(s *spec.Scenario, to string) (*spec.Scenario, error) {
-	t, err := loadTranslation(s.Name, to)
+// Translate returns a copy of s with its titles and commentary in the language with the code lang.
+// Text without a translation stays in English. It returns an error if the language is unknown.
+func Translate(s *spec.Scenario, lang string) (*spec.Scenario, error) {
+	t, err := loadTranslation(s.Name, lang)
 	if err != nil {
 		return nil, err
 	}

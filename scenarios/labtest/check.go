@@ -94,8 +94,8 @@ type propertyTest struct {
 	succeeded, faults int
 }
 
-// isVacuous reports whether the runs so far prove nothing, because no operation has succeeded, or
-// no fault has taken effect although faults were requested.
+// isVacuous reports whether the test's random runs so far prove nothing, because no operation has
+// succeeded, or no fault has taken effect although faults were requested.
 func (p *propertyTest) isVacuous() bool {
 	return p.succeeded == 0 || p.faults == 0 && len(p.space.Faults) > 0
 }
@@ -112,9 +112,10 @@ func requestedChecks() int {
 	return checks
 }
 
-// bankLimits returns the step limit of the linearizability checker for the bank-transfer workload,
-// and how many runs may remain undecided. The full search takes a minute for one or two histories
-// in a hundred, so it is used only if at least 100 random runs are requested.
+// bankLimits returns two limits for tests with the bank-transfer workload: the most steps that the
+// linearizability checker may take, and the most runs whose verdict may be unknown. The checker's
+// default limit takes a minute to reach for one or two histories in a hundred, so it is used only
+// if at least 100 random runs are requested.
 func bankLimits() (maxSearchSteps, maxUndecided int) {
 	checks := requestedChecks()
 	if checks >= 100 {
@@ -123,7 +124,8 @@ func bankLimits() (maxSearchSteps, maxUndecided int) {
 	return 500_000, checks/4 + 2
 }
 
-// checkOneRun draws and executes one run, and fails t if a verdict is unacceptable.
+// checkOneRun generates one random run of the protocol, simulates it, and fails t if a property
+// does not have its expected verdict.
 func (p *propertyTest) checkOneRun(t *rapid.T) {
 	seed := rapid.Uint64().Draw(t, "seed")
 	scenario, err := p.drawScenario(t, seed)
@@ -157,8 +159,9 @@ func (p *propertyTest) checkOneRun(t *rapid.T) {
 	}
 }
 
-// failsCheck reports whether a verdict fails the property test. Unknown verdicts on termination and
-// on event counts do not, because the drawn faults may have left no quorum.
+// failsCheck reports whether v should fail a property-based test. An unexpected verdict does,
+// except an unknown one on termination or on required events, because the random faults may have
+// left no quorum.
 func failsCheck(v verdict.Verdict) bool {
 	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != property.Termination && v.Property != property.Happens)
 }

@@ -25,8 +25,8 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// newLab returns a lab that knows the built-in protocols and the given one. The given protocol
-// replaces a built-in one of the same name.
+// newLab returns a Lab that can run protocol and the built-in protocols. protocol replaces a
+// built-in one of the same name.
 func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	t.Helper()
 	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })
@@ -35,16 +35,16 @@ func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	return &scenarios.Lab{Runner: lab}
 }
 
-// Sweep executes a built-in scenario, or one of the protocol's own, with the given number of seeds,
-// like the command `sweep`. It fails the test if a run misses its expectations or the sweep is
-// inconclusive.
-func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint64) {
+// Sweep executes the named scenario, which is built in or belongs to protocol, with each seed from
+// 1 to seedCount, like `quorumlab sweep`. It fails the test if a run misses its expectations or the
+// result is inconclusive.
+func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seedCount uint64) {
 	t.Helper()
 	lab := newLab(t, protocol)
 	document, err := lab.LoadBuiltin(scenario)
 	must(t, err)
 	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{
-		Scenarios: []*spec.Scenario{document}, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
+		Scenarios: []*spec.Scenario{document}, From: 1, To: seedCount, Jobs: runtime.GOMAXPROCS(0),
 	})
 	must(t, err)
 	if len(report.Failed) > 0 {

@@ -51,8 +51,8 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 	return p.lab.Parse("drawn.yaml", strings.NewReader(spec.Render(scenario)))
 }
 
-// drawDocument draws the YAML text of a scenario: its parameters, cluster, disks, clocks, links and
-// clients.
+// drawDocument generates the YAML text of a random scenario within s: its parameters, cluster,
+// disks, clocks, links, clients and workload.
 func (s *Space) drawDocument(t *rapid.T) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }

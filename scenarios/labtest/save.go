@@ -30,9 +30,9 @@ func (p *propertyTest) scenarioFile() string { return filepath.Join(p.folder, "s
 // traceFile returns the path at which the trace of the smallest failing run is saved.
 func (p *propertyTest) traceFile() string { return filepath.Join(p.folder, "smallest.trace.jsonl") }
 
-// saveFailure shrinks the failure of the named test further than rapid can, and writes its trace
-// and its scenario, in the format of scenarios/regressions. It does nothing if there was no
-// failure.
+// saveFailure minimizes the failing run of the named test further than the library rapid has, and
+// writes its trace and its scenario to p.folder. The scenario has the format of the files in
+// scenarios/regressions. It does nothing if there was no failure.
 func (p *propertyTest) saveFailure(test string) error {
 	if p.failure == nil {
 		return nil

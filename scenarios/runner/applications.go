@@ -42,7 +42,8 @@ type overlapMeter struct {
 	holders map[protocols.NodeID]recipes.RunRequest
 	// updatedAt is the time up to which overlap has been summed.
 	updatedAt time.Duration
-	overlap   time.Duration
+	// overlap is the total time until updatedAt during which two nodes held the same resource.
+	overlap time.Duration
 }
 
 // newApplicationMeter returns a meter for the example applications that has measured nothing yet.
@@ -95,7 +96,8 @@ func (m *applicationMeter) observeNote(w *sim.World, step *sim.Step, note *proto
 	}
 }
 
-// set records whether a node holds the given resource from now on.
+// set records whether node holds resource from time now on. A resource is one run of a job, or the
+// zero value for the distributed lock.
 func (m *overlapMeter) set(now time.Duration, node protocols.NodeID, resource recipes.RunRequest, holds bool) {
 	m.overlap, m.updatedAt = m.total(now), now
 	delete(m.holders, node)
@@ -118,15 +120,15 @@ func (m *overlapMeter) total(now time.Duration) time.Duration {
 
 // summary returns lines about the example applications for the human-readable log of a run. There
 // is one line for each job that ran twice, and one for each notable measurement, such as how long
-// two nodes held a lock at once. The argument end is the time at which the run ended, and is the
-// timestamp of the measurements.
-func (m *applicationMeter) summary(end time.Duration) []Event {
+// two nodes held a lock at once. endTime is when the run ended, and is the timestamp of the
+// measurements.
+func (m *applicationMeter) summary(endTime time.Duration) []Event {
 	events := slices.Clone(m.repeatedRuns)
-	add := func(text i18n.Message) { events = append(events, Event{At: end, Kind: NoteEvent, Text: text}) }
-	if overlap := m.lock.total(end); overlap > 0 {
+	add := func(text i18n.Message) { events = append(events, Event{At: endTime, Kind: NoteEvent, Text: text}) }
+	if overlap := m.lock.total(endTime); overlap > 0 {
 		add(i18n.New("run.summary.lock-overlap", "Duration", overlap))
 	}
-	if overlap := m.jobs.total(end); overlap > 0 {
+	if overlap := m.jobs.total(endTime); overlap > 0 {
 		add(i18n.New("run.summary.job-overlap", "Duration", overlap))
 	}
 	if m.skippedVersions > 0 {

@@ -42,8 +42,8 @@ type BackendReport struct {
 
 // BackendConfig describes a run to a backend other than the simulator.
 type BackendConfig struct {
-	// Run is the run to execute. A backend ignores the faults listed in it, and is told when to
-	// inject each one.
+	// Run is the run to execute. A backend ignores the faults listed in it, and injects a fault
+	// only when its method InjectFault is called.
 	Run *spec.Run
 	// Service is the protocol that the server nodes run. Any other nodes are applications that use
 	// them.
@@ -72,9 +72,9 @@ type FaultTable struct {
 	observers    []sim.Observer
 }
 
-// NewFaultTable returns a table that tracks the faults of a run on real processes. world describes
-// the cluster, whose nodes must all be down, and links gives the initial delay and loss of each
-// link.
+// NewFaultTable returns a FaultTable, which tracks the faults of a run on real processes. world
+// describes the cluster, whose nodes must all be down, and links gives the initial delay and loss
+// of each link.
 func NewFaultTable(world *sim.World, links *spec.Links) *FaultTable {
 	return &FaultTable{World: world, links: links, changedLinks: map[network.Pair]network.Conditions{}}
 }
@@ -100,9 +100,9 @@ func (t *FaultTable) Conditions(from, to protocols.NodeID) network.Conditions {
 	return t.links.ConditionsOf(from, to)
 }
 
-// Record updates the table's status of the nodes and links for an injected fault, and tells the
-// observers about the fault. It does neither, and reports false, if the fault has no effect, such
-// as the crash of a node that is already down.
+// Record updates t's status of the nodes and links for the injected fault f, and passes the fault
+// to the observers as a step of the run. It does neither, and returns false, if f has no effect,
+// such as the crash of a node that is already down.
 func (t *FaultTable) Record(f sim.Fault) bool {
 	step := sim.Step{Time: t.World.Now}
 	switch f.Kind {
@@ -163,9 +163,9 @@ type simulatorBackend struct {
 	*record.LeaderTracker
 }
 
-// SendAdminRequest makes a simulated client request a membership change or a leadership transfer.
-// The argument number identifies the request among the run's client operations. The argument
-// contacts lists the nodes that the client tries, in order.
+// SendAdminRequest makes a simulated client send command, a membership change or a leadership
+// transfer. contacts lists the nodes that the client tries, in order, and number identifies the
+// request among the run's client operations.
 func (s simulatorBackend) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	s.Submit(client, contacts, number, command)
 }
@@ -174,8 +174,9 @@ func (s simulatorBackend) SendAdminRequest(client protocols.ClientID, contacts [
 // have seen.
 func (simulatorBackend) Finish(context.Context) (BackendReport, error) { return BackendReport{}, nil }
 
-// createBackend creates the initial state of the run's cluster, and what executes the run: the
-// simulator, unless the options supply another backend such as real processes.
+// createBackend creates the cluster's initial state from setup, and sets x.backend to what will
+// execute the run. That is the simulator, unless options.NewBackend supplies something else, such
+// as real processes. service is the protocol that the servers run.
 func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, options Options) error {
 	world, err := sim.NewWorld(setup)
 	if err != nil {
@@ -225,12 +226,12 @@ func (x *Execution) stepCount() uint64 {
 	return x.sim.Steps
 }
 
-// WithDuration returns a copy of a run that ends at the given time. Random faults and random
-// operations stop as long before the new end as they did before the old one. Scripted events keep
-// their times.
-func WithDuration(run spec.Run, until time.Duration) spec.Run {
-	later, last := until-run.Until, time.Duration(0)
-	run.Until, run.Random = until, slices.Clone(run.Random)
+// WithDuration returns a copy of run that ends at newEnd. The periods of random faults and random
+// operations are lengthened or shortened by as much as the run is. Scripted events keep their
+// times.
+func WithDuration(run spec.Run, newEnd time.Duration) spec.Run {
+	later, last := newEnd-run.Until, time.Duration(0)
+	run.Until, run.Random = newEnd, slices.Clone(run.Random)
 	run.Swarm.Until = max(run.Swarm.From, run.Swarm.Until+later)
 	for i := range run.Random {
 		last = max(last, run.Random[i].Until)

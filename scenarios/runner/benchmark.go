@@ -76,12 +76,12 @@ type outcomeCounter struct{ all, ok int }
 
 // Observe counts the client operation that ends in the given simulator step, if there is one, and
 // whether it succeeded.
-func (a *outcomeCounter) Observe(_ *sim.World, step *sim.Step) {
+func (c *outcomeCounter) Observe(_ *sim.World, step *sim.Step) {
 	if step.Client.Returned {
-		a.all++
+		c.all++
 	}
 	if step.Client.Outcome == sim.OK {
-		a.ok++
+		c.ok++
 	}
 }
 
@@ -139,15 +139,15 @@ func (l *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Write
 }
 
 // NewSimulator returns a simulator for one run of a scenario, with seed 1, booted nodes, no
-// observers and no faults. The callback script is called for each client, and may change that
-// client's list of operations.
-func (l *Runner) NewSimulator(run *spec.Run, script func(*sim.Client)) (*sim.Simulator, error) {
+// observers and no faults. It calls editClient for each client, which may change that client's list
+// of operations.
+func (l *Runner) NewSimulator(run *spec.Run, editClient func(*sim.Client)) (*sim.Simulator, error) {
 	setup, err := l.newSetup(run, nil)
 	if err != nil {
 		return nil, err
 	}
 	for i := range setup.Clients {
-		script(&setup.Clients[i])
+		editClient(&setup.Clients[i])
 	}
 	world, err := sim.NewWorld(setup)
 	if err != nil {

@@ -34,7 +34,7 @@ func TestDiskCorruption(t *testing.T) {
 	s.play()
 	// There is no snapshot yet that could be corrupted.
 	if got := strings.Join(faults, ", "); got != "disk-rot-meta, the metadata is damaged" {
-		t.Errorf("what struck: %s", got)
+		t.Errorf("injected faults: %s", got)
 	}
 	if s.recording().CountFaults(record.Disk) != 1 || !s.recorder.Faults.NeedsRepair(1, s.run.Until) || s.recorder.Faults.NeedsRepair(2, 0) {
 		t.Errorf("%+v", s.recording().Health)

@@ -120,8 +120,9 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// addOncePerFault logs a milestone that even healthy runs have, such as an election. It does
-// nothing if the same text has been logged since the last fault.
+// addOncePerFault adds text to the run's human-readable log, for a milestone that even healthy runs
+// have, such as a node catching up with the leader. It does nothing if the same text has been
+// logged since the last fault.
 func (l *eventLog) addOncePerFault(step *sim.Step, kind protocols.NoteKind, text i18n.Message) {
 	for _, event := range slices.Backward(l.events) {
 		if event.Kind == FaultEvent {
@@ -134,15 +135,15 @@ func (l *eventLog) addOncePerFault(step *sim.Step, kind protocols.NoteKind, text
 	l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: text, routineNote: kind})
 }
 
-// condensed returns the log, with each long sequence of lock acquisitions and releases shortened to
-// the first four, an ellipsis and the last two. The argument cited lists the numbers of the
-// simulator steps that verdicts refer to. The lines of those steps are always kept.
-func (l *eventLog) condensed(cited []uint64) (events []Event) {
+// condensed returns the lines of the run's human-readable log, with each long sequence of lock
+// acquisitions and releases shortened to the first four, an ellipsis and the last two. citedSteps
+// lists the simulator steps that verdicts refer to, whose lines are always kept.
+func (l *eventLog) condensed(citedSteps []uint64) (events []Event) {
 	const first, last = 4, 2
 	handoffs := 0
 	for _, event := range l.events {
 		events = append(events, event)
-		if !event.isLockHandoff || slices.Contains(cited, event.Step) {
+		if !event.isLockHandoff || slices.Contains(citedSteps, event.Step) {
 			handoffs = 0
 		} else if handoffs++; handoffs > first+1+last {
 			ellipsis := len(events) - last - 2
@@ -154,10 +155,9 @@ func (l *eventLog) condensed(cited []uint64) (events []Event) {
 }
 
 // events returns the human-readable log of a run that has ended, ordered by time. The scenario's
-// commentary precedes the other lines of the same instant. Repetitive lines are abridged. The
-// argument cited lists the numbers of the simulator steps that verdicts refer to, whose lines are
-// always kept.
-func (x *Execution) events(cited []uint64) []Event {
+// commentary precedes the other lines of the same instant. Repetitive lines are abridged, except
+// those of citedSteps, the simulator steps that verdicts refer to.
+func (x *Execution) events(citedSteps []uint64) []Event {
 	var events []Event
 	for _, entry := range x.run.Timeline {
 		switch a := entry.Action.(type) {
@@ -167,8 +167,8 @@ func (x *Execution) events(cited []uint64) []Event {
 			events = append(events, Event{At: entry.At, Kind: QuestionEvent, Text: i18n.Plain(a.Question), Answer: a.Answer})
 		}
 	}
-	for _, event := range x.log.condensed(cited) {
-		event.IsDetail = event.routineNote != "" && !slices.Contains(cited, event.Step) && !x.expectsNote(event.routineNote)
+	for _, event := range x.log.condensed(citedSteps) {
+		event.IsDetail = event.routineNote != "" && !slices.Contains(citedSteps, event.Step) && !x.expectsNote(event.routineNote)
 		events = append(events, event)
 	}
 	if x.applications != nil {

@@ -154,9 +154,9 @@ func firstFaultTime(run *spec.Run) time.Duration {
 // operations, including the randomly generated ones.
 func (x *Execution) Run() *spec.Run { return x.run }
 
-// Unseen returns, in order, the changes to the simulated cluster that happened between steps, such
-// as an operation being handed to a client. Observers do not see them, but a replay must repeat
-// them.
+// Unseen returns, in order, the changes to the simulated cluster that happened between two
+// simulator steps, such as an operation being handed to a client. Observers see only steps, but a
+// replay must repeat these changes too.
 func (x *Execution) Unseen() []sim.ExternalChange { return x.sim.ExternalChanges() }
 
 // Interventions returns, in order, the result of each intervention that the run has reached. An

@@ -38,14 +38,14 @@ func Expectations(run *spec.Run) checker.Expectations {
 	return e
 }
 
-// Exploration returns what the checker needs to judge the results of model-checking a run: the
-// run's name, deadline and expectations, and whether it has faults.
+// Exploration returns what the checker needs to turn the results of model-checking run into
+// verdicts: the run's name, deadline and expectations, and whether it has faults.
 func Exploration(run *spec.Run) checker.Exploration {
 	return checker.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
 }
 
-// convertBound converts a scenario's limit on a measurement to the checker's type. The second
-// argument gives the unit in which the limit is expressed.
+// convertBound converts b, a scenario's limit on a measurement, to the checker's type. unit is the
+// unit of b's numbers.
 func convertBound(b spec.Bound, unit expect.Unit) expect.Bound {
 	return expect.Bound{Relation: expect.Relation(b.Relation), Value: b.Value, Tolerance: b.Tolerance, Unit: unit}
 }

@@ -41,16 +41,16 @@ func TestTransactionsOnLists(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		judged := map[string]verdict.Verdict{}
+		byProperty := map[string]verdict.Verdict{}
 		for _, v := range report.Verdicts {
-			judged[v.Property] = v
+			byProperty[v.Property] = v
 		}
-		strict := judged["strict-serializable"]
-		if strict.Status != want || strict.IsVacuous() || judged["read-committed"].Status == "" || judged["serializable"].Status != "" {
-			t.Errorf("%s: %+v, %+v", replication, strict, judged["read-committed"])
+		strict := byProperty["strict-serializable"]
+		if strict.Status != want || strict.IsVacuous() || byProperty["read-committed"].Status == "" || byProperty["serializable"].Status != "" {
+			t.Errorf("%s: %+v, %+v", replication, strict, byProperty["read-committed"])
 		}
-		if !judged[property.Linearizable].IsVacuous() || judged[property.Happens].Status != verdict.Holds {
-			t.Errorf("%s: %+v, %+v", replication, judged[property.Linearizable], judged[property.Happens])
+		if !byProperty[property.Linearizable].IsVacuous() || byProperty[property.Happens].Status != verdict.Holds {
+			t.Errorf("%s: %+v, %+v", replication, byProperty[property.Linearizable], byProperty[property.Happens])
 		}
 		ops, moments := report.Runs[0].History, report.Runs[0].OperationSteps
 		over := map[uint64]bool{}

@@ -44,9 +44,9 @@ func (l *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	return entries, nil
 }
 
-// protocolModel returns the model checker's model of one protocol. If the known bug m belongs to
-// that protocol, the model uses the scenario or the search bounds that expose the bug. The bug
-// itself is planted unless m.Wrap is nil.
+// protocolModel returns the model checker's model of protocol. m is a known bug to plant, or the
+// zero value for none. If m belongs to protocol, the model uses the scenario or the search bounds
+// that expose m. If m.Wrap is nil, it uses these without planting the bug.
 func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
 		codec, err := l.modelCodec()
@@ -118,10 +118,10 @@ func (l *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Def
 // "crashes".
 func IsCheckSetting(name string) bool { return search.IsScenarioSetting(name) }
 
-// UnexploredFaults describes the faults of a run that the model checker does not inject. The
-// parameter from is the time at which the search starts, and must be a valid duration such as "2s".
-func UnexploredFaults(run *spec.Run, from string) []i18n.Message {
-	start, _ := time.ParseDuration(from)
+// UnexploredFaults describes the faults of run that the model checker does not inject. searchStart
+// is the virtual time at which the search starts, and must be a valid duration such as "2s".
+func UnexploredFaults(run *spec.Run, searchStart string) []i18n.Message {
+	start, _ := time.ParseDuration(searchStart)
 	return nemesis.PlanSearch(run, start).Omitted
 }
 
@@ -154,9 +154,9 @@ func (s searchSimulator) RunPrefix(run *spec.Run, until time.Duration, observer 
 	return x.World(), err
 }
 
-// RunWithSteps simulates a whole run. At the given time it calls the function takeSteps, which
-// executes a sequence of steps that the model checker found. It returns the verdicts on
-// s.properties.
+// RunWithSteps simulates run from start to end. At time at it calls takeSteps, which executes a
+// sequence of steps that the model checker found. It returns the verdicts on s.properties and on
+// whether a node panicked.
 func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {
 	x, err := s.runner.Prepare(nil, run, s.options)
 	if err == nil {
@@ -180,8 +180,8 @@ func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at tim
 	}), nil
 }
 
-// takeExploredSteps makes the simulator execute a sequence of steps that the model checker found,
-// by calling the given function. No virtual time passes during these steps.
+// takeExploredSteps calls takeSteps, which yields a sequence of steps that the model checker found,
+// and makes the simulator execute each of them. No virtual time passes during these steps.
 func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error) {
 	stepsBefore := x.sim.Steps
 	err := takeSteps(x.sim.World, func(c sim.Choice, f *sim.Fault) {
@@ -195,12 +195,11 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 	return cmp.Or(err, stepErr)
 }
 
-// SettingToInclude returns a setting, such as "crashes=1", that would make the model checker
-// explore a kind of event that it missed. The argument gap is that kind of event, and the argument
-// values holds the settings of the search that missed it. The result is "" if no such setting is
-// known.
-func SettingToInclude(gap nodes.Gap, values modeldef.Values) string {
-	current, exists := values[gap.Budget]
+// SettingToInclude returns a setting, such as "crashes=1", that would let the model checker explore
+// gap, a kind of event that a search never reached. settings holds the settings of that search. The
+// result is "" if no setting controls gap.
+func SettingToInclude(gap nodes.Gap, settings modeldef.Values) string {
+	current, exists := settings[gap.Budget]
 	if !exists {
 		return ""
 	}

@@ -133,7 +133,7 @@ func TestLivenessInvariantsNeedAFinalState(t *testing.T) {
 			if r.IsComplete() && f.Verdict != test.want {
 				t.Errorf("%s, %s, %+v: settled is %s, want %s", test.scenario, test.run, o, f.Verdict, test.want)
 			}
-			if told := model.(*nodes.Model).WhyVacuous("settled"); told.IsZero() {
+			if reason := model.(*nodes.Model).WhyVacuous("settled"); reason.IsZero() {
 				t.Error("nothing says what puts it to the test")
 			}
 			return r.Depth

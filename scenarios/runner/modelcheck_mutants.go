@@ -55,11 +55,11 @@ type ControlCheck struct {
 // Verdict returns Holds if the search found the planted bug, and the same search without the bug
 // found no violation. It returns Unknown if a limit ended the search before it found the bug, and
 // Violated otherwise.
-func (e *MutantCheck) Verdict() verdict.Status {
+func (c *MutantCheck) Verdict() verdict.Status {
 	switch {
-	case e.Violates != "" && len(e.Control.Violated) == 0:
+	case c.Violates != "" && len(c.Control.Violated) == 0:
 		return verdict.Holds
-	case e.Bound == "" || len(e.Control.Violated) > 0:
+	case c.Bound == "" || len(c.Control.Violated) > 0:
 		return verdict.Violated
 	}
 	return verdict.Unknown
@@ -70,10 +70,10 @@ func (e *MutantCheck) Verdict() verdict.Status {
 const maxControlStates = 5_000_000
 
 // CheckMutant model-checks a protocol with the planted bug m until it finds a violation. As a
-// control experiment, it then repeats the search without the bug. The last argument is a cache of
-// such control results, so that bugs with equal search bounds share one. CheckMutant returns an
-// error if the context ends, or if the simulator cannot repeat a counterexample.
-func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controls map[string]*ControlCheck) (*MutantCheck, error) {
+// control experiment, it then repeats the search without the bug. controlCache stores the results
+// of such control searches, so that bugs with equal search bounds share one. CheckMutant returns an
+// error if ctx ends, or if the simulator cannot repeat a counterexample.
+func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controlCache map[string]*ControlCheck) (*MutantCheck, error) {
 	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
 	options.StopAtViolation = true
 	model, result, err := l.searchMutant(ctx, *m, options)
@@ -93,7 +93,7 @@ func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options e
 		return nil, err
 	}
 	key := fmt.Sprint(m.CheckedProtocol(), m.Check.Bounds, m.Check.Scenario)
-	if e.Control = controls[key]; e.Control != nil {
+	if e.Control = controlCache[key]; e.Control != nil {
 		return e, nil
 	}
 	if options.StopAtViolation = false; options.MaxStates == 0 {
@@ -108,7 +108,7 @@ func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options e
 		Distinct: result.Distinct, Generated: result.Generated, Depth: result.Depth, Seconds: result.Elapsed.Seconds(),
 		Complete: result.IsComplete(), Violated: result.FailedProperties(),
 	}
-	controls[key] = e.Control
+	controlCache[key] = e.Control
 	return e, nil
 }
 
@@ -134,9 +134,9 @@ func (l *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options e
 	return model, result, err
 }
 
-// ReplayFindings repeats each counterexample or witness of the model checker in the simulator, if
-// the model consists of real protocol nodes. An error means that the model and the simulator
-// disagree, which is a bug in quorumlab.
+// ReplayFindings repeats in the simulator each path that the model checker reported in r, such as a
+// counterexample. It does nothing unless model consists of real protocol nodes. An error means that
+// the model and the simulator disagree, which is a bug in quorumlab.
 func ReplayFindings(model explore.Model, r *explore.Result) error {
 	cluster, ok := model.(*nodes.Model)
 	if !ok {

@@ -45,14 +45,14 @@ func TestSearchFindsMutants(t *testing.T) {
 		if err := model.Replay(path); err != nil {
 			t.Errorf("%s: %v", m.Name, err)
 		}
-		twin := mutantModel(t, m, "")
-		r, err = explore.Run(context.Background(), twin, explore.Options{Workers: 1, MaxDepth: m.Check.Steps + 1})
+		control := mutantModel(t, m, "")
+		r, err = explore.Run(context.Background(), control, explore.Options{Workers: 1, MaxDepth: m.Check.Steps + 1})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, f := range r.Findings {
 			if f.Verdict == verdict.Violated {
-				t.Errorf("%s: its twin breaks %s", m.Name, f.Property.Name)
+				t.Errorf("%s: the control run violates %s", m.Name, f.Property.Name)
 			}
 		}
 	}

@@ -77,9 +77,10 @@ func (l *Runner) suffixProperties(run *spec.Run) (properties []explore.Property)
 	return properties
 }
 
-// CheckFindings compares the model checker's result for each property with what a run expects, and
-// returns one verdict for each, in order. It appends an inconclusive verdict for each expected
-// property that the search could not check, and another if the search put no property to the test.
+// CheckFindings compares findings, the model checker's result for each property, with what run
+// expects, and returns one verdict for each, in order. It appends an inconclusive verdict for each
+// expected property that the search could not check, and another if the search exercised no
+// property.
 func (l *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verdict.Verdict {
 	return checker.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return l.whyNotSearched(run, name) })
 }

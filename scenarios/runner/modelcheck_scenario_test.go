@@ -79,13 +79,13 @@ func TestCheckBuiltinScenarios(t *testing.T) {
 		if !r.IsComplete() {
 			t.Errorf("%s %s: not all was explored", test.scenario, test.run)
 		}
-		for i, judged := range lab.CheckFindings(run, r.Findings)[:len(r.Findings)] {
+		for i, checked := range lab.CheckFindings(run, r.Findings)[:len(r.Findings)] {
 			f := &r.Findings[i]
-			if f.Property.CheckedOnSuffixes && judged.AsExpected {
+			if f.Property.CheckedOnSuffixes && checked.AsExpected {
 				continue // TestSuffixes
 			}
-			if !judged.AsExpected || (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) {
-				t.Errorf("%s %s: %+v", test.scenario, test.run, judged)
+			if !checked.AsExpected || (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) {
+				t.Errorf("%s %s: %+v", test.scenario, test.run, checked)
 			}
 			if f.Verdict != verdict.Violated {
 				continue

@@ -74,8 +74,8 @@ expect: {all: {linearizable: any, convergence: holds}}
 		name := scenario.Name + " " + run.Name + ", " + test.property
 		at := explore.PropertyIndex(model, test.property)
 		if at < 0 {
-			if judged := lab.CheckFindings(run, r.Findings)[len(r.Findings):]; test.want != "" || !judged[0].Detail.Has("model.no-suffixes") {
-				t.Errorf("%s is not judged: %+v", name, judged)
+			if checked := lab.CheckFindings(run, r.Findings)[len(r.Findings):]; test.want != "" || !checked[0].Detail.Has("model.no-suffixes") {
+				t.Errorf("%s is not checked: %+v", name, checked)
 			}
 			continue
 		}

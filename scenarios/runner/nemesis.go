@@ -15,10 +15,10 @@ import (
 // section, which says what faults to generate.
 var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
 
-// Swarm returns a copy of a scenario's run in which random faults, determined by the seed, replace
-// the scripted ones. The copy still expects the properties that were expected to hold, and whatever
-// the command line required (run.Required). All other expectations were written for the scripted
-// faults, so Swarm moves them to run.Unchecked.
+// Swarm returns a copy of a scenario's run in which random faults, determined by seed, replace the
+// scripted ones. The copy still expects liveness, the properties that were expected to hold, and
+// whatever the command line required (run.Required). All other expectations were written for the
+// scripted faults, so Swarm moves them to run.Unchecked.
 func (l *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 	protocol, _ := l.vocabulary.Protocol(&run)
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))

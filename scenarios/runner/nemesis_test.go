@@ -260,15 +260,15 @@ func TestRoles(t *testing.T) {
 			s := newTestRun(t, scenarioHead("zab", 3)+"timeline: ["+first+"{at: 5s, crash: "+role+"}]}", Options{Seed: seed})
 			leader := protocols.NodeID(0)
 			s.at(5*time.Second-1, func() { leader = s.leaders.Leader() })
-			struck := protocols.NodeID(0)
+			crashed := protocols.NodeID(0)
 			s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 				if step.Time == 5*time.Second {
-					struck = max(struck, step.Stopped)
+					crashed = max(crashed, step.Stopped)
 				}
 			}))
 			s.play()
-			if led = append(led, leader); struck == 0 || leader == 0 || !want(struck-leader) {
-				t.Errorf("seed %d: %s is %d while %d leads", seed, role, struck, leader)
+			if led = append(led, leader); crashed == 0 || leader == 0 || !want(crashed-leader) {
+				t.Errorf("seed %d: %s is %d while %d leads", seed, role, crashed, leader)
 			}
 		}
 	}

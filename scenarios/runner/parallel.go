@@ -9,9 +9,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// AsContractError takes the result of recover. It returns that value as an error if it is a
-// protocols.ContractError, which means that a protocol implementation broke the rules of its
-// interface. Otherwise it returns nil.
+// AsContractError returns the protocols.ContractError in recovered, a result of recover, or nil if
+// there is none. Such an error means that a protocol implementation broke the rules of its
+// interface.
 func AsContractError(recovered any) error {
 	err, _ := recovered.(error)
 	if violation, is := errors.AsType[protocols.ContractError](err); is {
@@ -20,11 +20,11 @@ func AsContractError(recovered any) error {
 	return nil
 }
 
-// Parallel calls do for each i from 0 to n-1, on the given number of goroutines (at least one). The
-// first error cancels the context of the running calls and skips the remaining ones. Parallel
-// returns that error, or the context's cause if ctx ended first. A panic with a
-// protocols.ContractError counts as an error.
-func Parallel(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, i uint64) error) error {
+// Parallel calls work for each i from 0 to n-1, on up to jobs goroutines (at least one). The first
+// error cancels the context of the running calls and skips the remaining ones. Parallel returns
+// that error, or the context's cause if ctx ended first. A panic with a protocols.ContractError,
+// which reports a misuse of the node API, counts as an error.
+func Parallel(ctx context.Context, jobs int, n uint64, work func(ctx context.Context, i uint64) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Uint64
@@ -40,7 +40,7 @@ func Parallel(ctx context.Context, jobs int, n uint64, do func(ctx context.Conte
 				}
 			}()
 			for i := next.Add(1) - 1; i < n && ctx.Err() == nil; i = next.Add(1) - 1 {
-				if err := do(ctx, i); err != nil {
+				if err := work(ctx, i); err != nil {
 					cancel(err)
 				}
 			}

@@ -19,7 +19,7 @@ import (
 // affects it.
 
 // WithPrograms returns a copy of the runner that can run scenarios whose nodes are an external
-// program, as in Maelstrom. The given function loads such a program from a path.
+// program, as in Maelstrom. The copy calls open to load such a program from its path.
 func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) *Runner {
 	with := *l
 	with.open = open

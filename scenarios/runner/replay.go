@@ -10,8 +10,9 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Replay executes the runs of a trace again, and compares every step with the recorded one. The
-// error is a *trace.Problem if the input is not a valid trace or if a run diverges from it.
+// Replay reads a trace file from r, executes the runs recorded in it again, and compares every step
+// with the recorded one. The error is a *trace.Problem if the input is not a valid trace or if a
+// run diverges from it.
 func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 	var report *Report
 	reader := trace.NewReader(r)
@@ -31,25 +32,25 @@ func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 	return report, nil
 }
 
-// ReplaySection replays one run from a trace file, which may hold several. The argument recorded is
-// that run's header, which the caller has just read from the reader. It returns the scenario that
-// the header contains, and the result of the run.
-func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, recorded trace.Header) (*spec.Scenario, *Result, error) {
-	scenario, err := spec.Parse("the trace's scenario", recorded.Document, l.vocabulary)
+// ReplaySection replays one run from a trace file, which may hold several. header is that run's
+// header, which the caller has just read from reader. It returns the scenario that header contains,
+// and the result of the run.
+func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header trace.Header) (*spec.Scenario, *Result, error) {
+	scenario, err := spec.Parse("the trace's scenario", header.Document, l.vocabulary)
 	if err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
-	run, err := findRun(scenario, recorded.Run)
+	run, err := findRun(scenario, header.Run)
 	if err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
 	if _, err := l.openProgram(run); err != nil {
 		return nil, nil, err // The trace itself is valid.
 	}
-	options := Options{Seed: recorded.Seed, Mutant: recorded.Mutant, Interventions: recorded.Interventions, Refine: recorded.Refine}
+	options := Options{Seed: header.Seed, Mutant: header.Mutant, Interventions: header.Interventions, Refine: header.Refine}
 	expected := traceHeader(scenario, run, options)
-	expected.Document, expected.Code = recorded.Document, recorded.Code // Another version may have written the trace.
-	if !reflect.DeepEqual(recorded, expected) {
+	expected.Document, expected.Code = header.Document, header.Code // Another version may have written the trace.
+	if !reflect.DeepEqual(header, expected) {
 		return nil, nil, reader.BadHeader(errors.New("the names in the header do not match the scenario that it contains"))
 	}
 	options.Trace = reader.Comparer()

@@ -54,18 +54,18 @@ func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
 	return checker.Tradeoffs(&r.Recording, &r.Assessment, maxSides)
 }
 
-// WriteHistory writes the client history, preceded by writes of the initial values, to the named
-// file. List-append transactions, if there are any, go to transactionsFile instead. The first
-// argument is a function that must create a file and pass it to its callback.
-func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
+// WriteHistory writes the client history, preceded by writes of the initial values, to file.
+// List-append transactions, if there are any, go to transactionsFile instead. It calls createFile
+// for each file, which must create the file and call write to fill it.
+func (r *Result) WriteHistory(createFile func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
 	single, transactions := r.History.SplitTransactions()
-	err := create(file, func(w io.Writer) error {
+	err := createFile(file, func(w io.Writer) error {
 		return historyfile.Encode(w, append(record.InitialWrites(r.Initial), single...), r.HistoryFaults()...)
 	})
 	if err != nil || len(transactions) == 0 {
 		return err
 	}
-	return create(transactionsFile, func(w io.Writer) error {
+	return createFile(transactionsFile, func(w io.Writer) error {
 		return historyfile.Encode(w, transactions, r.HistoryFaults()...)
 	})
 }

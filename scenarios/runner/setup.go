@@ -83,7 +83,8 @@ func kvCommand(o *spec.Operation) protocols.Command {
 	panic(fmt.Sprintf("scenarios: no operation %q", o.Kind))
 }
 
-// simulatorConfig returns the seed of a run, and the distributions of its delays and losses.
+// simulatorConfig returns the simulator's configuration for run: the seed, the timeouts of
+// connections, and the distributions of delays and losses.
 func simulatorConfig(run *spec.Run, seed uint64) sim.Config {
 	return sim.Config{
 		Seed:        seed,

@@ -73,7 +73,7 @@ func TestStabilityVerdicts(t *testing.T) {
 	for _, c := range []struct {
 		name, scenario string
 		want           verdict.Status
-		witness        string
+		wantDetail     string
 	}{
 		{"healthy", `protocol: raft`, verdict.Holds, ""},
 		{"a fault ends the check", `protocol: raft, timeline: [{at: 8s, crash: leader}]`, verdict.Holds, ""},
@@ -101,8 +101,8 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v := findVerdict(t, result, property.Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.witness) {
-				t.Errorf("got %s; want %s with %q", render.English(v.Line()), c.want, c.witness)
+			if v := findVerdict(t, result, property.Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.wantDetail) {
+				t.Errorf("got %s; want %s with %q", render.English(v.Line()), c.want, c.wantDetail)
 			}
 		})
 	}

@@ -43,15 +43,17 @@ type expectationItem struct {
 	required bool
 }
 
-// waive stops a run from enforcing some of its expectations. It calls the given function for each
-// one. If that returns a reason, waive removes the expectation and lists it in run.Unchecked. A
-// waived property is still checked, but any result is accepted. An event that is no longer required
-// moves to run.Sometimes, so that it is still counted. The run's slices and maps are replaced, not
-// modified.
-func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
+// waive stops enforcing some of run's expectations. It calls reasonFor for each expectation. If the
+// result is not empty, waive removes the expectation and lists it with that reason in
+// run.Unchecked.
+//
+// A waived property is still checked, but any result is accepted. An event that is no longer
+// required moves to run.Sometimes, so that it is still counted. The run's slices and maps are
+// replaced, not modified.
+func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	keeps := func(item expectationItem) bool {
 		item.required = slices.Contains(run.Required, item.text)
-		why := reason(item)
+		why := reasonFor(item)
 		if !why.IsZero() {
 			run.Unchecked = append(slices.Clip(run.Unchecked), spec.Unchecked{Run: run.Name, Expectation: item.text, Description: item.description, Reason: why})
 		}
@@ -99,7 +101,8 @@ func waive(run *spec.Run, reason func(expectationItem) i18n.Message) {
 	}
 }
 
-// filter returns a new slice of the elements to keep, or nil if there are none.
+// filter returns a new slice of the elements of all for which keep is true, or nil if there are
+// none.
 func filter[S ~[]E, E any](all S, keep func(E) bool) (kept S) {
 	for _, element := range all {
 		if keep(element) {
@@ -164,10 +167,11 @@ func OverridesExpectation(override string) bool {
 	return sets
 }
 
-// expectationPath parses a command-line override of a scenario, which has the form path=value. The
-// last result reports whether the override changes what the scenario expects. If so, the first two
-// results are the name of the affected run and the affected YAML key, where "" stands for all.
-func expectationPath(override string) (run, key string, sets bool) {
+// expectationPath parses a command-line override of a scenario, which has the form path=value. ok
+// reports whether the override changes what the scenario expects. If so, runName names the affected
+// run and key the affected YAML key, such as "linearizable". An empty runName or key stands for
+// all.
+func expectationPath(override string) (runName, key string, ok bool) {
 	text, _, _ := strings.Cut(override, "=")
 	path := append(strings.Split(text, "."), "", "")
 	switch {
@@ -181,9 +185,9 @@ func expectationPath(override string) (run, key string, sets bool) {
 	return path[1], path[2], path[0] == "expect"
 }
 
-// MarkRequired marks the expectations that command-line overrides have added to a scenario, so that
-// they are enforced even under random faults. The argument original is the scenario without those
-// overrides, or nil if it is not valid without them.
+// MarkRequired finds the expectations that the command-line overrides have added to scenario, and
+// lists them in each run's field Required, so that they are enforced even under random faults.
+// original is the scenario without those overrides, or nil if it is not valid without them.
 func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
@@ -211,13 +215,14 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	}
 }
 
-// ExpectOnly returns a copy of the run without its limits on measurements and on liveness, except
-// those that concern one property. The argument failed is the name of that property. This serves to
-// minimize a failing run, which only has to reproduce that one failure.
-func ExpectOnly(run spec.Run, failed string) spec.Run {
-	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failed)
+// ExpectOnly returns a copy of run without the expectations that are not needed to reproduce a
+// violation of failedProperty, for minimizing a failing run. It keeps the expected verdicts on all
+// properties. It keeps the limit on liveness only if termination failed, and the limits on
+// measurements and events only if one of them failed.
+func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
+	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)
 	waive(&run, func(item expectationItem) i18n.Message {
-		if item.verdict != "" || item.key == livenessKey && failed == property.Termination || item.key != livenessKey && boundFailed {
+		if item.verdict != "" || item.key == livenessKey && failedProperty == property.Termination || item.key != livenessKey && boundFailed {
 			return i18n.Message{}
 		}
 		return i18n.New("run.unchecked.shrunk")

@@ -12,8 +12,9 @@ import (
 // of the nodes that run it. These nodes are clients of the nodes that run the protocol.
 type Applications map[string][]string
 
-// decode reads the scenario's section `applications` from the YAML node t. Each kind of application
-// is given a node name, a list of names or a number of nodes.
+// decode reads the scenario's section `applications` from the YAML node t. For each kind of
+// application, such as "lock", the section gives the nodes that run it: one name, a list of names
+// or a count.
 func (a *Applications) decode(d *decoder, t *tree) {
 	*a = Applications{}
 	if !d.requireMapping(t) {
@@ -39,11 +40,11 @@ func (a *Applications) decode(d *decoder, t *tree) {
 	}
 }
 
-// names returns the names of all application nodes in order of node ID, which sorts them by kind of
-// application.
+// names returns the names of the nodes that run applications, sorted by kind of application. That
+// is also the order of their node IDs.
 func (a Applications) names() (all []string) {
-	for _, recipe := range slices.Sorted(maps.Keys(a)) {
-		all = append(all, a[recipe]...)
+	for _, kind := range slices.Sorted(maps.Keys(a)) {
+		all = append(all, a[kind]...)
 	}
 	return all
 }
@@ -52,9 +53,8 @@ func (a Applications) names() (all []string) {
 // of the example applications.
 const NoProtocol = "none"
 
-// Protocol returns the protocol that a run's nodes execute. If the run also has application nodes,
-// such as users of a lock, the result includes their code. It returns false if no protocol has the
-// name that the run gives.
+// Protocol looks up the protocol that run names. If run also has application nodes, such as users
+// of a lock, the result includes their code. known is false if there is no such protocol.
 func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool) {
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
@@ -71,20 +71,21 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 		return protocol, true
 	}
 	counts := map[string]int{}
-	for recipe, names := range run.Applications {
-		counts[recipe] = len(names)
+	for kind, names := range run.Applications {
+		counts[kind] = len(names)
 	}
 	return v.WithApplications(protocol, counts), true
 }
 
-// peerGroup returns the range of nodes that run the same code as the given node ID: either all
-// servers, or all applications of one kind. The range is Cluster.Nodes[first:first+count].
+// peerGroup returns the range r.Cluster.Nodes[first:first+count] of the nodes that run the same
+// code as the node with ID node. These are either all servers, or all application nodes of one
+// kind, such as the users of a lock.
 func (r *Run) peerGroup(node int) (first, count int) {
 	if first = len(r.Servers()); node <= first {
 		return 0, first
 	}
-	for _, recipe := range slices.Sorted(maps.Keys(r.Applications)) {
-		if count = len(r.Applications[recipe]); node <= first+count {
+	for _, kind := range slices.Sorted(maps.Keys(r.Applications)) {
+		if count = len(r.Applications[kind]); node <= first+count {
 			break
 		}
 		first += count

@@ -53,9 +53,8 @@ var boundDescriptions = map[string]string{
 	"whole":    `a number, or a bound such as ">= 2" or "100 ± 5"`,
 }
 
-// bound decodes a constraint on a number in the given unit from the YAML node t. It is a number
-// with either an optional comparison before it, as in ">= 99%", or a tolerance after it, as in "97%
-// ± 0.5%" or "97% +- 0.5%".
+// bound decodes a limit on a measurement from the YAML node t, such as ">= 99%", "97% ± 0.5%" or
+// "97% +- 0.5%". unit is "share" (a percentage), "duration" or "whole" (an integer).
 func (d *decoder) bound(t *tree, unit string) Bound {
 	b, rest := Bound{Relation: Equal}, tree{kind: t.kind, text: t.text}
 	for _, relation := range []Relation{AtLeast, AtMost, Above, Below, Equal} {
@@ -80,7 +79,8 @@ func (d *decoder) bound(t *tree, unit string) Bound {
 	return b
 }
 
-// encode returns the bound as a YAML string in the given unit, such as ">=4s" or "1s ± 200ms".
+// encode returns b as a YAML string, such as ">=4s" or "1s ± 200ms". unit is "share" (a
+// percentage), "duration" or "whole" (an integer).
 func (b Bound) encode(unit string) *tree {
 	relation := strings.TrimPrefix(string(b.Relation), string(Equal))
 	text := relation + numberSyntaxes[unit].write(b.Value).text

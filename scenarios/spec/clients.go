@@ -75,9 +75,9 @@ func (d *decoder) clients(t *tree) []Client {
 	return clients
 }
 
-// completeClient fills in a decoded client's default name, the nodes that it tries, and the group
-// under which its availability is reported. One item of the section `clients` may create several
-// clients; the last argument says which of them this is, counted from 1.
+// completeClient fills in the name, the nodes to contact and the Side (the group under which
+// availability is reported) of client c. t is the YAML item that declares c, and form holds its
+// decoded keys. One item may declare several clients, and number says which of them c is, from 1.
 func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int) {
 	switch {
 	case c.Name == "":
@@ -121,8 +121,8 @@ func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int
 	}
 }
 
-// outside is the value of a client's key `at` that places the client at no node, so that no
-// partition affects it.
+// outside is the word with which a scenario places a client at no node (`at: outside`), so that no
+// network partition affects the client.
 const outside = "outside"
 
 // encode returns the client as an item of the scenario's section `clients`.
@@ -148,8 +148,8 @@ func (d *decoder) client(t *tree) protocols.ClientID {
 	return protocols.ClientID(i + 1)
 }
 
-// validateSide reports an error unless at least one client belongs to the given side. A side is a
-// named group of clients whose availability is measured together.
+// validateSide reports an error at where unless side is the name of a side, a group of clients
+// whose availability is measured together.
 func (d *decoder) validateSide(side string, where position) {
 	var known []string
 	for _, client := range d.run.Clients {

@@ -53,9 +53,9 @@ type Clock struct {
 
 // These constants limit the size of a cluster.
 const (
-	maxNodes        = 99        // nodes that run the protocol
-	maxApplications = 2500      // applications and protocol nodes together
-	maxTick         = time.Hour // keeps multiples of a tick below maxDuration
+	maxNodes        = 99        // the most nodes that run the protocol
+	maxApplications = 2500      // the most nodes in all, including application nodes such as users of a lock
+	maxTick         = time.Hour // the longest tick; it keeps timeouts, which are multiples of a tick, from overflowing
 )
 
 // decode reads the scenario's section `cluster` from the YAML node t, fills in defaults and adds
@@ -146,8 +146,9 @@ func nodesNamed(names []string) []Node {
 // encode returns the node's name as a YAML string.
 func (n *Node) encode(encoder) *tree { return newText(n.Name) }
 
-// nodes decodes a node count or a list of node names. For an invalid count it reports a problem and
-// returns a single node, so that decoding can continue.
+// nodes decodes the cluster's nodes from the YAML value t, which is either their number or a list
+// of their names. For an invalid number it reports an error and returns a single node, so that
+// decoding can continue.
 func (d *decoder) nodes(t *tree) []Node {
 	names, count := d.namesOrCount(t)
 	switch {
@@ -185,8 +186,8 @@ func (d *decoder) namesOrCount(t *tree) (names []string, count int) {
 }
 
 // rejectDuplicates reports an error for every item of a YAML list that repeats an earlier one. The
-// error has the form "found …, expected …". The two strings fill its gaps, and the first is a
-// format with %s for the item's text.
+// error reads "found X, expected Y", where X is foundFormat with the item's text in place of %s,
+// and Y is expected.
 func (d *decoder) rejectDuplicates(items []*tree, foundFormat, expected string) {
 	seen := make(map[string]bool, len(items))
 	for _, item := range items {
@@ -203,8 +204,8 @@ func (d *decoder) node(t *tree) protocols.NodeID {
 	return d.nodeNamed(t.position, d.text(t, asName))
 }
 
-// nodeNamed returns the ID of the cluster node with the given name. For an unknown name it returns
-// 0 and reports an error at the given position, unless the decoder is only checking syntax.
+// nodeNamed returns the ID of the cluster node called name. For an unknown name it returns 0 and
+// reports an error at where, unless the decoder is only checking syntax.
 func (d *decoder) nodeNamed(where position, name string) protocols.NodeID {
 	nodes := d.run.Cluster.Nodes
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == name })
@@ -288,9 +289,9 @@ func (d *decoder) reportConfigError(err error) {
 	d.fail(where, "the parameter "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, d.parameterHelp(wrong.Name))
 }
 
-// clusterPosition returns the place in the scenario file at which to report a configuration error
-// that no given parameter causes: the key `cluster.members`, or else `cluster.nodes`, or else
-// `protocol`.
+// clusterPosition returns the place in the scenario file at which to report that the protocol
+// rejects the configuration, if no parameter in the file is to blame. It is the first of these keys
+// that the file has: `cluster.members`, `cluster.nodes`, `protocol`.
 func (d *decoder) clusterPosition() position {
 	if cluster := child(d.document, "cluster"); cluster != nil {
 		for _, key := range []string{"members", "nodes"} {

@@ -21,15 +21,17 @@ type decodable interface {
 // resolves names and validates values.
 type decoder struct {
 	fieldCache
+	// problems holds the errors found so far.
 	problems   Problems
 	vocabulary Vocabulary
 
-	// resolving is true in the second pass.
+	// resolving is false in the decoder's first pass, which checks only syntax. It is true in the
+	// second, which resolves names and validates values.
 	resolving bool
 	// run is the run being decoded. Its sections are filled in the order of Run's fields.
 	run      *Run
-	document *tree // the merged document of run
-	protocol protocols.Protocol
+	document *tree              // the YAML of run: the file's top level, merged with the run's own section
+	protocol protocols.Protocol // the protocol that run uses; zero if it is unknown
 }
 
 // maxProblemsRecorded limits the number of errors that are collected from one scenario file, and
@@ -59,10 +61,10 @@ func (d *decoder) report(where position, message, hint string) {
 	}
 }
 
-// failUnknown records an error for a name that is not among the known ones, and suggests the
-// closest match. The second argument says what kind of thing is being named, such as "node".
-func (d *decoder) failUnknown(where position, what, name string, known []string) {
-	d.fail(where, "the unknown "+what+" "+quote(name), "one of "+joinNames(known), didYouMean(name, known))
+// failUnknown records an error because name is not in knownNames, and suggests the closest match.
+// noun says what name should refer to, such as "node".
+func (d *decoder) failUnknown(where position, noun, name string, knownNames []string) {
+	d.fail(where, "the unknown "+noun+" "+quote(name), "one of "+joinNames(knownNames), didYouMean(name, knownNames))
 }
 
 // failIfResolving records an error of the form "found …, expected …", unless the decoder is in its
@@ -73,16 +75,16 @@ func (d *decoder) failIfResolving(where position, found, expected, hint string) 
 	}
 }
 
-// decodeStructs fills one or more structs, given as pointers, from the YAML mapping t, and reports
-// missing and unknown keys. It returns true if the caller should go on to validate the values: t
-// must be a mapping, and the decoder must be past its first pass, which checks only syntax.
-func (d *decoder) decodeStructs(t *tree, parts ...any) bool {
+// decodeStructs fills the structs that structPointers point to from the YAML mapping t, and reports
+// missing and unknown keys. It returns true if the caller should go on to validate the values. That
+// is the case if t is a mapping and the decoder is past its first pass, which checks only syntax.
+func (d *decoder) decodeStructs(t *tree, structPointers ...any) bool {
 	if t.kind != kindMapping {
-		d.fail(t.position, t.describe(), "a mapping with "+joinNames(d.keys(parts...)), "")
+		d.fail(t.position, t.describe(), "a mapping with "+joinNames(d.keys(structPointers...)), "")
 		return false
 	}
 	found, missing := 0, []string(nil)
-	for _, part := range parts {
+	for _, part := range structPointers {
 		v := reflect.ValueOf(part).Elem()
 		for _, f := range d.fields(v.Type()) {
 			if e := t.entry(f.key); e != nil {
@@ -94,7 +96,7 @@ func (d *decoder) decodeStructs(t *tree, parts ...any) bool {
 		}
 	}
 	if found < len(t.entries) {
-		d.rejectUnknownKeys(t, "key", d.keys(parts...))
+		d.rejectUnknownKeys(t, "key", d.keys(structPointers...))
 	}
 	for _, key := range missing {
 		d.fail(t.position, "no `"+key+"`", "the key "+quote(key), "")
@@ -120,13 +122,13 @@ func (d *decoder) decodeField(t *tree, v reflect.Value, f field) {
 	}
 }
 
-// decodeInto fills a Go value, given as a pointer, from the YAML node t.
+// decodeInto fills the Go value that target points to from the YAML node t.
 func (d *decoder) decodeInto(t *tree, target any) {
 	d.decodeValue(t, reflect.ValueOf(target).Elem(), "")
 }
 
-// decodeValue fills the addressable value v from the YAML node t. The argument syntax comes from
-// the field's struct tag `as`, and says how the value is written, such as "name" or "duration".
+// decodeValue fills the addressable value v from the YAML node t. syntax is the struct tag `as` of
+// v's field, which says how the value is written, such as "name" or "duration".
 func (d *decoder) decodeValue(t *tree, v reflect.Value, syntax string) {
 	if d.decodeCustom(t, v.Addr().Interface(), syntax) {
 		return
@@ -153,9 +155,9 @@ func (d *decoder) decodeValue(t *tree, v reflect.Value, syntax string) {
 	}
 }
 
-// decodeCustom fills a Go value, given as a pointer, from the YAML node t if its type needs special
-// decoding, as node names and delay distributions do. It reports whether it did. The last argument
-// is the field's struct tag `as`, which says how the value is written.
+// decodeCustom fills the value that target points to from the YAML node t, if its type needs
+// special decoding, as node names and delay distributions do. It reports whether it did. syntax is
+// the field's struct tag `as`, which says how the value is written, such as "duration".
 func (d *decoder) decodeCustom(t *tree, target any, syntax string) bool {
 	if syntax == asProtocol && t.kind == kindMapping {
 		d.decodeStructs(t, &Program{}) // This checks only the syntax. decodeProgram stores the values.
@@ -192,13 +194,13 @@ func (d *decoder) decodeCustom(t *tree, target any, syntax string) bool {
 	return true
 }
 
-// items returns the items of the YAML list t. If t is not a list, it reports an error, unless the
-// last argument is true: then t itself counts as the only item.
-func (d *decoder) items(t *tree, several bool) []*tree {
+// items returns the items of the YAML list t. If t is not a list, it returns t as the only item if
+// allowSingle is true, and otherwise reports an error.
+func (d *decoder) items(t *tree, allowSingle bool) []*tree {
 	switch {
 	case t.kind == kindSequence:
 		return t.items
-	case several:
+	case allowSingle:
 		return []*tree{t}
 	}
 	d.fail(t.position, t.describe(), "a list", "write [a, b] or lines that start with `- `")
@@ -228,29 +230,28 @@ func (d *decoder) decodeMap(t *tree, v reflect.Value) {
 	}
 }
 
-// validateKeys records an error for each key of the YAML mapping t that is not among the known
-// ones. The second argument is the noun for such a key in the error, such as "node". It does
-// nothing in the decoder's first, syntax-only pass, because the valid keys depend on the rest of
-// the scenario.
-func (d *decoder) validateKeys(t *tree, what string, known []string) {
+// validateKeys records an error for each key of the YAML mapping t that is not in knownKeys. noun
+// is what the error calls such a key, such as "node". It does nothing in the decoder's first,
+// syntax-only pass, because the valid keys depend on the rest of the scenario.
+func (d *decoder) validateKeys(t *tree, noun string, knownKeys []string) {
 	if d.resolving {
-		d.rejectUnknownKeys(t, what, known)
+		d.rejectUnknownKeys(t, noun, knownKeys)
 	}
 }
 
-// rejectUnknownKeys records an error for each key of the YAML mapping t that is not among the known
-// ones. The second argument is the noun for such a key in the error, such as "parameter".
-func (d *decoder) rejectUnknownKeys(t *tree, what string, known []string) {
+// rejectUnknownKeys records an error for each key of the YAML mapping t that is not in knownKeys.
+// noun is what the error calls such a key, such as "parameter".
+func (d *decoder) rejectUnknownKeys(t *tree, noun string, knownKeys []string) {
 	for _, e := range t.entries {
-		if !d.hasMaxProblems() && !slices.Contains(known, e.key) {
-			d.failUnknown(e.position, what, e.key, known)
+		if !d.hasMaxProblems() && !slices.Contains(knownKeys, e.key) {
+			d.failUnknown(e.position, noun, e.key, knownKeys)
 		}
 	}
 }
 
-// chooseForm determines which variant a YAML mapping is, for example which kind of fault a timeline
-// entry describes. It returns the first of the given variants whose identifying key occurs in t. If
-// there is none, it reports an error and returns false.
+// chooseForm determines which of several shapes the YAML mapping t has, for example which kind of
+// fault it describes. Each element of forms is a shape with a key that identifies it. chooseForm
+// returns the first whose key occurs in t. If there is none, it reports an error and returns false.
 func (d *decoder) chooseForm(t *tree, forms []form) (form, bool) {
 	for _, f := range forms {
 		if t.kind == kindMapping && t.entry(f.key) != nil {
@@ -272,9 +273,9 @@ func (d *decoder) chooseForm(t *tree, forms []form) (form, bool) {
 	return form{}, false
 }
 
-// decodeVariant fills a struct, given as a pointer, from a YAML mapping that can take several
-// shapes, such as a read or a write operation. The argument forms lists the shapes, each identified
-// by a key. It returns the key of the matching shape, or "" if none matches.
+// decodeVariant fills the struct that target points to from the YAML mapping t, which can take
+// several shapes, such as a read or a write operation. forms lists the shapes, each identified by a
+// key. It returns the key of the matching shape, or "" if none matches.
 func (d *decoder) decodeVariant(t *tree, forms []form, target any) string {
 	f, ok := d.chooseForm(t, forms)
 	if !ok {

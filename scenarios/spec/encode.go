@@ -31,9 +31,9 @@ func Render(s *Scenario) string {
 	return root.render()
 }
 
-// Notation returns a scheduled action on one line, as a scenario file would have it but without
-// quotes and default values, such as "partition: {isolate: n1}, for: 2s". The groups of a partition
-// are abbreviated, as in "partition: n1 | n2 n3". The node names come from the given run.
+// Notation formats e's action on one line, as a scenario file would have it but without quotes and
+// default values, such as "partition: {isolate: n1}, for: 2s". The groups of a partition are
+// abbreviated, as in "partition: n1 | n2 n3". run supplies the names of the nodes.
 func (e *Entry) Notation(run *Run) string {
 	action := encoder{fieldCache{}, run}.encodeStructs(formOf(e.Action))
 	defaults := map[string]string{"keep": "random", "torn": "false", "power": "false"}
@@ -69,11 +69,11 @@ func newMapping() *tree { return &tree{kind: kindMapping} }
 // newText returns a YAML scalar that holds the string s.
 func newText(s string) *tree { return &tree{kind: kindText, text: s} }
 
-// sequenceOf returns a YAML list with one node for each value, as converted by the given function.
-func sequenceOf[T any](values []T, item func(T) *tree) *tree {
+// sequenceOf returns the YAML list of encodeItem(v) for each v in values.
+func sequenceOf[T any](values []T, encodeItem func(T) *tree) *tree {
 	t := &tree{kind: kindSequence, items: make([]*tree, len(values))}
 	for i, v := range values {
-		t.items[i] = item(v)
+		t.items[i] = encodeItem(v)
 	}
 	return t
 }
@@ -102,11 +102,11 @@ type encoder struct {
 	run *Run
 }
 
-// encodeStructs returns one YAML mapping with the fields of all the given structs, which are passed
-// as pointers. Only fields with a `yaml` tag are included.
-func (e encoder) encodeStructs(parts ...any) *tree {
+// encodeStructs returns one YAML mapping with the fields of all the structs that structPointers
+// point to. Only fields with a `yaml` tag are included.
+func (e encoder) encodeStructs(structPointers ...any) *tree {
 	t := newMapping()
-	for _, part := range parts {
+	for _, part := range structPointers {
 		v := reflect.ValueOf(part).Elem()
 		filter, _ := part.(keyFilter)
 		for _, f := range e.fields(v.Type()) {
@@ -120,8 +120,8 @@ func (e encoder) encodeStructs(parts ...any) *tree {
 	return t
 }
 
-// encodeValue returns the addressable value v as a YAML node. The argument syntax comes from the
-// field's struct tag `as`, and says how the value is written, such as "duration".
+// encodeValue returns the addressable value v as a YAML node. syntax is the struct tag `as` of v's
+// field, which says how the value is written, such as "duration".
 func (e encoder) encodeValue(v reflect.Value, syntax string) *tree {
 	if syntax == asProtocol && e.run.Program != nil {
 		return e.encodeStructs(e.run.Program)
@@ -170,8 +170,8 @@ func (e encoder) encodeMap(v reflect.Value) *tree {
 	return t
 }
 
-// encodeScalar returns a string, bool or integer as a YAML node. The argument syntax says how it is
-// written, for example as a duration or a percentage.
+// encodeScalar returns the string, bool or integer v as a YAML node. syntax is the struct tag `as`
+// of v's field, which says how the value is written, such as "duration".
 func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 	switch {
 	case v.Kind() == reflect.String:
@@ -190,9 +190,9 @@ func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 	return numberSyntaxes[cmp.Or(syntax, defaultSyntax(v.Type()))].write(int64(v.Uint()))
 }
 
-// encodeVariant returns a struct, given as a pointer, as a YAML mapping in one of several shapes,
-// such as a read or a write operation. The second argument lists the shapes, and the first is the
-// identifying key of the one to use.
+// encodeVariant returns the struct that target points to as a YAML mapping. forms lists the shapes
+// that such a mapping can take, such as a read or a write operation, and key identifies the one to
+// use.
 func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
 	written := forms[slices.IndexFunc(forms, func(f form) bool { return f.key == key })].new()
 	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) })

@@ -51,8 +51,8 @@ func formOf(action Action) any {
 	return pointerTo(action)
 }
 
-// timeline decodes a scenario's section `timeline`, its schedule of faults and commentary, and
-// sorts the entries by time.
+// timeline decodes a scenario's section `timeline`, its schedule of faults and commentary, from the
+// YAML list t. It returns the entries sorted by time.
 func (d *decoder) timeline(t *tree) []Entry {
 	var entries []Entry
 	for _, item := range d.items(t, false) {
@@ -115,18 +115,18 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 // encode returns a scheduled action of a scenario, such as a crash, and its time as a YAML mapping.
 func (e *Entry) encode(en encoder) *tree { return en.encodeStructs(e, formOf(e.Action)) }
 
-// actionOf returns the scheduled action, such as a crash, that a struct decoded from YAML
-// describes. The argument is a pointer to that struct.
-func actionOf(written any) Action {
-	if f, is := written.(actionForm); is {
+// actionOf converts a pointer to a struct that was decoded from YAML into the Action that it
+// describes, such as a crash.
+func actionOf(structPointer any) Action {
+	if f, is := structPointer.(actionForm); is {
 		return f.action()
 	}
-	return reflect.ValueOf(written).Elem().Interface().(Action)
+	return reflect.ValueOf(structPointer).Elem().Interface().(Action)
 }
 
-// validate checks the `crash` entry in the YAML node t. The crash needs either a time or an fsync
-// to wait for. The key `when`, which puts it before or after that fsync, is allowed only in the
-// second case.
+// validate checks the scheduled crash that the YAML node t describes. It needs either a time (`at`)
+// or an fsync that triggers it (`on-fsync`). The key `when`, which puts the crash before or after
+// that fsync, requires `on-fsync`.
 func (c *Crash) validate(d *decoder, t *tree) {
 	switch onFsync := t.entry("on-fsync"); {
 	case onFsync == nil && t.entry("at") == nil:
@@ -212,16 +212,16 @@ func (r *Rot) encode(encoder) *tree {
 	return newText(r.Part)
 }
 
-// numberOrWord decodes the YAML node t as either an integer of at least the given minimum or one of
-// the given words. It returns that integer or word, and the zero value for the other. The third
-// argument describes the allowed values, for the error message.
-func (d *decoder) numberOrWord(t *tree, minimum int64, expected string, words []string) (int64, string) {
+// numberOrWord decodes the YAML node t as either an integer of at least minimum, or one of words.
+// It returns (integer, "") or (0, word). For any other value it reports an error, in which
+// expectedText describes the allowed values.
+func (d *decoder) numberOrWord(t *tree, minimum int64, expectedText string, words []string) (int64, string) {
 	if t.kind == kindText && slices.Contains(words, t.text) {
 		return 0, t.text
 	}
 	n, ok := numberSyntaxes["whole"].read(t)
 	if !ok || n < minimum {
-		d.fail(t.position, t.describe(), expected, didYouMean(t.text, words))
+		d.fail(t.position, t.describe(), expectedText, didYouMean(t.text, words))
 	}
 	return n, ""
 }

@@ -42,9 +42,8 @@ type Expectation struct {
 	Happens []Condition `yaml:"happens"`
 }
 
-// HasMeasurements reports whether the scenario expects anything besides verdicts on properties: a
-// bound on availability, on latency, on the cost of in-doubt transactions, or on how often an event
-// occurs.
+// HasMeasurements reports whether e expects anything besides verdicts on properties: a bound on
+// availability, on latency, on the cost of in-doubt transactions, or on how often an event occurs.
 func (e *Expectation) HasMeasurements() bool {
 	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{}
 }
@@ -53,7 +52,7 @@ func (e *Expectation) HasMeasurements() bool {
 // the run's deadline. It counts the operations that were due during faults or, if all faults were
 // instantaneous, from the first fault on.
 type AvailabilityExpectation struct {
-	// Side selects the clients by Client.Side.
+	// Side names the group of clients (Client.Side) whose operations are counted.
 	Side string
 	// Kind selects the operations. The empty kind selects all operations together.
 	Kind OperationKind
@@ -61,10 +60,10 @@ type AvailabilityExpectation struct {
 	Bound Bound
 }
 
-// WaitExpectation is a scenario's limit on the longest latency of successful operations, measured
-// from the time when they were due. If Since and Until are set, it instead limits how long an
-// update takes to spread. That is the time from a note, a milestone that one node reports (such as
-// "published"), to the resulting notes of other nodes (such as "learned").
+// WaitExpectation is a scenario's limit on the latency of successful operations, measured from
+// their scheduled start. If Since and Until are set, it instead limits how long an update takes to
+// spread: from the time when one node reports the milestone Since, such as "published", until the
+// others report Until, such as "learned".
 type WaitExpectation struct {
 	// Side selects the clients by their side. Default: all sides.
 	Side string `yaml:"side,omitempty"`
@@ -102,7 +101,7 @@ type InDoubtExpectation struct {
 type Condition struct {
 	// Phrase describes the condition in reports. It may be empty.
 	Phrase string
-	// Note matches the notes of this kind.
+	// Note matches the milestones of this kind that nodes report, such as becoming the leader.
 	Note protocols.NoteKind
 	// Operation matches the operations of this kind, or all operations if it is AnyOperation.
 	Operation OperationKind
@@ -114,7 +113,7 @@ type Condition struct {
 	Text string
 	// Node is the node that must emit the note.
 	Node protocols.NodeID
-	// Side is the side of the operation's client.
+	// Side names the group of clients (Client.Side) that must issue the operation.
 	Side string
 	// Client is the operation's client.
 	Client protocols.ClientID
@@ -246,24 +245,24 @@ func (e *Expectation) encode(en encoder) *tree {
 	return t
 }
 
-// merge combines the expected results e with the given ones, which take precedence. The argument's
-// verdicts, and its bounds on availability and in-doubt transactions, replace those of e. Its
-// latency bounds and required events are added to those of e.
-func (e *Expectation) merge(over Expectation) {
+// merge adds the expected results in override to e. The verdicts of override, and its bounds on
+// availability and in-doubt transactions, replace the corresponding ones of e. Its latency bounds
+// and required events are appended to those of e.
+func (e *Expectation) merge(override Expectation) {
 	if e.Properties == nil {
-		e.Properties = over.Properties
+		e.Properties = override.Properties
 	}
-	maps.Copy(e.Properties, over.Properties)
+	maps.Copy(e.Properties, override.Properties)
 	e.Availability = slices.DeleteFunc(e.Availability, func(old AvailabilityExpectation) bool {
-		return slices.ContainsFunc(over.Availability, func(a AvailabilityExpectation) bool {
+		return slices.ContainsFunc(override.Availability, func(a AvailabilityExpectation) bool {
 			return a.Side == old.Side && (a.Kind == old.Kind || a.Kind == "" || old.Kind == "")
 		})
 	})
-	e.Availability = append(e.Availability, over.Availability...)
-	e.Waits = append(e.Waits, over.Waits...)
-	old, new := e.InDoubt, over.InDoubt
+	e.Availability = append(e.Availability, override.Availability...)
+	e.Waits = append(e.Waits, override.Waits...)
+	old, new := e.InDoubt, override.InDoubt
 	e.InDoubt = InDoubtExpectation{cmp.Or(new.Longest, old.Longest), cmp.Or(new.LockTime, old.LockTime), cmp.Or(new.Bystanders, old.Bystanders)}
-	e.Happens = append(e.Happens, over.Happens...)
+	e.Happens = append(e.Happens, override.Happens...)
 }
 
 // availabilityBounds holds a scenario's expected shares of successful operations, from the key
@@ -328,8 +327,9 @@ func (w *WaitExpectation) decode(d *decoder, t *tree) {
 	d.validateNoteKind(t, "until", w.Until)
 }
 
-// validateNoteKind reports an error at the given key of the YAML mapping t if the protocol never
-// emits this kind of note. A note is a milestone that a node reports, such as becoming the leader.
+// validateNoteKind reports an error if the protocol never emits a note of the given kind. A note is
+// a milestone that a node reports, such as becoming the leader. The error points to key in the YAML
+// mapping t.
 func (d *decoder) validateNoteKind(t *tree, key string, kind protocols.NoteKind) {
 	if known := d.protocol.Notes(); kind != "" && d.protocol.Name != "" && !slices.Contains(known, kind) {
 		d.failUnknown(t.at(key), "note", string(kind), toStrings(known...))

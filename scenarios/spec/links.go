@@ -174,7 +174,8 @@ func changePointingTo(c *network.Conditions) ConditionsChange {
 	}
 }
 
-// validate reports loss, duplication and reordering on stream links, which cannot have them.
+// validate reports an error if c sets loss, duplication or reordering although the links are
+// streams, like TCP, which cannot have them. t is the YAML node that c was decoded from.
 func (c *ConditionsChange) validate(d *decoder, t *tree) {
 	if d.run.Links.Kind != protocols.Stream {
 		return

@@ -36,10 +36,10 @@ func (*Handover) validate(d *decoder, t *tree) {
 	d.requireReconfigure(t.position, "leadership transfers")
 }
 
-// Core is a scheduled action that keeps some nodes, the core, healthy and connected for the rest of
-// the run, so that liveness can be checked. The core is a prefix of Order with at least Size nodes.
-// It contains a majority of the current voters, and of those that any pending membership change
-// requests. The other nodes are partitioned away or crashed.
+// Core is a scheduled action that keeps some nodes healthy and connected for the rest of the run,
+// so that liveness can be checked. The other nodes are partitioned away or crashed. The healthy
+// nodes are the first ones in Order: at least Size, and enough for a majority both of the current
+// voters and of any voters that a pending membership change requests.
 type Core struct {
 	// Order lists all nodes in order of preference. The first nodes that form a majority of the
 	// members stay healthy from now on.
@@ -56,10 +56,10 @@ type Core struct {
 // says how many unsynced writes survive, is omitted unless the action crashes nodes.
 func (c *Core) writesKey(key string) bool { return key != "keep" || c.Crash }
 
-// requireReconfigure reports an error at the given position if the protocol supports neither
-// membership changes nor leadership transfers. The second argument names the feature that the
-// scenario uses, for the error message.
-func (d *decoder) requireReconfigure(where position, what string) {
+// requireReconfigure reports an error at where unless the protocol supports reconfiguration, which
+// covers membership changes and leadership transfers. feature names the one that the scenario uses,
+// for the error message.
+func (d *decoder) requireReconfigure(where position, feature string) {
 	if d.protocol.Name == "" || d.protocol.SupportsReconfigure {
 		return
 	}
@@ -73,7 +73,7 @@ func (d *decoder) requireReconfigure(where position, what string) {
 	if len(supporting) > 0 {
 		hint = "use one of " + joinNames(supporting)
 	}
-	d.report(where, d.protocol.Name+" does not support "+what, hint)
+	d.report(where, d.protocol.Name+" does not support "+feature, hint)
 }
 
 // decode reads a membership change from the YAML node t. It checks that the protocol supports such
@@ -114,10 +114,9 @@ func (s *joiningNodes) decode(d *decoder, t *tree) {
 	}
 }
 
-// validate checks the scheduled action in the YAML node t, which keeps a majority of nodes healthy
-// and cuts off or crashes the others. It must list all nodes in order of preference, and give a
-// valid size for that majority. It may say how many unsynced writes survive (`keep`) only if the
-// others crash.
+// validate checks c, an action that keeps a majority of the nodes healthy and cuts off or crashes
+// the others. c.Order must list all nodes, and c.Size must be from 1 to their number. The YAML node
+// t, from which c was decoded, may have the key `keep` only if the others crash.
 func (c *Core) validate(d *decoder, t *tree) {
 	if t.entry("keep") != nil && !c.Crash {
 		d.report(t.at("keep"), "`keep` requires `outside: crash`", "")

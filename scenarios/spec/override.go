@@ -9,7 +9,8 @@ import (
 
 // override is a parsed `--set path=value` argument, which replaces one value in a scenario file.
 type override struct {
-	path     []string
+	path []string
+	// path holds the keys and list indexes that lead to the value to replace.
 	value    *tree
 	position position // of the override's text
 }
@@ -59,9 +60,9 @@ func (t *tree) clone() *tree {
 	return &c
 }
 
-// apply sets the value of a `--set path=value` argument in the scenario's YAML document. An
-// override of a top-level key or of expect.all applies to every run, so apply also changes the runs
-// that set the same key themselves.
+// apply performs the `--set path=value` override o on root, the YAML document of a scenario. An
+// override of a top-level key or of expect.all is meant for every run, so apply also changes the
+// runs that set the same key themselves.
 func (o override) apply(root *tree) *Problem {
 	var runs []*entry // the sections that take precedence over the path
 	path := o.path    // the path relative to each of those sections
@@ -94,9 +95,9 @@ func (o override) apply(root *tree) *Problem {
 	return o.set(root, o.path)
 }
 
-// checkRun returns an error if a `--set` argument with a path `runs.NAME…` names a run that does
-// not exist, because `--set` never creates a run. The argument is the YAML node of the scenario's
-// section `runs`.
+// checkRun returns an error if o, a `--set runs.NAME…` override, names a run that does not exist,
+// because `--set` never creates a run. runs is the YAML node of the scenario's section `runs`, or
+// nil if there is none.
 func (o override) checkRun(runs *tree) *Problem {
 	if runs == nil || runs.kind != kindMapping {
 		return o.position.problem("a path into `runs`", "a scenario with runs", "set "+quote(strings.Join(o.path[min(2, len(o.path)-1):], "."))+" at the top level")
@@ -126,8 +127,9 @@ func (t *tree) overrides(path []string) bool {
 	return section.kind != kindMapping || len(path) == 1 || section.entry(path[1]) != nil
 }
 
-// set stores a copy of a `--set` argument's value at a path of keys below the YAML node t, and
-// creates missing keys. The decoder later reports unknown keys as errors in that argument.
+// set stores a copy of o's value in the YAML node t, at the place to which the keys in path lead.
+// It creates missing keys. If the scenario language has no such key, the decoder reports that
+// later.
 func (o override) set(t *tree, path []string) *Problem {
 	for i, step := range path {
 		last := i == len(path)-1
@@ -147,31 +149,31 @@ func (o override) set(t *tree, path []string) *Problem {
 	return nil
 }
 
-// noFieldsProblem returns the error for a `--set` path that goes on below a scalar value. The
-// arguments are the path to that scalar and the key that follows it.
-func (o override) noFieldsProblem(parent []string, step string) *Problem {
+// noFieldsProblem returns the error for a `--set` path that continues below a scalar value.
+// scalarPath is the path to that scalar, and key is the element that follows it.
+func (o override) noFieldsProblem(scalarPath []string, key string) *Problem {
 	hint := ""
-	if slices.Equal(parent, []string{"protocol"}) {
-		hint = "did you mean parameters." + step + "?"
+	if slices.Equal(scalarPath, []string{"protocol"}) {
+		hint = "did you mean parameters." + key + "?"
 	}
-	return o.position.newProblem(quote(strings.Join(parent, "."))+" has no fields", hint)
+	return o.position.newProblem(quote(strings.Join(scalarPath, "."))+" has no fields", hint)
 }
 
-// slot returns a pointer to the child of the YAML node t that one element of a `--set` path
-// selects. The element is an index if t is a list, and otherwise a key. It turns a null into a
-// mapping and creates a missing key.
-func (o override) slot(t *tree, step string) (**tree, *Problem) {
+// slot returns a pointer to the child of the YAML node t that pathElement, one element of a `--set`
+// path, selects. pathElement is an index if t is a list, and otherwise a key. slot turns a null
+// into a mapping, and creates a missing key.
+func (o override) slot(t *tree, pathElement string) (**tree, *Problem) {
 	if t.kind == kindSequence {
-		n, err := strconv.Atoi(step)
-		if err != nil || n < 0 || n >= len(t.items) || step != strconv.Itoa(n) {
-			return nil, o.position.problem("the list position "+quote(step), fmt.Sprintf("a number from 0 to %d", len(t.items)-1), "")
+		n, err := strconv.Atoi(pathElement)
+		if err != nil || n < 0 || n >= len(t.items) || pathElement != strconv.Itoa(n) {
+			return nil, o.position.problem("the list position "+quote(pathElement), fmt.Sprintf("a number from 0 to %d", len(t.items)-1), "")
 		}
 		return &t.items[n], nil
 	}
 	t.kind, t.text = kindMapping, ""
-	e := t.entry(step)
+	e := t.entry(pathElement)
 	if e == nil {
-		e = &entry{key: step, position: o.position, value: &tree{position: o.position}}
+		e = &entry{key: pathElement, position: o.position, value: &tree{position: o.position}}
 		t.entries = append(t.entries, e)
 	}
 	return &e.value, nil
@@ -181,15 +183,18 @@ func (o override) slot(t *tree, step string) (**tree, *Problem) {
 // by runs.
 func scenarioKeys() []string { return []string{"name", "title", "about", "source", "runs", "expect"} }
 
-// merge returns the first YAML mapping with the keys of the second replacing or adding to its own.
-// The last argument is true if the two are a scenario's top level and the section of one run. In
-// that case a value that is a mapping in both is merged key by key. Deeper values are always
-// replaced whole, because half of a distribution or partition would be meaningless.
-func merge(base, over *tree, top bool) *tree {
-	merged := &tree{kind: kindMapping, position: over.position}
-	replaced := make(map[string]bool, len(over.entries))
-	for _, e := range over.entries {
-		if replaced[e.key] = true; top && e.value.kind == kindMapping {
+// merge returns a YAML mapping with the entries of override, and those entries of base whose keys
+// override lacks.
+//
+// If isTopLevel is true, base is a whole scenario and override is the section of one run. Keys that
+// runs do not inherit, such as `name`, are then dropped from base, and a value that is a mapping in
+// both is merged key by key. Deeper values are always replaced whole, because half of a
+// distribution or partition would be meaningless.
+func merge(base, override *tree, isTopLevel bool) *tree {
+	merged := &tree{kind: kindMapping, position: override.position}
+	replaced := make(map[string]bool, len(override.entries))
+	for _, e := range override.entries {
+		if replaced[e.key] = true; isTopLevel && e.value.kind == kindMapping {
 			if old := child(base, e.key); old != nil && old.kind == kindMapping {
 				e = &entry{e.key, e.position, merge(old, e.value, false)}
 			}
@@ -197,7 +202,7 @@ func merge(base, over *tree, top bool) *tree {
 		merged.entries = append(merged.entries, e)
 	}
 	for _, e := range base.entries {
-		if !replaced[e.key] && !(top && slices.Contains(scenarioKeys(), e.key)) {
+		if !replaced[e.key] && !(isTopLevel && slices.Contains(scenarioKeys(), e.key)) {
 			merged.entries = append(merged.entries, e)
 		}
 	}

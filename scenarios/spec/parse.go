@@ -22,34 +22,33 @@ const MaxFileSize = 64 << 20
 type Vocabulary struct {
 	// Protocols holds the protocols that `protocol` may name.
 	Protocols []protocols.Protocol
-	// Applications holds the recipe names allowed in `applications`.
+	// Applications holds the kinds of application, such as "lock", that `applications` may name.
 	Applications []string
-	// WithApplications returns a protocol that runs the given number of nodes for each recipe
-	// alongside the nodes of service.
+	// WithApplications returns a protocol that runs application nodes alongside the nodes of
+	// service. applications gives the number of nodes for each kind of application.
 	WithApplications func(service protocols.Protocol, applications map[string]int) protocols.Protocol
 	// Properties are the names allowed in `expect`, besides those of the protocol's
 	// invariants.
 	Properties []string
-	// Bounds are the names allowed in `check`.
+	// Bounds are the names of the model checker's settings that the section `check` may use.
 	Bounds []string
 }
 
-// Load reads and parses a scenario of at most MaxFileSize bytes. The file name is used in error
-// messages. The final arguments are overrides of the form path=value, which replace values in the
-// scenario before it is validated. The error is either of type Problems or the error from reading
-// r.
-func Load(file string, r io.Reader, vocabulary Vocabulary, sets ...string) (*Scenario, error) {
+// Load reads a scenario of at most MaxFileSize bytes from r, and parses it. file names the input in
+// error messages. Each override has the form path=value, and replaces a value in the scenario
+// before it is validated. The error is either of type Problems or the error from reading r.
+func Load(file string, r io.Reader, vocabulary Vocabulary, overrides ...string) (*Scenario, error) {
 	data, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	return Parse(file, data, vocabulary, sets...)
+	return Parse(file, data, vocabulary, overrides...)
 }
 
-// Parse parses and validates a scenario in memory. The file name is used in error messages. The
-// final arguments are overrides of the form path=value, which replace values in the scenario. Any
-// error has the type Problems.
-func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Scenario, error) {
+// Parse parses and validates the YAML scenario in data. file names the input in error messages, and
+// relative paths of external programs start at its folder. Each override has the form path=value,
+// and replaces a value in the scenario. Any error has the type Problems.
+func Parse(file string, data []byte, vocabulary Vocabulary, overrides ...string) (*Scenario, error) {
 	if len(data) > MaxFileSize {
 		where := position{source: &source{name: file}, line: 1, column: 1}
 		return nil, Problems{where.problem("a file of more than 64 MiB", "a scenario", "is this a scenario? They take a few kilobytes")}
@@ -62,7 +61,7 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 		return nil, Problems{root.position.problem(root.describe(), "a scenario: a mapping with `name`, `protocol` and so on", "")}
 	}
 	resolveProgramPaths(root, file)
-	for _, argument := range sets {
+	for _, argument := range overrides {
 		o, problem := parseOverride(argument)
 		if problem == nil {
 			problem = o.apply(root)
@@ -137,8 +136,9 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	}
 }
 
-// validateRunNames checks the names of runs that a scenario file uses as the keys of its sections
-// `runs` and `expect`.
+// validateRunNames checks the names of runs in a scenario file. runs and expect are the YAML
+// entries of the file's sections of those names. The keys of runs must be well-formed, and each key
+// of expect must name a run or be "all".
 func validateRunNames(d *decoder, runs, expect []*entry) {
 	known := []string{"all"}
 	for _, run := range runs {
@@ -169,10 +169,10 @@ const (
 	defaultDeadline = time.Second
 )
 
-// decodeRun decodes the named run of a scenario. The second argument is the YAML of the file's top
-// level, merged with the run's own section. The third holds the entries of the section `expect`,
-// which lists the expected results.
-func (d *decoder) decodeRun(name string, document *tree, expect []*entry) Run {
+// decodeRun decodes the scenario's run called name. document is the YAML of the file's top level,
+// merged with the run's own section. expectEntries holds the entries of the file's section
+// `expect`, which lists the expected results of all runs.
+func (d *decoder) decodeRun(name string, document *tree, expectEntries []*entry) Run {
 	run := Run{
 		Name: name, Until: defaultUntil, Deadline: defaultDeadline,
 		Parameters: map[string]string{}, Initial: map[string]string{},
@@ -200,9 +200,9 @@ func (d *decoder) decodeRun(name string, document *tree, expect []*entry) Run {
 		d.validateKeys(check, "bound", slices.Concat(d.vocabulary.Bounds, own))
 	}
 	for _, key := range []string{"all", name} { // The run's own section overrides `all`, regardless of file order.
-		if at := slices.IndexFunc(expect, func(e *entry) bool { return e.key == key }); at >= 0 {
+		if at := slices.IndexFunc(expectEntries, func(e *entry) bool { return e.key == key }); at >= 0 {
 			var expected Expectation
-			d.decodeInto(expect[at].value, &expected)
+			d.decodeInto(expectEntries[at].value, &expected)
 			run.Expect.merge(expected)
 		}
 	}
@@ -234,28 +234,28 @@ func (d *decoder) resolveProtocol() {
 	d.validateParameters(child(d.document, "parameters"))
 }
 
-// validateParameters reports the keys of a YAML mapping that are not parameters of the protocol,
-// and the values that a parameter does not allow. The mapping may be nil.
-func (d *decoder) validateParameters(given *tree) {
-	if given == nil {
+// validateParameters reports the keys of the YAML mapping t that are not parameters of the
+// protocol, and the values that a parameter does not allow. t may be nil.
+func (d *decoder) validateParameters(t *tree) {
+	if t == nil {
 		return
 	}
-	if len(d.protocol.Parameters) == 0 && len(given.entries) > 0 {
-		first := given.entries[0]
+	if len(d.protocol.Parameters) == 0 && len(t.entries) > 0 {
+		first := t.entries[0]
 		d.report(first.position, "unknown parameter "+quote(first.key)+": "+d.protocol.Name+" has no parameters", "")
 		return
 	}
-	d.validateKeys(given, "parameter", namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name }))
+	d.validateKeys(t, "parameter", namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name }))
 	for _, p := range d.protocol.Parameters {
-		value := child(given, p.Name)
+		value := child(t, p.Name)
 		if value != nil && len(p.Choices) > 0 && !slices.Contains(p.Choices, value.text) {
 			d.fail(value.position, quote(value.text), "one of "+joinNames(p.Choices), didYouMean(value.text, p.Choices))
 		}
 	}
 }
 
-// numberedNames returns the given number of names, each the prefix followed by a number, such as
-// n1, n2 and n3.
+// numberedNames returns count names that consist of prefix and a number from 1, such as n1, n2 and
+// n3.
 func numberedNames(prefix string, count int) []string {
 	names := make([]string, count)
 	for i := range names {

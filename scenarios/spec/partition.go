@@ -48,8 +48,8 @@ func MessageNames(protocol protocols.Protocol) (names []string) {
 	return names
 }
 
-// IsTriggeredBy reports whether the partition is set to begin after a message of this type. The
-// argument types maps the names of the protocol's types to their zero values.
+// IsTriggeredBy reports whether message has the type named in p.After, whose delivery starts the
+// partition. types maps the names of the protocol's types to their zero values.
 func (p Partition) IsTriggeredBy(message protocols.Message, types protocols.Types) bool {
 	for name, value := range types {
 		if withoutPrefix(name) == p.After && reflect.TypeOf(value) == reflect.TypeOf(message) {
@@ -213,9 +213,8 @@ func (o *oneWayForm) pairs() []TargetPair {
 	return pairs
 }
 
-// nodeGroups holds the groups of nodes into which a partition splits the cluster. The decoder
-// checks that every node is in exactly one group, unless words such as `leader` or `rest` make that
-// unknown before the run.
+// nodeGroups holds the groups of nodes into which a partition splits the cluster. A member is a
+// fixed node, or a role such as `leader` that is resolved during the run.
 type nodeGroups [][]Target
 
 // decode reads the groups of a partition from the YAML node t, a list of lists of nodes. There must
@@ -286,38 +285,38 @@ func (h *Heal) encode(e encoder) *tree {
 	return t
 }
 
-// Cuts returns the sorted links that the partition cuts in a network with the given number of
-// nodes. The callback turns a node's name or a role such as `leader` into a node ID, or into 0 to
-// ignore it. Cuts calls it once for each such reference, in order, except for `rest`, which stands
-// for all remaining nodes.
-func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pair {
+// Cuts returns the sorted links that the partition cuts in a cluster of nodeCount nodes. resolve
+// turns a node's name, or a role such as `leader`, into a node ID, or into 0 to ignore it. Cuts
+// calls resolve once for each such reference, in order, except for `rest`, which stands for all
+// remaining nodes.
+func (p Cut) Cuts(nodeCount int, resolve func(Target) protocols.NodeID) []network.Pair {
 	switch p.Shape {
 	case ShapeRing:
-		return network.Ring(nodes)
+		return network.Ring(nodeCount)
 	case ShapePairs:
 		return ResolvePairs(p.Pairs, resolve)
 	case ShapeGroups:
-		return network.Split(p.resolveGroups(nodes, resolve)...)
+		return network.Split(p.resolveGroups(nodeCount, resolve)...)
 	}
 	node := resolve(p.Node)
 	switch {
 	case node == 0:
 		return nil
 	case p.Shape == ShapeBridge:
-		return network.Bridge(nodes, node)
+		return network.Bridge(nodeCount, node)
 	case p.Shape == ShapeMinority:
-		return network.Minority(nodes, node)
+		return network.Minority(nodeCount, node)
 	case p.Shape == ShapeMajority:
-		return network.Majority(nodes, node)
+		return network.Majority(nodeCount, node)
 	}
 	panic("spec: unknown partition shape " + string(p.Shape))
 }
 
-// resolveGroups returns the node IDs in each group of a partition, in a cluster with the given
-// number of nodes. The callback turns names and roles such as `leader` into IDs. A node that is
-// selected more than once belongs to the first group that selects it.
-func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][]protocols.NodeID {
-	taken := make([]bool, nodes+1)
+// resolveGroups returns the node IDs in each group of a partition, in a cluster of nodeCount nodes.
+// resolve turns names and roles such as `leader` into IDs. A node that is selected more than once
+// belongs to the first group that selects it.
+func (p Cut) resolveGroups(nodeCount int, resolve func(Target) protocols.NodeID) [][]protocols.NodeID {
+	taken := make([]bool, nodeCount+1)
 	taken[0] = true
 	groups := make([][]protocols.NodeID, len(p.Groups))
 	rest := -1
@@ -333,7 +332,7 @@ func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][
 			}
 		}
 	}
-	for id := 1; id <= nodes && rest >= 0; id++ {
+	for id := 1; id <= nodeCount && rest >= 0; id++ {
 		if !taken[id] {
 			groups[rest] = append(groups[rest], protocols.NodeID(id))
 		}
@@ -342,8 +341,8 @@ func (p Cut) resolveGroups(nodes int, resolve func(Target) protocols.NodeID) [][
 }
 
 // ResolvePairs turns links whose ends are node names or roles, such as `leader`, into sorted,
-// distinct pairs of node IDs. The callback gives the ID for one end. A link is skipped if that is 0
-// for either end, or the same for both.
+// distinct pairs of node IDs. resolve returns the ID for one end. A link is skipped if either ID is
+// 0, or if both are equal.
 func ResolvePairs(pairs []TargetPair, resolve func(Target) protocols.NodeID) []network.Pair {
 	out := make([]network.Pair, 0, len(pairs))
 	for _, p := range pairs {

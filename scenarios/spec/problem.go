@@ -137,11 +137,11 @@ func quote(text string) string {
 	return fmt.Sprintf("%q", text)
 }
 
-// namesOf returns the name of each element of a slice, as computed by the given function.
-func namesOf[T any](things []T, name func(T) string) []string {
-	names := make([]string, len(things))
-	for i, thing := range things {
-		names[i] = name(thing)
+// namesOf returns nameOf(item) for each of items.
+func namesOf[T any](items []T, nameOf func(T) string) []string {
+	names := make([]string, len(items))
+	for i, item := range items {
+		names[i] = nameOf(item)
 	}
 	return names
 }

@@ -65,9 +65,9 @@ func (d *decoder) decodeProgram(t *tree) {
 	}
 }
 
-// defaultWorkloadEnd returns the default time at which random client operations end. That is the
-// end of the run, unless the nodes are an external, Maelstrom-style program that needs time to
-// converge before its final state is read.
+// defaultWorkloadEnd returns the default time at which clients stop issuing random operations. That
+// is usually the end of the run. It is earlier if the nodes are an external, Maelstrom-style
+// program that needs time to converge before its final state is read.
 func (d *decoder) defaultWorkloadEnd() time.Duration {
 	p := d.run.Program
 	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalRequestLead {
@@ -140,8 +140,9 @@ func (b *Body) encode(encoder) *tree {
 	return &tree{kind: kindNumber, text: string(*b)} // A number's text is rendered without quotes.
 }
 
-// resolveProgramPaths prefixes the relative paths of external programs in a scenario's YAML with
-// the folder of the scenario file. They then remain valid when the scenario is copied into a trace.
+// resolveProgramPaths rewrites the relative paths of external programs in root, a scenario's YAML,
+// by prefixing the folder of the scenario's file. The paths then remain valid when the scenario is
+// copied into a trace.
 func resolveProgramPaths(root *tree, file string) {
 	sections := []*tree{root}
 	if runs := child(root, "runs"); runs != nil {

@@ -67,7 +67,8 @@ func defaultSyntax(t reflect.Type) string {
 	return "whole"
 }
 
-// hintRemoveQuotes returns a hint if t is a number in quotes, and "" otherwise.
+// hintRemoveQuotes returns the advice to remove the quotes if the YAML scalar t is a quoted number,
+// and "" otherwise.
 func hintRemoveQuotes(t *tree) string {
 	if t.kind == kindText && isNumber(t.text+"0") {
 		return "write the number without quotes"
@@ -75,7 +76,8 @@ func hintRemoveQuotes(t *tree) string {
 	return ""
 }
 
-// hintAddUnit returns a hint function that suggests the given units for a bare number.
+// hintAddUnit returns a function that gives advice on a number that lacks its unit, such as "add a
+// unit: 5ms or 5s". The function returns "" for a YAML node that is not a number.
 func hintAddUnit(units ...string) func(*tree) string {
 	return func(t *tree) string {
 		if t.kind != kindNumber {
@@ -141,10 +143,10 @@ func parseMillionths(t *tree) (int64, bool) {
 // newMillionths returns a YAML scalar for n parts per million.
 func newMillionths(n int64) *tree { return newText(strconv.FormatInt(n, 10) + "ppm") }
 
-// parseDecimal parses a decimal number and returns it multiplied by the second argument, which must
-// be a power of ten. It fails if the result would need rounding or if the integer part exceeds 20
-// bits.
-func parseDecimal(text string, unit int64) (int64, bool) {
+// parseDecimal parses text as a decimal number and returns it multiplied by scale, which must be a
+// power of ten. It returns false if the result would need rounding or if the integer part exceeds
+// 20 bits.
+func parseDecimal(text string, scale int64) (int64, bool) {
 	text = strings.TrimSpace(text)
 	digits, negative := strings.CutPrefix(text, "-")
 	before, after, _ := strings.Cut(digits, ".")
@@ -152,13 +154,13 @@ func parseDecimal(text string, unit int64) (int64, bool) {
 	if err != nil {
 		return 0, false
 	}
-	value := int64(n) * unit
+	value := int64(n) * scale
 	for _, digit := range after {
-		if digit < '0' || digit > '9' || unit == 1 {
+		if digit < '0' || digit > '9' || scale == 1 {
 			return 0, false
 		}
-		unit /= 10
-		value += int64(digit-'0') * unit
+		scale /= 10
+		value += int64(digit-'0') * scale
 	}
 	if negative {
 		value = -value
@@ -209,9 +211,9 @@ func newBandwidth(bytes int64) *tree {
 // enumeration is implemented by string types that allow only a fixed set of values.
 type enumeration interface{ choices() []string }
 
-// allowedWords returns the words that a scenario may use for a value, given as a pointer, or nil if
-// there is no fixed set. They come from the value's type, or from the second argument, a struct tag
-// such as "before|after". For a bool, the first word means false and the second true.
+// allowedWords returns the words that a scenario may use for the value that target points to, or
+// nil if there is no fixed set. The words come from the value's type, or else from syntax, a struct
+// tag such as "before|after". For a bool, the first word means false and the second true.
 func allowedWords(target any, syntax string) []string {
 	if c, ok := target.(enumeration); ok {
 		return c.choices()
@@ -231,8 +233,8 @@ func toStrings[T ~string](values ...T) []string {
 	return out
 }
 
-// decodeScalar fills the string, bool or integer v from the YAML node t. The argument syntax says
-// how the value is written, for example as a duration or as one of several words.
+// decodeScalar fills the string, bool or integer v from the YAML node t. syntax is the struct tag
+// `as` of v's field, which says how the value is written, such as "duration" or "before|after".
 func (d *decoder) decodeScalar(t *tree, v reflect.Value, syntax string) {
 	words := allowedWords(v.Addr().Interface(), syntax)
 	switch {
@@ -254,8 +256,8 @@ func (d *decoder) decodeScalar(t *tree, v reflect.Value, syntax string) {
 	}
 }
 
-// text decodes a string from the YAML node t. If the second argument is "name", the string must be
-// a valid name: a letter followed by letters, digits, hyphens and underscores.
+// text decodes a string from the YAML node t. If syntax is "name", the string must be a letter
+// followed by letters, digits, hyphens and underscores.
 func (d *decoder) text(t *tree, syntax string) string {
 	expected, ok := "a text", t.kind < kindSequence && t.kind != kindNull
 	if syntax == asName {
@@ -273,20 +275,20 @@ func (d *decoder) text(t *tree, syntax string) string {
 	return ""
 }
 
-// word decodes a string from the YAML node t that must be one of the known words. For any other
-// value it reports an error and returns "".
-func (d *decoder) word(t *tree, known []string) string {
-	if t.kind != kindText || !slices.Contains(known, t.text) {
-		d.fail(t.position, t.describe(), "one of "+joinNames(known), didYouMean(t.text, known))
+// word decodes a string from the YAML node t, which must be one of choices. For any other value it
+// reports an error and returns "".
+func (d *decoder) word(t *tree, choices []string) string {
+	if t.kind != kindText || !slices.Contains(choices, t.text) {
+		d.fail(t.position, t.describe(), "one of "+joinNames(choices), didYouMean(t.text, choices))
 		return ""
 	}
 	return t.text
 }
 
-// number decodes a number from the YAML node t, or reports an error and returns 0. The second
-// argument names the kind of number, such as "duration" or "whole".
-func (d *decoder) number(t *tree, as string) int64 {
-	s := numberSyntaxes[as]
+// number decodes a number from the YAML node t, or reports an error and returns 0. syntax names the
+// kind of number, such as "duration" or "whole" (an integer).
+func (d *decoder) number(t *tree, syntax string) int64 {
+	s := numberSyntaxes[syntax]
 	if n, ok := s.read(t); ok {
 		return n
 	}

@@ -109,11 +109,11 @@ type Run struct {
 
 	// Expect holds the expected results: the section `expect.all`, overridden by the run's own.
 	Expect Expectation
-	// Sometimes holds conditions that need not occur in this run but must occur in some run of a
-	// sweep. The swarm sets the field; it has no key in a file.
+	// Sometimes holds events that need not occur in this run, but should occur with some seed when
+	// the run is repeated with random faults. The field has no key in a file.
 	Sometimes []Condition
-	// Required describes the expectations that were given on the command line. The field has no key
-	// in a file.
+	// Required describes the expectations that were given on the command line, which are enforced
+	// even under random faults. The field has no key in a file.
 	Required []string
 	// Unchecked lists the expectations that were removed from the run, with the reasons. The field
 	// has no key in a file.
@@ -125,7 +125,7 @@ type Run struct {
 
 // Unchecked records that one of a scenario's expected results was not checked, and why.
 type Unchecked struct {
-	// Run names the run; a sweep writes it as scenario/run.
+	// Run is the name of the run. In a report on many seeds it has the form scenario/run.
 	Run string `json:"run"`
 	// Expectation describes what was expected, with its bound.
 	Expectation string `json:"expectation"`
@@ -179,8 +179,8 @@ func TopicNames() []string {
 
 // decode reads from the YAML mapping t what a run teaches about each topic of the built-in course,
 // and rejects unknown topics.
-func (l *Topics) decode(d *decoder, t *tree) {
-	if d.decodeInto(t, (*map[string]string)(l)); t.kind == kindMapping {
+func (topics *Topics) decode(d *decoder, t *tree) {
+	if d.decodeInto(t, (*map[string]string)(topics)); t.kind == kindMapping {
 		d.validateKeys(t, "topic", TopicNames())
 	}
 }

@@ -32,33 +32,34 @@ const (
 
 // field holds the parsed tags of a struct field that corresponds to a YAML key of a scenario file.
 type field struct {
-	key      string
+	key string
+	// index is the field's index path, for reflect.Value.FieldByIndex.
 	index    []int
-	syntax   string // of the tag `as`
-	above0   string
+	syntax   string // the tag `as`, which says how the value is written, such as "duration"
+	above0   string // if not "", the value must not be zero, and this names it in the error message
 	required bool
-	optional bool // omitempty
+	optional bool // the tag has omitempty, so the encoder omits a zero value
 }
 
 // fieldCache holds, for each struct type, the fields that have a `yaml` tag, in declaration order.
 type fieldCache map[reflect.Type][]field
 
 // fields returns the fields of the struct type t that have a `yaml` tag, and caches the result.
-func (n fieldCache) fields(t reflect.Type) []field {
-	fields, known := n[t]
+func (c fieldCache) fields(t reflect.Type) []field {
+	fields, known := c[t]
 	if !known {
 		fields = appendFields(nil, t, nil)
-		n[t] = fields
+		c[t] = fields
 	}
 	return fields
 }
 
-// appendFields appends the fields of the struct type t that have a `yaml` tag. It includes the
-// fields of untagged embedded structs, except those whose key is already present. The last argument
-// is the reflect index path of t within the outermost struct.
-func appendFields(fields []field, t reflect.Type, within []int) []field {
+// appendFields appends to fields the fields of the struct type t that have a `yaml` tag. It
+// includes the fields of untagged embedded structs, except those whose key is already present.
+// indexPath is the reflect index path of t within the outermost struct.
+func appendFields(fields []field, t reflect.Type, indexPath []int) []field {
 	for i := range t.NumField() {
-		f, index := t.Field(i), append(slices.Clone(within), i)
+		f, index := t.Field(i), append(slices.Clone(indexPath), i)
 		key, options, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 		switch {
 		case key == "" && f.Anonymous:
@@ -73,11 +74,11 @@ func appendFields(fields []field, t reflect.Type, within []int) []field {
 	return fields
 }
 
-// keys returns the YAML keys of the given structs, which are passed as pointers.
-func (n fieldCache) keys(parts ...any) []string {
+// keys returns the YAML keys of the fields of the structs that structPointers point to.
+func (c fieldCache) keys(structPointers ...any) []string {
 	var keys []string
-	for _, part := range parts {
-		for _, f := range n.fields(reflect.TypeOf(part).Elem()) {
+	for _, part := range structPointers {
+		for _, f := range c.fields(reflect.TypeOf(part).Elem()) {
 			keys = append(keys, f.key)
 		}
 	}
@@ -102,23 +103,22 @@ func pointerTo(value any) any {
 	return pointer.Interface()
 }
 
-// forEachFormField pairs the fields of two structs by name, and calls the given function with each
-// pair. The first struct is a helper that declares YAML keys, and the second is the value that is
-// being decoded or encoded. Both are passed as pointers. Callers use it to copy values between the
-// two.
-func forEachFormField(formStruct, target any, do func(inForm, inTarget reflect.Value)) {
-	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), do)
+// forEachFormField calls visit with each pair of fields that have the same name in formStruct and
+// target, so that the caller can copy values between them. Both are pointers to structs. formStruct
+// is a helper that declares YAML keys, and target is the value that is being decoded or encoded.
+func forEachFormField(formStruct, target any, visit func(inForm, inTarget reflect.Value)) {
+	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), visit)
 }
 
-// matchFields calls the given function with each pair of fields that have the same name in two
-// structs. A field of the first struct that the second lacks must itself be a struct, and its
+// matchFields calls visit with each pair of fields that have the same name in the structs
+// formStruct and target. A field of formStruct that target lacks must itself be a struct, and its
 // fields are matched in turn.
-func matchFields(formStruct, target reflect.Value, do func(inForm, inTarget reflect.Value)) {
+func matchFields(formStruct, target reflect.Value, visit func(inForm, inTarget reflect.Value)) {
 	for i := range formStruct.NumField() {
 		if f := target.FieldByName(formStruct.Type().Field(i).Name); f.IsValid() {
-			do(formStruct.Field(i), f)
+			visit(formStruct.Field(i), f)
 		} else {
-			matchFields(formStruct.Field(i), target, do)
+			matchFields(formStruct.Field(i), target, visit)
 		}
 	}
 }

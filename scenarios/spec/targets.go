@@ -67,11 +67,11 @@ func (d *decoder) targetNamed(where position, name string) Target {
 	return Target{Node: d.nodeNamed(where, name)}
 }
 
-// targets decodes a list of node names, or `all`, from the YAML node t. If the first flag is true,
-// a single name may stand in place of the list. If the second is true, the list may contain roles
+// targets decodes a list of node names, or `all`, from the YAML node t. If allowSingle is true, a
+// single name may stand in place of the list. If allowRoles is true, the list may contain roles
 // such as `leader`.
-func (d *decoder) targets(t *tree, several, roles bool) []Target {
-	items := d.items(t, several)
+func (d *decoder) targets(t *tree, allowSingle, allowRoles bool) []Target {
+	items := d.items(t, allowSingle)
 	if len(items) == 1 && items[0].text == "all" && d.resolving {
 		all := make([]Target, len(d.run.Cluster.Nodes))
 		for i, node := range d.run.Cluster.Nodes {
@@ -83,7 +83,7 @@ func (d *decoder) targets(t *tree, several, roles bool) []Target {
 	named := map[protocols.NodeID]bool{}
 	for i, item := range items {
 		target := d.target(item)
-		if target.Role != "" && !roles {
+		if target.Role != "" && !allowRoles {
 			d.failIfResolving(item.position, string(target.Role), "a node by name, or `all`", "a node that is down has no role")
 		}
 		if named[target.Node] && target.Node != 0 {
@@ -103,9 +103,9 @@ func (t *Target) encode(e encoder) *tree {
 }
 
 // pairs decodes a list of links such as "n1 -> n2" from the YAML node t. A two-way arrow yields two
-// pairs. If the flag is true, a single link may stand in place of the list.
-func (d *decoder) pairs(t *tree, several bool) []TargetPair {
-	items := d.items(t, several)
+// pairs. If allowSingle is true, a single link may stand in place of the list.
+func (d *decoder) pairs(t *tree, allowSingle bool) []TargetPair {
+	items := d.items(t, allowSingle)
 	pairs := make([]TargetPair, 0, len(items))
 	for _, item := range items {
 		from, to, both, ok := cutArrow(item.text)
@@ -128,9 +128,9 @@ func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 // arrowExpected describes the syntax of a link in error messages.
 const arrowExpected = "an ordered pair of nodes such as n1 -> n2"
 
-// cutArrow splits "a -> b" or "a <-> b" into its two names. The third result is true if the arrow
-// is two-way, and the fourth is true if the text has this syntax.
-func cutArrow(text string) (from, to string, both, ok bool) {
+// cutArrow splits "a -> b" or "a <-> b" into its two names. isTwoWay is true for "<->", and ok is
+// false if text has neither form.
+func cutArrow(text string) (from, to string, isTwoWay, ok bool) {
 	for _, sign := range []string{"<->", "↔", "->", "→"} {
 		if from, to, ok := strings.Cut(text, sign); ok {
 			from, to = strings.TrimSpace(from), strings.TrimSpace(to)

@@ -281,28 +281,28 @@ func (Fire) Kind() FaultKind { return "" }
 // Kind returns "", because completing an fsync early is not a fault.
 func (Fsync) Kind() FaultKind { return "" }
 
-// Kind returns the category of fault for a network partition.
+// Kind returns FaultPartition. It implements Action.
 func (Partition) Kind() FaultKind { return FaultPartition }
 
-// Kind returns the category of fault for the crash of a node.
+// Kind returns FaultCrash. It implements Action.
 func (Crash) Kind() FaultKind { return FaultCrash }
 
-// Kind returns the category of fault for the suspension of a node.
+// Kind returns FaultPause. It implements Action.
 func (Pause) Kind() FaultKind { return FaultPause }
 
-// Kind returns the category of fault for the slowdown of a node.
+// Kind returns FaultSlow. It implements Action.
 func (Slow) Kind() FaultKind { return FaultSlow }
 
-// Kind returns the category of fault for a jump or drift of a node's clock.
+// Kind returns FaultClock. It implements Action.
 func (ClockFault) Kind() FaultKind { return FaultClock }
 
-// Kind returns the category of fault for any failure of a node's disk.
+// Kind returns FaultDisk. It implements Action.
 func (DiskFault) Kind() FaultKind { return FaultDisk }
 
-// Kind returns the category of fault for a change of the links' delay or loss.
+// Kind returns FaultLinks. It implements Action.
 func (LinksChange) Kind() FaultKind { return FaultLinks }
 
-// Kind returns the category of fault for an edit of a node's configuration file.
+// Kind returns FaultEdit. It implements Action.
 func (Edit) Kind() FaultKind { return FaultEdit }
 
 // Kind returns FaultMembership, because scenarios count a membership change as a fault.
@@ -311,8 +311,8 @@ func (Reconfigure) Kind() FaultKind { return FaultMembership }
 // Kind returns FaultHandover, because scenarios count a leadership transfer as a fault.
 func (Handover) Kind() FaultKind { return FaultHandover }
 
-// Kind returns FaultCrash or FaultPartition. This action keeps a majority of the nodes healthy, and
-// the result says whether it crashes the others or cuts them off.
+// Kind implements Action. c keeps a majority of the nodes healthy, so Kind returns FaultCrash if c
+// crashes the other nodes, and FaultPartition if it cuts them off.
 func (c Core) Kind() FaultKind {
 	if c.Crash {
 		return FaultCrash

@@ -96,10 +96,10 @@ func (t *tree) describe() string {
 	}
 }
 
-// parseTree parses one YAML document. The first argument is the file name to use in error messages.
-func parseTree(name, text string) (*tree, *Problem) {
+// parseTree parses text as one YAML document. fileName appears in error messages.
+func parseTree(fileName, text string) (*tree, *Problem) {
 	text = strings.TrimPrefix(text, "\ufeff")
-	return newSource(name, text).parse(text)
+	return newSource(fileName, text).parse(text)
 }
 
 // parse parses the given text as one YAML document. Error messages quote their lines from src, so
@@ -160,11 +160,11 @@ func isControl(r rune) bool {
 	return (r < ' ' && r != '\t') || (r >= 0x7f && r < 0xa0)
 }
 
-// unsupportedToken checks whether a token belongs to a YAML feature that scenarios may not use,
-// such as aliases. If so, it returns a description of the feature and a suggested correction, and
-// otherwise empty strings. Forbidding aliases ensures that no document expands beyond the size of
-// its file.
-func unsupportedToken(t token.Type) (what, hint string) {
+// unsupportedToken checks whether a token of type t belongs to a YAML feature that scenarios may
+// not use, such as aliases. If so, it returns the name of the feature and a suggested correction,
+// and otherwise empty strings. Forbidding aliases ensures that no document expands beyond the size
+// of its file.
+func unsupportedToken(t token.Type) (feature, hint string) {
 	switch t {
 	case token.AnchorType, token.AliasType, token.MergeKeyType:
 		return "an anchor, alias or merge key", "use `runs` to share sections; if this is text, put it in quotes"

@@ -262,9 +262,10 @@ func (s *ListStep) encode(e encoder) *tree {
 	return e.encodeVariant("append", listStepForms, s)
 }
 
-// Generator produces random operations for each of its clients independently. It is an open loop:
-// start times do not depend on replies. Every value written is unique in the run. Interval stores
-// the rate as the mean time between two starts of one client.
+// Generator describes a stream of random operations that each of its clients issues independently.
+// It is an open loop: start times do not depend on replies. Every value written is unique in the
+// run. A scenario file gives a rate, which Interval stores as the mean time between two operations
+// of one client.
 type Generator struct {
 	// From is the time at which the generator starts. Default 0s.
 	From time.Duration `yaml:"from" as:"instant"`
@@ -301,8 +302,8 @@ type Weight struct {
 
 // These constants limit the size of a run's random workload.
 const (
-	maxKeys           = 10_000
-	maxOperations     = 500_000
+	maxKeys           = 10_000   // the most keys of one generator
+	maxOperations     = 500_000  // the most random operations in a run
 	maxValueSize      = 1 << 20  // bytes in one value
 	maxTotalValueSize = 16 << 20 // bytes in all padded values of a run
 )
@@ -471,11 +472,12 @@ func (d *decoder) validateLists() {
 	}
 }
 
-// rejectOtherListAccess reports an error if one of the given keys, which list-append transactions
-// use, has an initial value or is accessed outside a transaction.
-func (d *decoder) rejectOtherListAccess(lists map[string]bool) {
+// rejectOtherListAccess reports an error if a key of the store that list-append transactions use
+// has an initial value, or is accessed outside a transaction. listKeys has an entry for each such
+// key.
+func (d *decoder) rejectOtherListAccess(listKeys map[string]bool) {
 	const alone = "a key that only transactions touch"
-	isList := func(key string) bool { _, is := lists[key]; return is }
+	isList := func(key string) bool { _, is := listKeys[key]; return is }
 	if initial := child(d.document, "initial"); initial != nil {
 		for _, e := range initial.entries {
 			if isList(e.key) {

@@ -51,12 +51,12 @@ func (c *ModelRun) initialWorld() (*sim.World, error) {
 	return w, nil
 }
 
-// setAbstractState stores a readable form of a model checker's state as the first node of the
-// simulated cluster w. The argument words is the encoded state. It serves to display models that
-// have no real protocol nodes.
-func (c *ModelRun) setAbstractState(w *sim.World, words []uint32) {
+// setAbstractState stores a readable form of encodedState, a state of the model checker, as the
+// first node of the simulated cluster w. It serves to display models that have no real protocol
+// nodes.
+func (c *ModelRun) setAbstractState(w *sim.World, encodedState []uint32) {
 	all := map[string]string{}
-	for _, line := range c.model.(explain.StateDescriber).DescribeState(words) {
+	for _, line := range c.model.(explain.StateDescriber).DescribeState(encodedState) {
 		place, value, _ := strings.Cut(line, ": ")
 		all[place] = value
 	}
@@ -80,16 +80,15 @@ func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *s
 // without real protocol nodes, so that the user can select that step like a pending message.
 func abstractChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
-// abstractInbox lists the steps that a model without real protocol nodes enables at one point of
-// run b, as pending events for the user to choose from. The argument at is the number of steps
-// executed up to that point.
-func (c *ModelRun) abstractInbox(b *Branch, at int) (items []InboxItem) {
-	states, labels := explore.NewStepper(c.model).Successors(b.path.States[at])
+// abstractInbox returns the steps that the model enables after the first stepCount steps of run b,
+// as pending events for the user to choose from. It is for models that have no real protocol nodes.
+func (c *ModelRun) abstractInbox(b *Branch, stepCount int) (items []InboxItem) {
+	states, labels := explore.NewStepper(c.model).Successors(b.path.States[stepCount])
 	for i, label := range labels {
 		item := InboxItem{Kind: ItemModelStep, Label: c.model.DescribeStep(label), choice: abstractChoice(i)}
 		item.refuse(i18n.New("stepper.refusal.model-step"), Drop, Duplicate, Delay)
-		if at < b.Len() && label == b.path.Steps[at] && slices.Equal(states[i], b.path.States[at+1]) {
-			item.NextStep = at + 1
+		if stepCount < b.Len() && label == b.path.Steps[stepCount] && slices.Equal(states[i], b.path.States[stepCount+1]) {
+			item.NextStep = stepCount + 1
 		}
 		items = append(items, item)
 	}

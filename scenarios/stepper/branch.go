@@ -51,7 +51,7 @@ type Branch struct {
 	faultStates  []FaultState  // one element for each step that injects or repairs a fault
 	endTime      time.Duration // the virtual time at which the run ended
 
-	resumeStep     int // the step just after the last intervention
+	resumeStep     int // the step at which the run opens: just after the user's last manual change
 	maxVisitedStep int // the highest step that the user has visited
 
 	execution           *runner.Execution // nil once the branch has been checked
@@ -100,9 +100,9 @@ func (b *Branch) Check(ctx context.Context) error {
 	return err
 }
 
-// prepareCheck returns a function that checks the properties of this run, and may be called on
-// another goroutine. That function returns a second function, which stores the verdicts and must be
-// called by the goroutine that owns b.
+// prepareCheck splits the checking of this run's properties into two parts. The function that it
+// returns does the slow checking, and may be called on any goroutine. Its result, record, stores
+// the verdicts in b, and must be called on the goroutine that owns b.
 func (b *Branch) prepareCheck() func(context.Context) (record func(), err error) {
 	running, initial := b.execution, record.InitialWrites(b.Run.Initial)
 	return func(ctx context.Context) (func(), error) {
@@ -116,8 +116,8 @@ func (b *Branch) prepareCheck() func(context.Context) (record func(), err error)
 	}
 }
 
-// Limits on the search for linearization points. A history that exceeds them is shown without
-// points.
+// Limits on the length of a client history, and on the steps of the search, for finding the
+// operations' linearization points. A history that exceeds them is shown without points.
 const (
 	maxLinearizedOperations = 5000
 	maxLinearizationSteps   = 200_000
@@ -169,13 +169,13 @@ func (b *Branch) worldAt(step int) *sim.World {
 	return b.advance(w, from, step)
 }
 
-// advance replays steps of this run on a copy of the cluster state w, and returns the copy. The
-// argument from is the number of steps that w has already executed, and the argument to is the
-// number to reach. On the way it saves again any snapshots of the cluster that were discarded.
-func (b *Branch) advance(w *sim.World, from, to int) *sim.World {
+// advance returns the cluster's state after step toStep of this run, given w, its state after step
+// fromStep. It replays the steps in between on a copy of w. On the way it restores any discarded
+// snapshots of the cluster.
+func (b *Branch) advance(w *sim.World, fromStep, toStep int) *sim.World {
 	w = w.Clone()
 	var result sim.Step
-	for n := from + 1; n <= to; n++ {
+	for n := fromStep + 1; n <= toStep; n++ {
 		b.replayStep(w, n, &result)
 		b.snapshots.keepIfDue(n, w)
 	}
@@ -221,10 +221,10 @@ type stepRecords []stepRecord
 // at returns the record of a step. Steps are numbered from 1.
 func (s stepRecords) at(step int) *stepRecord { return &s[step-1] }
 
-// search returns the number of the first step that satisfies the predicate, or len(s)+1 if none
-// does. As for sort.Search, the predicate must hold for all later steps too.
-func (s stepRecords) search(is func(*stepRecord) bool) int {
-	return 1 + sort.Search(len(s), func(i int) bool { return is(&s[i]) })
+// search returns the number, from 1, of the first step for which matches is true, or len(s)+1 if
+// there is none. As for sort.Search, matches must be true for all later steps too.
+func (s stepRecords) search(matches func(*stepRecord) bool) int {
+	return 1 + sort.Search(len(s), func(i int) bool { return matches(&s[i]) })
 }
 
 // stepThatSent returns the number of the step that sent the packet with the given ID, or 0 if the

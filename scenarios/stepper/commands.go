@@ -149,10 +149,10 @@ func (c *Controller) Refuse(reason i18n.Message) {
 	c.Notice = i18n.New("stepper.notice.refused", "Reason", reason)
 }
 
-// Target returns the step of the current run to which a navigation command would move. The command
-// must be Next, Previous, NextViolation or PreviousViolation; for the last two the result is 0 if
-// the run has no violation. An exported web page stores these results with every step, because it
-// cannot compute them.
+// Target returns the step of the current run to which command would move the debugger. command must
+// be Next, Previous, NextViolation or PreviousViolation. The two that look for a violation give 0
+// if the run has none. An exported web page stores these results with every step, because it cannot
+// compute them.
 func (c *Controller) Target(command CommandName) int {
 	t := c.Tree
 	switch command {

@@ -82,14 +82,14 @@ func RunTasks(tasks []Task) {
 	}
 }
 
-// StartTask returns a background task that calls the function work, and afterwards passes its
-// result to the function apply on the controller's goroutine. The argument activity is a text that
-// is shown to the user in the meantime. Only one such task is active: if another starts or the user
-// cancels it, its context is cancelled and its result discarded.
-func StartTask[T any](c *Controller, activity i18n.Message, work func(context.Context) (T, error), apply func(T, error) []Task) []Task {
+// StartTask returns a background task that calls work, and afterwards passes work's result to apply
+// on the controller's goroutine. Meanwhile the debugger shows statusText. Only one such task is
+// active: if another starts or the user cancels it, its context is cancelled and its result
+// discarded.
+func StartTask[T any](c *Controller, statusText i18n.Message, work func(context.Context) (T, error), apply func(T, error) []Task) []Task {
 	c.CancelTask()
 	ctx, cancel := context.WithCancel(c.ctx)
-	c.activity, c.cancelTask = activity, cancel
+	c.activity, c.cancelTask = statusText, cancel
 	return []Task{func() Completion {
 		result, err := work(ctx)
 		return func() []Task {
@@ -117,13 +117,13 @@ func (c *Controller) Activity() i18n.Message { return c.activity }
 // first step that violates a property.
 const AtViolation = -1
 
-// Open returns the background tasks that execute the scenario's run with the given index and move
-// to the given step, or to the first violation if step is AtViolation. If they fail, c.Err is set
-// and c.Tree stays nil.
-func (c *Controller) Open(run, step int) []Task {
+// Open returns the background tasks that execute the scenario's run with index runIndex, and then
+// show it at step number step. If step is AtViolation, they show the first violation. If they fail,
+// c.Err is set and c.Tree stays nil.
+func (c *Controller) Open(runIndex, step int) []Task {
 	source := c.Source
 	c.Close()
-	execute := func(ctx context.Context) (*Tree, error) { return NewTree(ctx, source, run) }
+	execute := func(ctx context.Context) (*Tree, error) { return NewTree(ctx, source, runIndex) }
 	return StartTask(c, i18n.New("stepper.activity.executing", "Name", source.Scenario.Name), execute, func(t *Tree, err error) []Task {
 		if c.setError(err) {
 			return nil
@@ -194,9 +194,9 @@ func (c *Controller) setError(err error) bool {
 	return err != nil
 }
 
-// Intervene returns the background tasks that execute the run again with a manual action of the
-// user, such as a crash, at the given position, and then switch to the new run. If they fail, c.Err
-// is set and the position stays the same.
+// Intervene returns the background tasks that execute a run again with intervention, a manual
+// change such as a crash, applied at the step that at gives. They then show the resulting run. If
+// they fail, c.Err is set and the debugger stays where it was.
 func (c *Controller) Intervene(at Position, intervention trace.Intervention) []Task {
 	return StartTask(c, i18n.New("stepper.activity.branching"), c.Tree.NewBranch(at, intervention).Execute, c.enterBranch)
 }

@@ -9,12 +9,13 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Difference returns the fields in which the cluster's current state differs from its state at
-// another position. The path of a field begins with the name of its node or client.
-func (t *Tree) Difference(from Position) []codec.Change {
-	before, after, oneStep := t.PreviousWorld(), t.World(), from == Position{t.at.Branch, t.at.Step - 1}
+// Difference returns the fields in which the cluster's state at the step that the user is viewing
+// differs from its state at baseline, a step of this or another run. The path of a field begins
+// with its owner, such as the name of a node.
+func (t *Tree) Difference(baseline Position) []codec.Change {
+	before, after, oneStep := t.PreviousWorld(), t.World(), baseline == Position{t.at.Branch, t.at.Step - 1}
 	if !oneStep {
-		before = from.Branch.worldAt(from.Step)
+		before = baseline.Branch.worldAt(baseline.Step)
 	}
 	var all []codec.Change
 	if was, is := before.Nodes[0].Node, after.Nodes[0].Node; was != nil && is != nil {

@@ -24,7 +24,7 @@ type FaultState struct {
 }
 
 // HasFaults reports whether any link is cut or any node is down or paused.
-func (b *FaultState) HasFaults() bool { return len(b.Cut)+len(b.Down)+len(b.Paused) > 0 }
+func (s *FaultState) HasFaults() bool { return len(s.Cut)+len(s.Down)+len(s.Paused) > 0 }
 
 // recordFaults stores the new set of active faults if the step injects or repairs a fault.
 func (r *branchRecorder) recordFaults(w *sim.World, step *sim.Step) {

@@ -86,8 +86,7 @@ const itemDelay = 500 * time.Millisecond
 var lossOf = map[sim.Kind]sim.Kind{sim.Deliver: sim.Drop, sim.Sync: sim.FailSync, sim.Arrive: sim.Lose}
 
 // Intervention returns the change to the run that delivers, drops, duplicates or delays this
-// pending event, as the user's debugger command says. If that is impossible, the second result
-// gives the reason.
+// pending event, as command says. If that is impossible, refusal gives the reason.
 func (i *InboxItem) Intervention(command CommandName) (intervention trace.Intervention, refusal i18n.Message) {
 	c := i.choice
 	switch {
@@ -137,8 +136,9 @@ func (i *InboxItem) DescribeWait(now time.Duration) i18n.Message {
 // happen.
 const maxLookahead = 5000
 
-// Inbox returns the events that are pending at the current position, in the order in which they
-// will happen. Events that do not happen within the next maxLookahead steps come last.
+// Inbox returns the events that are pending at the step that the user is viewing, such as messages
+// in flight and timers, in the order in which they will happen. Events that do not happen within
+// the next maxLookahead steps come last.
 func (t *Tree) Inbox() (items []InboxItem) {
 	if t.Model != nil && t.Model.nodes == nil {
 		items = t.Model.abstractInbox(t.at.Branch, t.at.Step)
@@ -182,8 +182,8 @@ func (t *Tree) findNextSteps(items []InboxItem) {
 	}
 }
 
-// eventKey normalizes a simulator event, so that all the ways to consume one pending event compare
-// equal. The loss of a packet equals its delivery, and the ID of an fsync, which is not known in
+// eventKey returns a map key for the pending event that the simulator's choice c consumes.
+// Delivering a packet and losing it give the same key. The ID of an fsync, which is not known in
 // advance, is ignored.
 func eventKey(c sim.Choice) sim.Choice {
 	switch c.Kind {

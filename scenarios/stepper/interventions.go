@@ -13,8 +13,8 @@ import (
 )
 
 // Intervention converts a user's debugger command, such as crashing a node, to the change that it
-// makes to the run. It also returns the position at which that change applies. If the command is
-// impossible here, or does not change the run, the last result gives the reason.
+// makes to the run. at is the run and step at which that change applies. If the command is
+// impossible here, or is not one that changes a run, refusal gives the reason.
 func (t *Tree) Intervention(command Command) (at Position, intervention trace.Intervention, refusal i18n.Message) {
 	switch command.Name {
 	case Deliver, Drop, Duplicate, Delay:
@@ -72,8 +72,8 @@ func (t *Tree) validateLinks(links []network.Pair) (refusal i18n.Message) {
 }
 
 // nodeIntervention returns the change to a run that crashes, restarts, pauses, resumes or isolates
-// a node, as the user's debugger command says. If that is impossible, the second result gives the
-// reason. A crash loses the node's unsynced writes.
+// node, as command says. If that is impossible, refusal gives the reason. A crash loses the node's
+// unsynced writes.
 func (t *Tree) nodeIntervention(command CommandName, node protocols.NodeID) (intervention trace.Intervention, refusal i18n.Message) {
 	if refusal = t.validateNodes(node); !refusal.IsZero() {
 		return intervention, refusal
@@ -98,7 +98,7 @@ func (t *Tree) nodeIntervention(command CommandName, node protocols.NodeID) (int
 var nodeFaults = map[CommandName]sim.FaultKind{Crash: sim.CrashNode, Restart: sim.RestartNode, Pause: sim.PauseNode, Resume: sim.ResumeNode}
 
 // cutLinks returns the change to a run that cuts the given directed links at the user's request. If
-// that is impossible, the second result gives the reason.
+// that is impossible, refusal gives the reason.
 func (t *Tree) cutLinks(links []network.Pair) (intervention trace.Intervention, refusal i18n.Message) {
 	if len(links) == 0 {
 		return intervention, i18n.New("stepper.refusal.no-links")
@@ -145,14 +145,14 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 	return presets
 }
 
-// PreventLastFault helps to show what this run would have done without one of the scenario's
-// faults: the last one at or before step number upTo. It returns the position just before that
-// fault, the change to the run that cancels it, and the fault's step number, which is 0 if there is
-// no such fault.
-func (b *Branch) PreventLastFault(upTo int) (at Position, intervention trace.Intervention, faultStep int) {
+// PreventLastFault finds the last of the scenario's scheduled faults that happened by step maxStep,
+// so that the user can see this run without it. at is the point just before that fault,
+// intervention is the change that cancels it, and faultStep is its step number. faultStep is 0 if
+// there is no such fault.
+func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.Intervention, faultStep int) {
 	for _, state := range slices.Backward(b.faultStates) {
 		for i, entry := range b.Run.Timeline {
-			if state.Step > upTo || entry.At != b.Time(state.Step) || entry.IsNarration() || isRepair(entry.Action) || b.isCancelled(i+1) {
+			if state.Step > maxStep || entry.At != b.Time(state.Step) || entry.IsNarration() || isRepair(entry.Action) || b.isCancelled(i+1) {
 				continue
 			}
 			if before := b.StepAt(entry.At); before < state.Step {
@@ -164,9 +164,9 @@ func (b *Branch) PreventLastFault(upTo int) (at Position, intervention trace.Int
 }
 
 // isCancelled reports whether, in this run, the user has cancelled a fault that the scenario
-// schedules. The argument is the fault's position in the scenario's schedule, counted from 1.
-func (b *Branch) isCancelled(entry int) bool {
-	return slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Cancel == entry })
+// schedules. entryNumber is the fault's position in the scenario's timeline, from 1.
+func (b *Branch) isCancelled(entryNumber int) bool {
+	return slices.ContainsFunc(b.Interventions, func(i trace.Intervention) bool { return i.Cancel == entryNumber })
 }
 
 // isRepair reports whether a scheduled action of a scenario ends a fault, as a restart or the

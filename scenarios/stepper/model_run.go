@@ -58,9 +58,10 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace)
 	return &Source{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Model: c}, nil
 }
 
-// execute fills in the steps and verdicts of run b from the model checker's trace. If the user has
-// not changed the run by hand, b gets the whole trace. Otherwise it gets the steps up to the user's
-// last action, such as a crash, followed by the model's step that matches that action.
+// execute fills in the steps and verdicts of run b from the model checker's trace, and returns b.
+// If the user has not changed the run by hand, b gets the whole trace. Otherwise it gets the steps
+// up to the user's last action, such as a crash, followed by the model's step that matches that
+// action.
 func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	w, err := c.initialWorld()
 	if err != nil {
@@ -152,11 +153,12 @@ func (c *ModelRun) executeStep(b *Branch, w *sim.World, i int, recorder *branchR
 	return number, err
 }
 
-// extendPath returns the first upTo steps of path, followed by the model's step that matches the
-// user's manual action. w is the cluster's state after those first steps. It returns
-// errOutsideModel if the model has no such step in that state.
-func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
-	states, labels := explore.NewStepper(c.model).Successors(path.States[upTo])
+// extendPath returns the first stepCount steps of the model checker's path, followed by the model's
+// step that matches intervention, a manual action of the user such as a crash. w is the cluster's
+// state after those first steps. It returns errOutsideModel if the model has no such step in that
+// state.
+func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, stepCount int, intervention *trace.Intervention) (*explore.Path, error) {
+	states, labels := explore.NewStepper(c.model).Successors(path.States[stepCount])
 	for i, label := range labels {
 		choice, fault, err := abstractChoice(i), (*sim.Fault)(nil), error(nil)
 		if c.nodes != nil {
@@ -164,8 +166,8 @@ func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, interv
 		}
 		if err == nil && matchesIntervention(intervention, choice, fault) {
 			return &explore.Path{
-				States: append(slices.Clone(path.States[:upTo+1]), states[i]),
-				Steps:  append(slices.Clone(path.Steps[:upTo]), label),
+				States: append(slices.Clone(path.States[:stepCount+1]), states[i]),
+				Steps:  append(slices.Clone(path.Steps[:stepCount]), label),
 			}, nil
 		}
 	}
@@ -173,8 +175,8 @@ func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, upTo int, interv
 }
 
 // matchesIntervention reports whether a step of the model checker is the one that the user asked
-// for by hand, such as the delivery of a certain message. The last two arguments describe the step,
-// as either a simulator event or a fault.
+// for in intervention, such as the delivery of a certain message. The step injects fault or, if
+// fault is nil, is the simulator event choice.
 func matchesIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
 	want := intervention.InjectFault
 	switch {

@@ -53,8 +53,8 @@ func (b *Branch) Cues() []Cue {
 	return cues
 }
 
-// isAfterIntervention reports whether a step lies at or after the user's first manual action in
-// this run.
+// isAfterIntervention reports whether step comes at or after the first change that the user made to
+// this run by hand, such as crashing a node.
 func (b *Branch) isAfterIntervention(step int) bool {
 	return len(b.Interventions) > 0 && step >= int(b.Interventions[0].After)
 }
@@ -75,9 +75,9 @@ func (b *Branch) CueAt(step int) (cue Cue, ok bool) {
 	return cue, ok
 }
 
-// DescribeLastStep describes the step that led to the current position. Where the user has
-// cancelled one of the scenario's faults, it says so instead. At the start of the run it returns
-// the zero Message.
+// DescribeLastStep describes the step of the run that the user is viewing. If the user has
+// cancelled one of the scenario's faults at that step, it says so instead. At the start of the run
+// it returns the zero Message.
 func (t *Tree) DescribeLastStep() i18n.Message {
 	b := t.at.Branch
 	for _, intervention := range slices.Backward(b.Interventions) {
@@ -95,9 +95,9 @@ func (t *Tree) DescribeLastStep() i18n.Message {
 	return t.Row(t.at.Step).Text
 }
 
-// maxKeyResponses limits where the debugger's Next command stops in a run that the user has changed
-// by hand. It stops at every later response to a client only if the run has at most this many
-// client operations.
+// maxKeyResponses is the most client operations that a run may have for the debugger's Next command
+// to stop at responses to clients. Next does so only after the user has changed the run by hand, to
+// show the effect of the change.
 const maxKeyResponses = 40
 
 // KeySteps returns the notable steps of this run, at which the debugger's Next and Previous

@@ -9,7 +9,7 @@ import (
 
 // Position is a point between two steps of one run in the interactive debugger.
 type Position struct {
-	// Branch is the branch that the position lies on.
+	// Branch is the run.
 	Branch *Branch
 	// Step is the number of steps that have been executed; 0 is the start.
 	Step int
@@ -63,9 +63,9 @@ func (t *Tree) IsFinished() bool {
 	return t.Step() == t.StepCount() && t.at.Branch.runIndex == len(t.plannedRuns)-1
 }
 
-// Origin returns the last position up to the current one that lies on the scenario's unmodified
-// run. That is the current position, unless the user has changed the run by hand; then it is the
-// position of the first such change.
+// Origin returns the run and step that the user is viewing, if that run is as the scenario defines
+// it. If the user has changed the run by hand, for example with a crash, Origin returns the last
+// step that it shares with the unchanged run, up to the one being viewed.
 func (t *Tree) Origin() Position {
 	p := t.at
 	for b := p.Branch; b.Parent != nil; b = p.Branch {
@@ -108,17 +108,17 @@ func (t *Tree) Undo() bool { return t.popPosition(&t.undoStack, &t.redoStack) }
 // Redo reverses the last Undo, and reports whether there was one.
 func (t *Tree) Redo() bool { return t.popPosition(&t.redoStack, &t.undoStack) }
 
-// popPosition is the common part of undo and redo. It pops a position off the first stack and moves
-// there, after pushing the current position onto the second stack. It reports false if the first
-// stack is empty.
-func (t *Tree) popPosition(from, to *[]Position) bool {
-	n := len(*from)
+// popPosition is the common part of the debugger's undo and redo. It pushes the run and step being
+// viewed onto toStack, then pops one off fromStack and moves there. It returns false if fromStack
+// is empty.
+func (t *Tree) popPosition(fromStack, toStack *[]Position) bool {
+	n := len(*fromStack)
 	if n == 0 {
 		return false
 	}
-	*to = append(*to, t.at)
-	t.GoTo((*from)[n-1])
-	*from = (*from)[:n-1]
+	*toStack = append(*toStack, t.at)
+	t.GoTo((*fromStack)[n-1])
+	*fromStack = (*fromStack)[:n-1]
 	return true
 }
 

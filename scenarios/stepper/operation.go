@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Operation is a client's operation as the history panel shows it: a bar from its invocation to
-// its return.
+// Operation is a client's operation as the debugger draws it: a bar from its invocation to its
+// return.
 type Operation struct {
 	// Client is the name of the client.
 	Client string

@@ -81,16 +81,16 @@ func (b *Branch) violationStep(v *verdict.Verdict) int {
 	return b.Len()
 }
 
-// stateOf returns whether a property holds, is violated or is undecided at the given step, given
-// the verdict v on the whole run. The parameter first is the step of the violation, if there is
-// one, and last is the run's final step.
-func stateOf(v *verdict.Verdict, first, step, last int) PropertyState {
+// stateOf returns whether a property holds, is violated or is undecided at one step of a run. v is
+// the property's verdict on the whole run, violatedAt is the step of the violation if there is one,
+// and lastStep is the run's final step.
+func stateOf(v *verdict.Verdict, violatedAt, step, lastStep int) PropertyState {
 	switch {
-	case v.Status == verdict.Violated && step >= first:
+	case v.Status == verdict.Violated && step >= violatedAt:
 		return Violated
 	case v.Status == verdict.Unknown:
 		return Open
-	case v.Invariant || v.Property == property.Linearizable || v.Property == property.NoFailure || step >= last:
+	case v.Invariant || v.Property == property.Linearizable || v.Property == property.NoFailure || step >= lastStep:
 		return Holds
 	}
 	return Open // The property depends on the whole run.

@@ -60,7 +60,7 @@ func (w *walker) actions() map[string]func(*rapid.T) {
 				t.Skip("nothing is to come")
 			}
 			item := rapid.SampledFrom(items).Draw(t, "item")
-			intervention, refusal := item.Intervention(rapid.SampledFrom(stepper.ItemCommands()).Draw(t, "verb"))
+			intervention, refusal := item.Intervention(rapid.SampledFrom(stepper.ItemCommands()).Draw(t, "command"))
 			w.act(t, intervention, refusal)
 		},
 		"crash": func(t *rapid.T) {

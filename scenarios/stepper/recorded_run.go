@@ -63,15 +63,15 @@ func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 // execute replays and checks the traces of real nodes, and fills in the steps and verdicts of run
 // b. It returns errRecorded if b includes a manual action of the user, because a recording cannot
 // be changed.
-func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
+func (r *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	if b.Parent != nil {
 		return nil, errRecorded
 	}
-	sources := make([]recorded.Source, len(v.files))
-	for i, file := range v.files {
+	sources := make([]recorded.Source, len(r.files))
+	for i, file := range r.files {
 		sources[i] = recorded.Source{Name: file.Name, Reader: bytes.NewReader(file.Data)}
 	}
-	b.Run, b.customReplay = &b.source.Scenario.Runs[0], v.replayStep
+	b.Run, b.customReplay = &b.source.Scenario.Runs[0], r.replayStep
 	recorder := branchRecorder{branch: b}
 	var w *sim.World
 	var worldErr error
@@ -88,9 +88,9 @@ func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 		if worldErr != nil {
 			return
 		}
-		v.steps = append(v.steps, v.newRecordedStep(run, step))
+		r.steps = append(r.steps, r.newRecordedStep(run, step))
 		var result sim.Step
-		v.replayStep(w, len(v.steps), &result)
+		r.replayStep(w, len(r.steps), &result)
 		recorder.Observe(w, &result)
 		b.endTime = result.Time
 	})
@@ -104,7 +104,7 @@ func (v *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 // newRecordedStep converts a step from the merged traces of real nodes to the form that the
 // debugger stores. A step from the trace of a client program is attributed to no node, because that
 // client is not part of the displayed cluster.
-func (v *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recordedStep {
+func (r *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recordedStep {
 	converted := recordedStep{Step: *step}
 	converted.Effects = nil
 	if step.Node > protocols.MaxNodeID {
@@ -118,8 +118,8 @@ func (v *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recorde
 
 // replayStep executes the recorded step with the given number in w. It bypasses the simulated
 // network and disks, and gives the recorded event directly to the node.
-func (v *RecordedRun) replayStep(w *sim.World, number int, result *sim.Step) {
-	stored := &v.steps[number-1]
+func (r *RecordedRun) replayStep(w *sim.World, number int, result *sim.Step) {
+	stored := &r.steps[number-1]
 	*result = stored.Step
 	w.Now = result.Time
 	switch {
@@ -136,10 +136,10 @@ func (v *RecordedRun) replayStep(w *sim.World, number int, result *sim.Step) {
 }
 
 // save writes the original trace. It returns an error if the run was merged from several traces.
-func (v *RecordedRun) save(w io.Writer) error {
-	if len(v.files) > 1 {
+func (r *RecordedRun) save(w io.Writer) error {
+	if len(r.files) > 1 {
 		return errors.New("a run of several real nodes cannot be saved as one trace; use the traces in the cluster's folder")
 	}
-	_, err := w.Write(v.files[0].Data)
+	_, err := w.Write(r.files[0].Data)
 	return err
 }

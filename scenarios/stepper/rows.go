@@ -100,17 +100,16 @@ func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) 
 	return row
 }
 
-// CausalPast returns the set of steps that happened before a given step in Lamport's sense,
-// together with that step itself. The parameter of is that step's number. Only the steps numbered
-// first through last are considered.
-func (b *Branch) CausalPast(of, first, last int) map[int]bool {
+// CausalPast returns the set of steps that happened before targetStep in Lamport's sense, together
+// with targetStep itself. Only the steps numbered first through last are included.
+func (b *Branch) CausalPast(targetStep, first, last int) map[int]bool {
 	past := map[int]bool{}
-	if of < 1 || of > b.Len() {
+	if targetStep < 1 || targetStep > b.Len() {
 		return past
 	}
-	latest := map[protocols.NodeID]int{} // latest holds each node's last step in the causal past.
-	causes := map[int]bool{of: true}     // causes holds the steps that sent something to the causal past.
-	for step := of; step >= max(first, 1); step-- {
+	latest := map[protocols.NodeID]int{}     // latest holds each node's last step in the causal past.
+	causes := map[int]bool{targetStep: true} // causes holds the steps that sent something to the causal past.
+	for step := targetStep; step >= max(first, 1); step-- {
 		o := b.outline(step)
 		if !causes[step] && (o.Node == 0 || latest[o.Node] < step) {
 			continue
@@ -149,10 +148,10 @@ func (t *Tree) CloneCurrent() *Tree {
 	return clone
 }
 
-// Search returns the steps of the current run that match every word of a query, in ascending order
+// Search returns the steps of the current run that match every word of query, in ascending order
 // and ignoring case. The word node:NAME matches the steps of a node, type:NAME a type of message, a
 // timer or a kind of step, and key:NAME a key of the store. Any other word must occur in the step's
-// description, as the given function renders it. Search returns an error only if ctx is cancelled.
+// description, which render turns into text. Search returns an error only if ctx is cancelled.
 func (t *Tree) Search(ctx context.Context, query string, render func(i18n.Message) string) (steps []int, err error) {
 	words, setup := strings.Fields(strings.ToLower(query)), t.World().Setup()
 	for row := range t.at.Branch.AllRows() {

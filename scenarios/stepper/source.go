@@ -115,19 +115,18 @@ func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// locateFork records the step at which a newly executed run departs from the run that it was
-// derived from. That is where the user's last manual action, such as a crash, was actually applied.
-// The argument holds the results of all such actions. It returns ErrImpossible if the last one was
-// not applied.
-func (b *Branch) locateFork(done []nemesis.InterventionResult) error {
+// locateFork sets b.Fork to the step at which the newly executed run b departs from its parent.
+// That is where the user's last manual change, such as a crash, was actually applied. results holds
+// the results of all such changes in b. It returns ErrImpossible if the last one had no effect.
+func (b *Branch) locateFork(results []nemesis.InterventionResult) error {
 	switch {
 	case b.Parent == nil: // A trace may contain interventions that had no effect.
 		return nil
-	case len(done) < len(b.Interventions) || !done[len(done)-1].TookEffect:
+	case len(results) < len(b.Interventions) || !results[len(results)-1].TookEffect:
 		return ErrImpossible
 	}
 	last := &b.Interventions[len(b.Interventions)-1]
-	last.After = done[len(done)-1].After
+	last.After = results[len(results)-1].After
 	b.Fork = int(last.After)
 	b.resumeStep = int(last.After) + minStepsOf(last)
 	return nil
@@ -135,15 +134,15 @@ func (b *Branch) locateFork(done []nemesis.InterventionResult) error {
 
 // minStepsOf returns the least number of steps that a manual action of the user adds to a run: 0 if
 // it only cancels or delays a future event, and otherwise 1.
-func minStepsOf(d *trace.Intervention) int {
-	if d.Cancel != 0 || d.Delay != nil {
+func minStepsOf(intervention *trace.Intervention) int {
+	if intervention.Cancel != 0 || intervention.Delay != nil {
 		return 0
 	}
 	return 1
 }
 
-// interventionsUpTo returns those of the user's manual actions in this run that have taken effect
-// by the end of the given step.
+// interventionsUpTo returns the changes that the user made to this run by hand, such as crashing a
+// node, that have taken effect by the end of step.
 func (b *Branch) interventionsUpTo(step int) []trace.Intervention {
 	return slices.DeleteFunc(slices.Clone(b.Interventions), func(d trace.Intervention) bool { return int(d.After)+minStepsOf(&d) > step })
 }

@@ -109,14 +109,14 @@ func (b *Branch) outline(step int) Outline {
 	return o
 }
 
-// lastReplyBetween finds the step in which a node produced its response to a client. The first two
-// arguments are the step numbers of the request and of the response's arrival. It returns the last
-// step between them in which the node replied to a client, or the first argument if there is none.
-func (b *Branch) lastReplyBetween(request, response int, node protocols.NodeID) int {
-	for step := response - 1; step > request; step-- {
+// lastReplyBetween finds the step in which node produced a response to a client. The client sent
+// its request in requestStep, and the response arrived in responseStep. It returns the last step
+// between them in which node replied to any client, or requestStep if there is none.
+func (b *Branch) lastReplyBetween(requestStep, responseStep int, node protocols.NodeID) int {
+	for step := responseStep - 1; step > requestStep; step-- {
 		if record := b.steps.at(step); record.node == node && record.replied {
 			return step
 		}
 	}
-	return request
+	return requestStep
 }

@@ -151,15 +151,15 @@ func summaryKeys(w *sim.World) []string {
 	return keys[:min(len(keys), limit)]
 }
 
-// IsCrashed reports whether a node is down at the current position. A node that is only waiting
-// for its first start does not count: a run begins by starting node i in step i.
+// IsCrashed reports whether node is down at the step that the user is viewing. A node that is only
+// waiting for its first start does not count: a run begins by starting node i in step i.
 func (t *Tree) IsCrashed(node protocols.NodeID) bool {
 	start := int(node)
 	awaitsStart := t.Step() < start && start <= t.StepCount() && t.Branch().outline(start) == Outline{Kind: StepStart, Node: node}
 	return !t.World().Nodes[node-1].Up && !awaitsStart
 }
 
-// Leader returns the node that leads at the current position, or 0 if there is none.
+// Leader returns the leader at the step that the user is viewing, or 0 if there is none.
 func (t *Tree) Leader() protocols.NodeID {
 	if t.at.Step == 0 {
 		return 0
@@ -205,8 +205,8 @@ func (t *Tree) NodeStatus(node protocols.NodeID) NodeStatus {
 // a node's state.
 const maxFieldLength = 1000
 
-// NodeState returns a line "path: value" for each non-zero field of a node at the current
-// position. It returns nil if the node is down.
+// NodeState returns a line "path: value" for each non-zero field of node's state, at the step that
+// the user is viewing. It returns nil if the node is down.
 func (t *Tree) NodeState(node protocols.NodeID) []string {
 	narrator := narrate.Of(t.World().Setup())
 	narrator.MaxValueLength = maxFieldLength

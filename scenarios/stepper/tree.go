@@ -20,7 +20,7 @@ type Tree struct {
 	Marks map[string]Position
 
 	branches       []*Branch
-	at             Position
+	at             Position   // the run and step that the user is viewing
 	undoStack      []Position // the positions that Undo returns to
 	redoStack      []Position // the positions that Redo returns to
 	plannedRuns    []*Branch  // each of the scenario's runs without interventions, or nil if not yet executed
@@ -63,9 +63,9 @@ func (t *Tree) ExecuteRun(ctx context.Context, run int) (*Branch, error) {
 	return (&Branch{source: t.Source, runIndex: run, Name: name, Interventions: slices.Clone(t.Interventions[name])}).Execute(ctx)
 }
 
-// NewBranch returns a new run that follows an existing one up to position p, and then applies a
-// manual action of the user. The run has no steps until Branch.Execute is called, and is not part
-// of t until it is passed to Enter.
+// NewBranch returns a new run that follows the run p.Branch up to step p.Step, and then applies
+// intervention, a manual change such as a crash. The new run has no steps until Branch.Execute is
+// called, and is not part of t until it is passed to Enter.
 func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
 	intervention.After = uint64(p.Step)
 	return &Branch{source: t.Source, runIndex: p.Branch.runIndex, Parent: p.Branch, Fork: p.Step, Interventions: append(p.Branch.interventionsUpTo(p.Step), intervention)}
@@ -84,9 +84,10 @@ func (t *Tree) Enter(b *Branch) {
 	t.GoTo(Position{b, b.resumeStep})
 }
 
-// addBranch names a run that the user has created by changing another, its parent, and adds it to
-// t. If the user had not looked beyond the previous change, the new run replaces its parent and
-// keeps the name. Otherwise it gets the first free name "branch N".
+// addBranch adds the run b to t, and names it if it has no name. A run that the user created by
+// changing another one by hand gets the first free name "branch N". The exception is a change that
+// directly follows the previous one, with no later step viewed: b then replaces its parent and
+// takes its name.
 func (t *Tree) addBranch(b *Branch) {
 	switch p := b.Parent; {
 	case p == nil:
@@ -137,7 +138,7 @@ func (t *Tree) World() *sim.World { return t.worlds.moveTo(t.at).after }
 // or nil at the start of the run.
 func (t *Tree) PreviousWorld() *sim.World { return t.worlds.moveTo(t.at).before }
 
-// LastStep returns the step that led to the current position, or nil at the start.
+// LastStep returns the step of the run that the user is viewing, or nil at the start of the run.
 func (t *Tree) LastStep() *sim.Step {
 	if t.at.Step == 0 {
 		return nil

@@ -282,12 +282,12 @@ func TestInboxRefusals(t *testing.T) {
 	for tree.Step() < 400 {
 		tree.GoToStep(tree.Step() + 1)
 		for _, item := range tree.Inbox() {
-			for _, verb := range stepper.ItemCommands() {
-				intervention, refusal := item.Intervention(verb)
+			for _, command := range stepper.ItemCommands() {
+				intervention, refusal := item.Intervention(command)
 				if !refusal.IsZero() {
 					reasons[refusal.ID] = true
 				} else if err := intervention.Check(5, 9, 99); err != nil {
-					t.Fatalf("%s %s: %v", verb, item.Label, err)
+					t.Fatalf("%s %s: %v", command, item.Label, err)
 				}
 			}
 		}

@@ -40,10 +40,10 @@ func (c *Controller) Summary() []SummaryRow { return c.summary.get(c.Tree.Positi
 // and the numbers of the matching steps. The query is "" if all steps are shown.
 func (c *Controller) Filter() (query string, steps []int) { return c.filter, c.filteredSteps }
 
-// Baseline returns the position with which the debugger compares the cluster's current state to
-// show what has changed, and a heading that names it. That is the previous step (-1 at the start),
-// unless the user chose a bookmark or another run. Another run is compared at the same virtual
-// time.
+// Baseline returns the run and step with which the debugger compares the cluster's current state to
+// show what has changed, and a heading that names them. By default that is the previous step, whose
+// number is -1 at the start of a run. The user may instead choose a bookmark, or another run at the
+// same virtual time.
 func (c *Controller) Baseline() (Position, i18n.Message) {
 	here := c.Tree.Position()
 	if mark, ok := c.Tree.Marks[c.baseline]; ok {
@@ -100,8 +100,8 @@ func (c *Controller) NewViolations() (descriptions []i18n.Message) {
 	return descriptions
 }
 
-// StopsPlayback reports whether automatic playback should pause at the current position, because
-// it is the end, a violation or an open question.
+// StopsPlayback reports whether automatic playback should pause at the step that the user is
+// viewing, because it is the run's last step, violates a property, or has an unanswered question.
 func (c *Controller) StopsPlayback() bool {
 	return c.Tree.Step() == c.Tree.StepCount() || c.NewViolations() != nil || c.Narration().AwaitsPrediction
 }
@@ -184,10 +184,10 @@ func (b *Branch) describeOutcome() i18n.Message {
 // to the user at the end of a run.
 const maxExperiments = 2
 
-// Ending returns what is shown at the end of a simulated run: a sentence that says which guarantees
-// the protocol gave up, and suggestions for what to do next. A suggestion to crash a node or to cut
-// links leaves the nodes for the user to choose. Both results are empty unless the user is at the
-// end of a simulated run that has been checked.
+// Ending returns what the debugger shows at the end of a simulated run. givenUp says which
+// guarantees, such as availability, the protocol gave up. suggestions lists what the user might try
+// next, such as crashing a node, without saying which node. Both are empty unless the user is
+// viewing the last step of a simulated run that has been checked.
 func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	t := c.Tree
 	if !t.IsSimulated() || t.Step() < t.StepCount() || t.Branch().Result() == nil {
@@ -212,10 +212,9 @@ func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	return i18n.New("stepper.ending.given-up", "Guarantees", i18n.Clauses(t.Branch().Result().Tradeoffs(1)...)), suggestions
 }
 
-// InspectLastStep describes in full the step that the user is viewing. The first result gives its
-// time, its cause and the node's clock. The second gives the event that was handled and each
-// resulting output, such as a message, with complete values. Both are empty at the start of the
-// run.
+// InspectLastStep describes in full the step that the user is viewing. facts gives its time, its
+// cause and the node's clock. content gives the event that was handled and each resulting output,
+// such as a message, with complete values. Both are empty at the start of the run.
 func (t *Tree) InspectLastStep() (facts, content []i18n.Message) {
 	step := t.LastStep()
 	if step == nil {

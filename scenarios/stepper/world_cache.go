@@ -23,25 +23,25 @@ const maxIncrementalSteps = 100
 
 // moveTo makes the cache hold the cluster's states before and after the step at position p, and
 // returns the cache.
-func (v *worldCache) moveTo(p Position) *worldCache {
+func (c *worldCache) moveTo(p Position) *worldCache {
 	switch {
-	case v.at == p:
-	case v.at.Branch == p.Branch && v.before != nil && p.Step > v.at.Step && p.Step <= v.at.Step+maxIncrementalSteps:
-		for step := v.at.Step + 1; step <= p.Step; step++ { // Both worlds advance by one step.
+	case c.at == p:
+	case c.at.Branch == p.Branch && c.before != nil && p.Step > c.at.Step && p.Step <= c.at.Step+maxIncrementalSteps:
+		for step := c.at.Step + 1; step <= p.Step; step++ { // Both worlds advance by one step.
 			var again sim.Step
-			p.Branch.replayStep(v.before, step-1, &again)
-			v.step = sim.Step{} // Do not reuse the slices of a step that a caller may still hold.
-			p.Branch.replayStep(v.after, step, &v.step)
+			p.Branch.replayStep(c.before, step-1, &again)
+			c.step = sim.Step{} // Do not reuse the slices of a step that a caller may still hold.
+			p.Branch.replayStep(c.after, step, &c.step)
 		}
 	case p.Step == 0:
-		v.before, v.after, v.step = nil, p.Branch.worldAt(0), sim.Step{}
+		c.before, c.after, c.step = nil, p.Branch.worldAt(0), sim.Step{}
 	default:
-		v.before, v.step = v.worldAt(p.Branch, p.Step-1), sim.Step{}
-		v.after = v.before.Clone()
-		p.Branch.replayStep(v.after, p.Step, &v.step)
+		c.before, c.step = c.worldAt(p.Branch, p.Step-1), sim.Step{}
+		c.after = c.before.Clone()
+		p.Branch.replayStep(c.after, p.Step, &c.step)
 	}
-	v.at = p
-	return v
+	c.at = p
+	return c
 }
 
 // checkpointDistance is how many steps before the viewed one an extra copy of the cluster's state
@@ -50,13 +50,13 @@ const checkpointDistance = 128
 
 // worldAt returns a copy of the cluster's state after the given step of run b. It is faster than
 // Branch.worldAt near recently visited steps.
-func (v *worldCache) worldAt(b *Branch, step int) *sim.World {
-	if v.checkpointAt.Branch != b || step < v.checkpointAt.Step || step > v.checkpointAt.Step+2*checkpointDistance {
+func (c *worldCache) worldAt(b *Branch, step int) *sim.World {
+	if c.checkpointAt.Branch != b || step < c.checkpointAt.Step || step > c.checkpointAt.Step+2*checkpointDistance {
 		_, kept := b.snapshots.latestUpTo(step)
-		v.checkpointAt = Position{b, max(step-checkpointDistance, kept)}
-		v.checkpoint = b.worldAt(v.checkpointAt.Step)
+		c.checkpointAt = Position{b, max(step-checkpointDistance, kept)}
+		c.checkpoint = b.worldAt(c.checkpointAt.Step)
 	}
-	return b.advance(v.checkpoint, v.checkpointAt.Step, step)
+	return b.advance(c.checkpoint, c.checkpointAt.Step, step)
 }
 
 // maxQuickHashBytes is the size of the largest encoded cluster state that can be hashed without

@@ -17,19 +17,19 @@ import (
 )
 
 // Main runs the quorumlab command line with the arguments of the process, and exits with the
-// command's exit code. The given protocols are offered in addition to the built-in ones.
-func Main(own ...protocols.Protocol) {
+// command's exit code. extraProtocols are offered in addition to the built-in ones.
+func Main(extraProtocols ...protocols.Protocol) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(gcPercent)
 		debug.SetMemoryLimit(softMemoryLimit)
 	}
-	if len(own) > 0 {
+	if len(extraProtocols) > 0 {
 		cli.CalledAs = cli.QuoteArgument(os.Args[0])
 		if strings.Contains(cli.CalledAs, "go-build") {
 			cli.CalledAs = "go run ."
 		}
 	}
-	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), own...))
+	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), extraProtocols...))
 }
 
 // gcPercent is the program's GOGC setting. It lets the heap grow to 17 times the live data, because
@@ -42,9 +42,9 @@ const gcPercent = 1600
 // gcPercent.
 const softMemoryLimit = 2 << 30
 
-// execute runs one command line with the given streams, and returns its exit code. The given
-// protocols are offered in addition to the built-in ones.
-func execute(ctx context.Context, args []string, s cli.Streams, own ...protocols.Protocol) int {
+// execute runs the command line args with the standard streams s, and returns its exit code.
+// extraProtocols are offered in addition to the built-in ones.
+func execute(ctx context.Context, args []string, s cli.Streams, extraProtocols ...protocols.Protocol) int {
 	s.Progress = cli.NewProgress(s.Err, s.ErrIsTerminal)
 	signalStreams := s
 	if len(args) > 0 && args[0] == "serve" {
@@ -55,7 +55,7 @@ func execute(ctx context.Context, args []string, s cli.Streams, own ...protocols
 	out := &cli.ErrorTrackingWriter{W: s.Out}
 	s.Out = out
 	return runRecovering(s, args, func() int {
-		root, err := newRoot(s, own...)
+		root, err := newRoot(s, extraProtocols...)
 		if err == nil {
 			root.SetArgs(args)
 			err = root.ExecuteContext(ctx)
@@ -97,10 +97,10 @@ func cancelOnInterrupt(ctx context.Context, s cli.Streams) (context.Context, con
 // arrive twice.
 const duplicateSignalWindow = 500 * time.Millisecond
 
-// runRecovering calls the given function, which runs a command, and returns its exit code. If it
-// panics because a protocol implementation misused the node API, the misuse is explained and the
-// result is ExitUsage. For any other panic, the stack is printed and the result is ExitInternal.
-func runRecovering(s cli.Streams, args []string, work func() int) (code int) {
+// runRecovering calls runCommand and returns its exit code. If runCommand panics because a protocol
+// implementation misused the node API, it explains the misuse and returns ExitUsage. For any other
+// panic, it prints the stack and the command line args, and returns ExitInternal.
+func runRecovering(s cli.Streams, args []string, runCommand func() int) (code int) {
 	defer func() {
 		if r := recover(); runner.AsContractError(r) != nil {
 			cli.PrintError(s, runner.AsContractError(r))
@@ -111,5 +111,5 @@ func runRecovering(s cli.Streams, args []string, work func() int) (code int) {
 			code = cli.ExitInternal
 		}
 	}()
-	return work()
+	return runCommand()
 }

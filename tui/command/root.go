@@ -17,10 +17,10 @@ import (
 	"quorumlab/tui/command/internal/labcmd"
 )
 
-// newRoot returns the root command with all its subcommands. The user's own protocols are added to
-// the built-in ones; if the definition of one is invalid, it returns a usage error.
-func newRoot(s cli.Streams, own ...protocols.Protocol) (*cobra.Command, error) {
-	lab, err := scenarios.NewLab(own...)
+// newRoot returns the root command with all its subcommands. extraProtocols are added to the
+// built-in ones; if the definition of one is invalid, it returns a usage error.
+func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Command, error) {
+	lab, err := scenarios.NewLab(extraProtocols...)
 	if err != nil {
 		return nil, cli.UsageError("see `go doc quorumlab/protocols.Protocol`", "%w", err)
 	}

@@ -64,9 +64,9 @@ func newBrowser(t *testing.T) *browser {
 func portOf(t *testing.T, out io.Reader) string {
 	t.Helper()
 	lines := bufio.NewScanner(out)
-	told := regexp.MustCompile(`successfully on port (\d+)`)
+	portLine := regexp.MustCompile(`successfully on port (\d+)`)
 	for lines.Scan() {
-		if match := told.FindStringSubmatch(lines.Text()); match != nil {
+		if match := portLine.FindStringSubmatch(lines.Text()); match != nil {
 			go io.Copy(io.Discard, out)
 			return match[1]
 		}

@@ -59,8 +59,9 @@ func (n *Nemesis) perform(action spec.Action) error {
 	panic(fmt.Sprintf("nemesis: unknown action %T", action))
 }
 
-// drawFault adds a random fault of the given kind, with the given start and duration, to the
-// schedule that is being generated. It may add nothing if too many nodes are down at that time.
+// drawFault adds a random fault of the given kind, which starts at time at and lasts for duration,
+// to the schedule that is being generated. It may add nothing if too many nodes are down at that
+// time.
 func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
 	node := spec.Target{Node: s.drawNode()}
 	if kind != spec.FaultPause {
@@ -132,18 +133,17 @@ type activeFault struct {
 	fault sim.Fault
 }
 
-// injectTemporary injects a temporary fault at the target node. The argument start is the fault to
-// inject now. The argument end undoes it, and is injected after the duration. If several faults of
-// one kind overlap at a node, the latest applies. When the latest ends, the one before it applies
-// again.
-func (n *Nemesis) injectTemporary(target spec.Target, duration time.Duration, start, end sim.Fault) error {
+// injectTemporary injects startFault at the target node now, and schedules endFault, which undoes
+// it, for duration later. If several faults of one kind overlap at a node, the latest applies. When
+// the latest ends, the one before it applies again.
+func (n *Nemesis) injectTemporary(target spec.Target, duration time.Duration, startFault, endFault sim.Fault) error {
 	node := n.resolve(target)
 	if node == 0 {
 		return nil
 	}
-	start.Node, end.Node = node, node
-	site, id := faultSite{start.Kind, node}, n.nextID()
-	n.activeFaults[site] = append(n.activeFaults[site], activeFault{id, start})
+	startFault.Node, endFault.Node = node, node
+	site, id := faultSite{startFault.Kind, node}, n.nextID()
+	n.activeFaults[site] = append(n.activeFaults[site], activeFault{id, startFault})
 	n.scheduleEnd(duration, func() error {
 		active := n.activeFaults[site]
 		isLatest := active[len(active)-1].id == id
@@ -155,9 +155,9 @@ func (n *Nemesis) injectTemporary(target spec.Target, duration time.Duration, st
 		case len(active) > 0:
 			return n.backend.InjectFault(active[len(active)-1].fault)
 		}
-		return n.backend.InjectFault(end)
+		return n.backend.InjectFault(endFault)
 	})
-	return n.backend.InjectFault(start)
+	return n.backend.InjectFault(startFault)
 }
 
 // crash stops a node now, or arranges for it to stop at one of its next fsyncs.
@@ -176,9 +176,9 @@ func (n *Nemesis) crash(c spec.Crash) error {
 	return n.backend.InjectFault(fault)
 }
 
-// drawSurvivingWrites draws how many of a node's unsynced writes survive its crash. A snapshot
-// that is being written counts as one write. If the crash is delayed until an fsync, the draw
-// allows for the writes that the node may have issued by then.
+// drawSurvivingWrites returns a random number of node's unsynced writes that are to survive its
+// crash. A snapshot that is being written counts as one write. isDelayed means that the crash waits
+// for a later fsync, so the number allows for writes that the node may have issued by then.
 func (n *Nemesis) drawSurvivingWrites(node protocols.NodeID, isDelayed bool) int {
 	const typicalUnsynced = 3 // A node rarely has more unsynced writes than this.
 	disk := &n.world.Nodes[node-1].Disk
@@ -228,11 +228,11 @@ func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 	return err
 }
 
-// scheduleDiskReplacement schedules the replacement of a node's disk with an empty one or an older
-// copy. The argument entry is the fault's position in the scenario's schedule. For an older copy it
-// also schedules a backup of all disks, because a target such as "leader" is resolved to a node
-// only at the time of the replacement.
-func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entry int) {
+// scheduleDiskReplacement schedules fault f for time at. f replaces a node's disk with an empty one
+// or an older copy. entryNumber is f's position in the scenario's timeline, from 1. For an older
+// copy it also schedules a backup of all disks, because a target such as "leader" is resolved to a
+// node only at the time of the replacement.
+func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entryNumber int) {
 	backups := make([]protocols.Disk, len(n.world.Nodes))
 	if f.Older > 0 {
 		n.schedule(task{at: max(0, at-f.Older), do: func() error {
@@ -243,7 +243,7 @@ func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, en
 			return nil
 		}})
 	}
-	n.schedule(task{at: at, needsLeader: needsLeader(f), entry: entry, do: func() error {
+	n.schedule(task{at: at, needsLeader: needsLeader(f), entry: entryNumber, do: func() error {
 		node := n.resolve(f.Node)
 		if node == 0 || f.IfRecoverable && !n.canLoseDisk(node) {
 			return nil
@@ -269,7 +269,7 @@ func (n *Nemesis) swapDisks(f spec.DiskFault) error {
 }
 
 // canLoseDisk reports whether enough other nodes have intact disks for the protocol to restore
-// the data of the given node.
+// node's data if its disk is lost.
 func (n *Nemesis) canLoseDisk(node protocols.NodeID) bool {
 	var intact []protocols.NodeID
 	for i := range n.world.Nodes {

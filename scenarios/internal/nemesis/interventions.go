@@ -14,17 +14,19 @@ import (
 type InterventionResult struct {
 	// After is the number of steps that the run had taken before the intervention.
 	After uint64
-	// TookEffect is false if the message, timer or timeline entry that the intervention refers to
-	// no longer existed.
+	// TookEffect is false if the action did nothing, for example because the message, timer or
+	// scheduled fault that it refers to no longer existed.
 	TookEffect bool
 }
 
-// InterventionResults returns, in order, the result of each manual action of the user that the run
-// has reached.
+// InterventionResults returns, in order, the results of the interventions that have been applied so
+// far. An intervention is a change that a user made to the run by hand in the debugger, such as
+// crashing a node.
 func (n *Nemesis) InterventionResults() []InterventionResult { return n.results }
 
-// validateInterventions returns an error for the first manual action of the user that is out of
-// order, or that refers to a node, client or scheduled fault which the run lacks.
+// validateInterventions checks the changes that a user made to the run by hand in the debugger,
+// such as crashing a node. It returns an error if they are not sorted by step, refer to a node,
+// client or scheduled fault that the run lacks, or if the run is not simulated.
 func (n *Nemesis) validateInterventions() error {
 	all := n.interventions
 	if len(all) > 0 && n.config.Simulator == nil {
@@ -41,14 +43,15 @@ func (n *Nemesis) validateInterventions() error {
 	return nil
 }
 
-// interventionIsDue reports whether the run has reached the step after which the user's next manual
-// action is to be applied.
+// interventionIsDue reports whether the run has reached the step of the next intervention, a change
+// that a user made by hand in the debugger, such as crashing a node.
 func (n *Nemesis) interventionIsDue() bool {
 	return len(n.interventions) > 0 && n.interventions[0].After <= n.config.Simulator.Steps
 }
 
-// applyInterventions applies the user's manual actions that are due at the current step, and
-// records their results.
+// applyInterventions applies the interventions that are due at the current step, and records their
+// results. An intervention is a change that a user made by hand in the debugger, such as crashing a
+// node.
 func (n *Nemesis) applyInterventions() error {
 	for n.interventionIsDue() {
 		next, after := &n.interventions[0], n.config.Simulator.Steps
@@ -62,8 +65,8 @@ func (n *Nemesis) applyInterventions() error {
 	return nil
 }
 
-// applyIntervention carries out one manual action of the user. It takes a step out of turn, delays
-// a step, injects a fault or cancels a scheduled one.
+// applyIntervention carries out i, a change that a user made to the run by hand in the debugger. It
+// makes a pending event happen now or later, injects a fault, or cancels a scheduled fault.
 func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err error) {
 	simulator := n.config.Simulator
 	switch {

@@ -77,7 +77,7 @@ func (n cutTrigger) Observe(w *sim.World, step *sim.Step) {
 // flappingCut is a partition that is in effect for one interval, healed for the next, and so on.
 type flappingCut struct {
 	name     string
-	pairs    []network.Pair // the links to cut; a heal in the timeline removes links from the list
+	pairs    []network.Pair // the links to cut; healing a link removes it from the list
 	interval time.Duration
 	until    time.Duration // the time at which the flapping ends
 }

@@ -9,9 +9,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Membership tracks which nodes vote, from what the nodes report and from the requested membership
-// changes. An outside observer cannot tell which single membership is in effect, because a node may
-// use one that was never committed, or may have missed the latest. Membership therefore returns all
+// Membership tracks which nodes vote, based on the nodes' reports and on the requested membership
+// changes. An outside observer cannot tell which set of voters is in effect, because a node may use
+// one that was never committed, or may have missed the latest. Membership therefore tracks all
 // candidates.
 type Membership struct {
 	// configurations[i] is the configuration that node i+1 last reported.
@@ -36,9 +36,9 @@ func NewMembership(run *spec.Run) *Membership {
 	return &Membership{configurations: slices.Repeat([]configuration{{members: voters}}, nodes), delivered: make([]uint64, nodes)}
 }
 
-// Heard updates the tracked set of voters from a note, a milestone that a node reports, such as
-// adopting a configuration or delivering a log entry. The step is the simulator step in which the
-// node reported it.
+// Heard updates m from note, a milestone that a node reported in the given simulator step. The
+// relevant milestones are adopting a set of voters, delivering a log entry and restoring a
+// snapshot.
 func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
@@ -73,9 +73,9 @@ func (m *Membership) Latest() []protocols.NodeID {
 // still take effect, because a leader may have proposed it.
 func (m *Membership) Unconfirmed() [][]protocols.NodeID { return m.unconfirmed }
 
-// Possible returns every set of voters that may be in effect now or later. These are the latest
-// one, the earlier ones that its members still use until they reach its log slot, and those
-// requested but not confirmed. A set that only a removed node still uses is left out.
+// Possible returns every set of voters that may be in effect now or later. That is the newest set,
+// any older set that a member of the newest one still uses, and the sets that were requested but
+// not confirmed. A set that only a removed node still uses is left out.
 func (m *Membership) Possible() [][]protocols.NodeID {
 	latest := m.Latest()
 	all := [][]protocols.NodeID{latest}
@@ -125,9 +125,9 @@ func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 	n.operator.changeMembers(members)
 }
 
-// keepOnlyCore crashes or cuts off all nodes outside the core, the group that must make progress on
-// its own once the random faults of a run have ended. The core is the shortest prefix of c.Order
-// that has at least c.Size nodes and contains a quorum of intact nodes.
+// keepOnlyCore leaves a group of nodes healthy, which must then make progress on its own, and
+// crashes or cuts off all others. The group is the shortest prefix of c.Order that has at least
+// c.Size nodes and contains a quorum of nodes with intact disks.
 func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	if n.operator != nil {
 		n.operator.wanted = nil
@@ -158,9 +158,9 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	return nil
 }
 
-// restartUntilQuorum restarts those of the given nodes that are down, in order, until the running
-// ones among them can make progress under each of the given sets of voters. It restarts even a node
-// that was meant to stay down.
+// restartUntilQuorum restarts the members of nodes that are down, in order, until the running ones
+// form a quorum under every set of voters in memberships. It restarts even a node that the scenario
+// meant to stay down.
 func (n *Nemesis) restartUntilQuorum(nodes []protocols.NodeID, memberships [][]protocols.NodeID) error {
 	isDown := func(id protocols.NodeID) bool { return !n.world.Nodes[id-1].Up }
 	running := slices.DeleteFunc(slices.Clone(nodes), isDown)

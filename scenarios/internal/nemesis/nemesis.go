@@ -22,10 +22,10 @@ type Backend interface {
 	// RunUntil advances the run to the given time. It polls stop, and returns true early if stop
 	// returns true.
 	RunUntil(until time.Duration, stop func() bool) (stopped bool, err error)
-	// SendAdminRequest makes a client request a membership change or a leadership transfer. The
-	// argument number identifies the request among the run's client operations, and contacts lists
-	// the nodes that the client tries, in order. The backend reports the outcome to the observers
-	// of the run.
+	// SendAdminRequest makes client send command, a membership change or a leadership transfer.
+	// contacts lists the nodes that the client tries, in order, and number identifies the request
+	// among the run's client operations. The backend reports the outcome to the observers of the
+	// run.
 	SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command)
 	// Leader returns the current leader, or 0 if there is none.
 	Leader() protocols.NodeID
@@ -101,7 +101,8 @@ type Nemesis struct {
 	// tasks holds the work that is still to do, in the order in which it falls due.
 	tasks []task
 	// lastID is the latest ID given to a partition, a link change or a temporary fault.
-	lastID    int
+	lastID int
+	// hasBooted is true once the nodes have been started for the first time.
 	hasBooted bool
 
 	flappingCuts []*flappingCut
@@ -118,7 +119,7 @@ type Nemesis struct {
 	// interventions holds the user's manual actions that are not yet due.
 	interventions []trace.Intervention
 	results       []InterventionResult
-	// unsupported describes the timeline entries that were left out because they need a simulator.
+	// unsupported describes the scheduled faults that were left out because they need a simulator.
 	unsupported []i18n.Message
 }
 
@@ -134,8 +135,8 @@ type task struct {
 	entry int
 }
 
-// New returns a fault injector that has scheduled all faults of the run. It returns an error if a
-// manual action of the user is out of order, or refers to a node, client or fault that the run
+// New returns a fault injector that has scheduled all faults of config.Run. It returns an error if
+// config.Interventions is not sorted by step, or refers to a node, client or fault that the run
 // lacks.
 func New(config Config) (*Nemesis, error) {
 	n := &Nemesis{
@@ -197,11 +198,11 @@ func (n *Nemesis) schedule(t task) {
 	n.tasks = slices.Insert(n.tasks, i, t)
 }
 
-// scheduleEnd schedules the function that ends a fault which starts now. A fault with a duration
-// of 0 never ends.
-func (n *Nemesis) scheduleEnd(duration time.Duration, end func() error) {
+// scheduleEnd arranges for endFault to be called after duration, to end a fault that starts now. If
+// duration is 0, the fault never ends.
+func (n *Nemesis) scheduleEnd(duration time.Duration, endFault func() error) {
 	if duration > 0 {
-		n.schedule(task{at: n.world.Now + duration, do: end, endsFault: true})
+		n.schedule(task{at: n.world.Now + duration, do: endFault, endsFault: true})
 	}
 }
 
@@ -272,10 +273,10 @@ func (n *Nemesis) bootNodes() error {
 // contextCheckInterval is the number of simulator steps between two checks for a canceled context.
 const contextCheckInterval = 4096
 
-// stopCondition returns the function that tells the backend to stop before the next scheduled
-// fault, because something must be handled first. That is the case when an awaited leader or
-// message appears, when a membership request must be sent, when a manual action of the user is due,
-// or when the context is canceled.
+// stopCondition returns a function that the simulator or real cluster polls while it runs. The
+// function returns true when the fault injector must act before the next scheduled fault: an
+// awaited leader or message has appeared, a membership request must be sent, a manual action from
+// the debugger is due, or ctx is canceled.
 func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
 	wantsLeader := slices.ContainsFunc(n.tasks, n.isWaitingForLeader)
 	steps := 0

@@ -51,13 +51,16 @@ type operator struct {
 	inFlight []protocols.NodeID
 	// hasWork is true if continueWork must send or schedule a request.
 	hasWork bool
-	// lastAttemptFailed makes the operator wait for a tick before it tries again.
+	// lastAttemptFailed is true if the latest membership request was refused or timed out. The
+	// operator then waits for a tick before it tries again.
 	lastAttemptFailed bool
-	// failureLogged prevents the retries of one change from filling the event log.
+	// failureLogged is true once a failure of the current membership change has been logged, so
+	// that its retries do not fill the event log.
 	failureLogged bool
 	// transferInFlight is true while a request for a leadership transfer awaits its reply.
 	transferInFlight bool
-	requestCount     int
+	// requestCount is the number of requests sent so far.
+	requestCount int
 }
 
 // transferLeadership asks the leader to hand over to the given node, unless the previous such
@@ -88,8 +91,8 @@ func (o *operator) changeMembers(members []protocols.NodeID) {
 	o.logRequest(i18n.New("nemesis.members.requested", "Members", o.listNames(members)))
 }
 
-// continueWork sends the pending membership request, if there is one. After a failed attempt it
-// schedules the request one tick later.
+// continueWork sends the request for a membership change that is waiting to be sent, if there is
+// one. If the previous attempt failed, it schedules the request for one tick later instead.
 func (o *operator) continueWork() {
 	if !o.hasWork {
 		return

@@ -10,27 +10,28 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// SearchPlan divides the scheduled faults of a run between the simulator and the model checker. The
-// simulator injects those before the start of the search as they are written. The later ones, and
-// those that keep recurring after the start, such as message loss, are only counted by kind. The
-// model checker injects up to that many of each kind, at any time and at any node.
+// SearchPlan divides the scheduled faults of a run between the simulator, which executes the
+// beginning of the run, and the model checker, which searches from there. The simulator injects the
+// faults before the start of the search as written. Later faults, and recurring ones such as
+// message loss, are only counted by kind. The model checker injects up to that many of each kind,
+// at any time and at any node.
 type SearchPlan struct {
-	// Budgets says how many faults of each kind follow the start of the search. Its keys are the
-	// names of the model checker's settings, and it has an entry for each of budgetNames.
+	// Budgets says how many faults of each kind, such as "crashes", the model checker may inject.
+	// It has an entry for each of budgetNames.
 	Budgets map[string]int
 	// MaxDrift is the largest error in the rate of any clock, in parts per million.
 	MaxDrift int64
 	// Omitted describes the faults that the model checker does not inject.
 	Omitted []i18n.Message
-	// Timeline is the schedule of faults for a simulated run into which the model checker's steps
-	// are inserted. It lacks the faults that those steps replace. It repairs the model checker's
-	// faults when the original schedule repairs its last one, except that it leaves down a node
-	// which the original leaves down.
+	// Timeline is the schedule of faults for simulating the whole run with a path of the model
+	// checker inserted into it. It lacks the faults that the model checker injects itself. It heals
+	// all links and restarts the nodes at the time of the original schedule's last repair, except
+	// for nodes that the original leaves down.
 	Timeline []spec.Entry
 }
 
-// budgetNames lists the model checker's limits on the number of faults whose defaults come from
-// counting a scenario's faults.
+// budgetNames lists the model checker's settings that limit how many faults of one kind it injects.
+// Each defaults to the number of such faults in the scenario.
 var budgetNames = []string{"crashes", "losses", "edits", "cuts", "breaks", "drops", "duplicates", "changes"}
 
 // DefaultSearchStart returns the time in a run at which model checking starts by default. That is
@@ -101,10 +102,10 @@ func recursAfter(entry spec.Entry, at time.Duration) bool {
 	return false
 }
 
-// addLaterEntry handles a fault that begins or recurs after the start of the search. It raises the
-// model checker's limit for that kind of fault or, if the model checker lacks the kind, lists the
-// fault as omitted. It reports whether the simulator must still inject the fault after the explored
-// steps, as it must for a kind without a case here.
+// addLaterEntry accounts for entry, a scheduled fault that begins or recurs after the time at which
+// model checking starts. It raises the model checker's limit for that kind of fault or, if the
+// model checker cannot inject that kind, lists the fault in p.Omitted. It reports whether the
+// simulator must still inject the fault when it finishes the run from an explored state.
 func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated bool) {
 	isOmitted := false
 	switch a := entry.Action.(type) {
@@ -148,9 +149,10 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 }
 
 // addLinkFaults lets the model checker inject one more fault of each kind that the link conditions
-// cause from the given time on. Corruption breaks a stream and loses a datagram. The model checker
-// has no limit on the size of messages, so addLinkFaults lists such a limit (MTU) as omitted.
-func (p *SearchPlan) addLinkFaults(run *spec.Run, since time.Duration, c spec.ConditionsChange) {
+// c cause: a lost message, a duplicate or a broken connection. The model checker cannot limit the
+// size of messages, so an MTU in c is listed in p.Omitted, with startTime as the time from which it
+// applies.
+func (p *SearchPlan) addLinkFaults(run *spec.Run, startTime time.Duration, c spec.ConditionsChange) {
 	countIfPossible := func(budget string, chances ...*network.Probability) {
 		if slices.ContainsFunc(chances, func(chance *network.Probability) bool { return chance != nil && *chance > 0 }) {
 			p.Budgets[budget]++
@@ -163,15 +165,15 @@ func (p *SearchPlan) addLinkFaults(run *spec.Run, since time.Duration, c spec.Co
 		countIfPossible("duplicates", c.Duplicate)
 	}
 	if c.MTU != nil && *c.MTU > 0 {
-		p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.mtu", "Time", since))
+		p.Omitted = append(p.Omitted, i18n.New("nemesis.omitted.mtu", "Time", startTime))
 	}
 }
 
-// addRepairs schedules the restarts and the healing of partitions that end the faults which the
-// model checker injected. They come at the time of the last heal or restart in the run's original
-// schedule. Nothing is scheduled unless that time is after the given start of the model checker's
-// search.
-func (p *SearchPlan) addRepairs(run *spec.Run, start time.Duration) {
+// addRepairs appends to p.Timeline the restarts and the healing of links that undo any faults that
+// the model checker injected. They come at the time of the last heal or restart in run's own
+// schedule. Nothing is appended unless that time is after searchStart, when the model checker takes
+// over.
+func (p *SearchPlan) addRepairs(run *spec.Run, searchStart time.Duration) {
 	var lastRepair time.Duration
 	staysDown := map[spec.Target]bool{}
 	for _, entry := range run.Timeline {
@@ -188,7 +190,7 @@ func (p *SearchPlan) addRepairs(run *spec.Run, start time.Duration) {
 			}
 		}
 	}
-	if lastRepair <= start {
+	if lastRepair <= searchStart {
 		return
 	}
 	p.Timeline = append(p.Timeline, spec.Entry{At: lastRepair, Action: spec.Heal{All: true}})
@@ -199,12 +201,12 @@ func (p *SearchPlan) addRepairs(run *spec.Run, start time.Duration) {
 	}
 }
 
-// isolatesOneNode reports whether a partition cuts off exactly one node from all others, in both
-// directions. Only the shape matters, so node 1 stands in for any role.
-func isolatesOneNode(p spec.Partition, nodes int) bool {
-	pairs := p.Cuts(nodes, func(t spec.Target) protocols.NodeID { return max(t.Node, 1) })
-	for id := protocols.NodeID(1); int(id) <= nodes; id++ {
-		if slices.Equal(pairs, network.Isolate(nodes, id)) {
+// isolatesOneNode reports whether p cuts off exactly one of nodeCount nodes from all others, in
+// both directions. Only the shape matters, so a role such as "leader" is taken to be node 1.
+func isolatesOneNode(p spec.Partition, nodeCount int) bool {
+	pairs := p.Cuts(nodeCount, func(t spec.Target) protocols.NodeID { return max(t.Node, 1) })
+	for id := protocols.NodeID(1); int(id) <= nodeCount; id++ {
+		if slices.Equal(pairs, network.Isolate(nodeCount, id)) {
 			return true
 		}
 	}

@@ -13,13 +13,12 @@ import (
 	"quorumlab/sim"
 )
 
-// Swarm returns a copy of a run whose timeline consists of random faults, and whose cluster size,
-// parameters and timing may differ as well. The seed determines all of it.
+// Swarm returns a copy of run with random faults in place of its scheduled ones. The cluster size,
+// parameters and timing may differ as well. seed determines all of it.
 //
-// During the fault phase, faults are drawn from a random subset of the kinds that the scenario
-// allows (Groce et al., "Swarm testing", ISSTA 2012), and only safety is required. Then a random
-// majority is healed for good while the other nodes may stay faulty, and the cluster must make
-// progress.
+// At first, faults are drawn from a random subset of the kinds that the scenario allows (Groce et
+// al., "Swarm testing", ISSTA 2012), and only safety is required. Then a random majority is healed
+// for good while the other nodes may stay faulty, and the cluster must make progress.
 func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	s := &swarm{run: &run, protocol: protocol, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
 	s.swapStream, s.extraStream = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
@@ -49,8 +48,9 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 type swarm struct {
 	run      *spec.Run
 	protocol protocols.Protocol
-	nodes    int
-	entries  []spec.Entry // the timeline so far
+	// nodes is the number of nodes.
+	nodes   int
+	entries []spec.Entry // the timeline so far
 
 	random      sim.Random // the stream for all draws that have no stream below
 	swapStream  sim.Random // decides whether crashed nodes swap their disks
@@ -64,12 +64,12 @@ type swarm struct {
 	// never returns, faults from time 0, and faults that are much shorter or longer than usual.
 	exploresExtremes bool
 
-	until time.Duration    // the end of the phase that is being drawn
-	kinds []spec.FaultKind // the kinds of fault that this phase has
+	until time.Duration    // the end of the period whose faults are being generated
+	kinds []spec.FaultKind // the kinds of fault in that period
 	// downUntil[i] is the time until which node i+1 is down or paused.
 	downUntil []time.Duration
-	// victim is the only node that may lose data or stay down for good in this phase, so that a
-	// quorum keeps its disks.
+	// victim is the only node that may lose data or stay down for good in the current period of
+	// faults, so that a quorum keeps its disks.
 	victim protocols.NodeID
 	// victimLostData is true if the victim has lost data that the other nodes do not restore.
 	victimLostData bool
@@ -97,19 +97,19 @@ func (s *swarm) drawTimeline() {
 	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
-// drawGap returns a random time between two faults. It is drawn from the range that the scenario
-// gives, and the argument pace is a divisor that shortens it. Some seeds occasionally get a very
-// short gap, so that a second fault hits the recovery from the first.
-func (s *swarm) drawGap(pace time.Duration) time.Duration {
+// drawGap returns a random time between two faults, from the range that the scenario gives divided
+// by speedup. Some seeds occasionally get a very short gap, so that a second fault hits the
+// recovery from the first.
+func (s *swarm) drawGap(speedup time.Duration) time.Duration {
 	every := s.run.Swarm.Every
 	if s.exploresExtremes && s.below(4) == 0 {
-		return s.logUniform(100*time.Microsecond, every.Max/pace)
+		return s.logUniform(100*time.Microsecond, every.Max/speedup)
 	}
-	return s.between(every.Min/pace, every.Max/pace)
+	return s.between(every.Min/speedup, every.Max/speedup)
 }
 
-// drawPhase generates the random faults of one phase of the run, which begins at the given time and
-// ends at s.until. If isLong is true, the run has several phases, and this one also includes each
+// drawPhase generates the random faults for one period of the run, from time at until s.until.
+// isLong means that the run has several such periods. Each then also includes every kind of
 // maintenance job, such as a rolling restart, once.
 func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	settings := s.run.Swarm
@@ -166,10 +166,10 @@ func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
 	return chosen
 }
 
-// endFaults ends the random faults at the given time. From then on a random majority is healthy,
-// with as many more nodes as the protocol needs. The other nodes may be cut off, down or suffering
-// from a gray failure for good. Restarting every node also cancels the faults that still wait for
-// an fsync.
+// endFaults schedules the end of the random faults for time at. From then on a random majority is
+// healthy, with as many more nodes as the protocol needs. The other nodes may be cut off, down or
+// suffering from a gray failure for good. It restarts the nodes, which also cancels any crash that
+// is waiting for an fsync.
 func (s *swarm) endFaults(at time.Duration) {
 	order := s.shuffleNodes()
 	if i := slices.Index(order, s.victim); s.victimLostData || s.victimStaysDown {
@@ -209,8 +209,9 @@ func (s *swarm) allows(kind spec.FaultKind) bool {
 	return slices.Contains(s.run.Swarm.Faults, kind)
 }
 
-// drawCrash adds a crash of one node or of several nodes at once, and their restarts after the
-// duration.
+// drawCrash schedules a crash of one or several random nodes at time at, and their restarts after
+// duration. Occasionally it schedules a power failure of all nodes instead, or a crash without a
+// restart.
 func (s *swarm) drawCrash(at, duration time.Duration) {
 	if s.below(4) == 0 && slices.Contains(s.kinds, spec.FaultDisk) {
 		s.drawPowerFailure(at, duration)
@@ -252,8 +253,9 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 	}
 }
 
-// drawPowerFailure slows down all disks and then stops all nodes at once. A write that was
-// acknowledged before its fsync is then lost everywhere.
+// drawPowerFailure schedules slow disks on all nodes from time at, then a simultaneous crash of as
+// many nodes as may be down, and their restarts at at+duration. A write that was acknowledged
+// before its fsync is then lost everywhere.
 func (s *swarm) drawPowerFailure(at, duration time.Duration) {
 	off := at + s.between(0, duration)
 	keep := s.drawKeep()
@@ -268,9 +270,9 @@ func (s *swarm) drawPowerFailure(at, duration time.Duration) {
 	}
 }
 
-// reserveDowntime records that a node will be down or paused for the given interval. It records
-// nothing and reports false if, when the interval begins, that node is already down, or as many
-// nodes are down as the scenario allows.
+// reserveDowntime records that node id will be down or paused from time at for duration. It records
+// nothing and returns false if, at that time, the node is already down, or as many nodes are down
+// as the scenario allows.
 func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration) bool {
 	down := 0
 	for _, until := range s.downUntil {
@@ -285,8 +287,9 @@ func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration)
 	return true
 }
 
-// drawDiskFault adds a slow, full, failing or damaged disk. If the fault stops the node, a restart
-// follows after the duration.
+// drawDiskFault schedules a random disk fault of node for time at: the disk becomes slow or full,
+// fails an fsync, or loses data. If the fault stops the node, a restart follows after duration.
+// Data loss may be moved to s.victim, the one node that is allowed to lose data for good.
 func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
 	switch kind := s.below(4); kind {
 	case 0:
@@ -413,8 +416,8 @@ func (s *swarm) logUniform(low, high time.Duration) time.Duration {
 	return s.between(low, min(2*low, high))
 }
 
-// between returns a uniformly random duration from a range. It rounds down to microseconds, so that
-// the generated schedule is easy to read.
+// between returns a uniformly random duration from low to high. It rounds down to microseconds, so
+// that the generated schedule of faults is easy to read.
 func (s *swarm) between(low, high time.Duration) time.Duration {
 	return network.Between(&s.random, low, max(low, high)).Truncate(time.Microsecond)
 }

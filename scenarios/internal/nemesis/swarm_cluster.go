@@ -109,8 +109,9 @@ func (s *swarm) drawClusterSize() {
 	}
 }
 
-// toServer returns id if that node is a server, and some server if it is an application that only
-// uses the cluster. Faults of the disks and clocks of applications are not interesting.
+// toServer maps any node to a server, so that a fault can be aimed at a server. It returns id if
+// that node is a server, and the ID of some server if it is an application that only uses the
+// cluster.
 func (s *swarm) toServer(id protocols.NodeID) protocols.NodeID {
 	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab.Applications) + 1
 }
@@ -163,9 +164,9 @@ func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
 	})
 }
 
-// othersGuarantee reports whether the cluster can do without the given node in some respect, such
-// as making progress. The callback decides that. It receives the protocol, its parameters, the
-// cluster's members, and all nodes except the given one.
+// othersGuarantee reports whether the cluster can do without node in some respect, such as making
+// progress. It returns the result of calling guarantee with the protocol, its parameters, the
+// voters, and all nodes except node.
 func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)

@@ -16,9 +16,9 @@ import (
 // oneIn returns true at random, with probability 1/times.
 func (s *swarm) oneIn(times uint64) bool { return network.Below(&s.extraStream, times) == 0 }
 
-// cutLeaderLinks sometimes cuts some or all outgoing links of the leader, at the time of a
-// membership change or a leadership transfer. Then only some nodes learn of the change, or the
-// leader has to undo it.
+// cutLeaderLinks is called when a membership change or a leadership transfer is scheduled for time
+// at. With some probability it also schedules a cut of some or all outgoing links of the leader,
+// which lasts for duration. Then only some nodes learn of the change, or the leader has to undo it.
 func (s *swarm) cutLeaderLinks(at, duration time.Duration) {
 	if !s.allows(spec.FaultPartition) || !s.oneIn(2) {
 		return
@@ -34,8 +34,9 @@ func (s *swarm) cutLeaderLinks(at, duration time.Duration) {
 	}
 }
 
-// delayPastRestart sometimes delays the messages to a crashing node for longer than the node stays
-// down. Its next incarnation then receives the replies to the requests of the previous one.
+// delayPastRestart is called when node is to crash at time at and stay down for duration. With some
+// probability it delays the messages to node for longer than that. The restarted node then receives
+// replies to requests that it sent before the crash.
 func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Duration) {
 	delay := duration + min(duration+100*time.Millisecond, s.run.Swarm.Length.Max)
 	from := at - (delay - duration)
@@ -52,8 +53,8 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 	s.add(from, change)
 }
 
-// cutAfterMessage schedules a partition that isolates a random node right after a message of a
-// random type is delivered. The arguments are the start and duration of another fault, and the
+// cutAfterMessage may schedule a partition that isolates a random node right after a message of a
+// random type is delivered. at and duration are the start and length of another fault, and the
 // partition falls within that fault or the recovery from it. A partition at a random time would
 // hardly ever fall between two phases of an election.
 func (s *swarm) cutAfterMessage(at, duration time.Duration) {
@@ -71,13 +72,14 @@ func (s *swarm) cutAfterMessage(at, duration time.Duration) {
 	}
 }
 
-// transferToLostNode schedules a leadership transfer to a node just after that node has failed for
-// good, before the leader has noticed. The argument lost is the time of that failure. The transfer
-// can never finish, so this exposes a leader that waits for it forever.
-func (s *swarm) transferToLostNode(node protocols.NodeID, lost time.Duration) {
+// transferToLostNode schedules a leadership transfer to node just after failureTime, when node
+// fails for good, and before the leader has noticed. The transfer can never finish, so this exposes
+// a leader that waits for it forever. It does nothing unless the current random faults include
+// transfers.
+func (s *swarm) transferToLostNode(node protocols.NodeID, failureTime time.Duration) {
 	if slices.Contains(s.kinds, spec.FaultHandover) {
 		later := network.Between(&s.extraStream, 0, maxTransferDelayTicks*s.run.Cluster.Tick).Truncate(time.Microsecond)
-		s.add(min(lost+later, s.run.Until), spec.Handover{To: spec.Target{Node: node}})
+		s.add(min(failureTime+later, s.run.Until), spec.Handover{To: spec.Target{Node: node}})
 	}
 }
 

@@ -30,18 +30,18 @@ func (s *swarm) drawEpisodes() {
 	}
 }
 
-// drawEpisode generates one episode, a short period of random faults, from the given time until
-// s.until. The episode starts with a maintenance job, such as a rolling restart. The second
-// argument selects that job, and grows by one with each episode.
-func (s *swarm) drawEpisode(from time.Duration, number int) {
+// drawEpisode generates one episode, a short period of random faults, from time from until s.until.
+// The episode starts with a maintenance job, such as a rolling restart. episodeNumber selects that
+// job, so that consecutive episodes get different ones.
+func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 	settings := &s.run.Swarm
 	s.victim, s.kinds = s.toServer(s.drawNode()), s.drawKinds(settings.Faults)
 	if jobs := s.maintenanceJobs(); len(jobs) > 0 {
 		// A rolling restart takes this long for each node.
 		turn := min(s.between(settings.Length.Min, settings.Length.Max), (s.until-from)/time.Duration(s.nodes+1))
-		jobs[number%len(jobs)](from, turn.Truncate(time.Microsecond))
+		jobs[episodeNumber%len(jobs)](from, turn.Truncate(time.Microsecond))
 	}
-	if len(settings.Gray) > 0 && number%2 == 0 { // It lasts for most of the episode, since nodes need time to notice it.
+	if len(settings.Gray) > 0 && episodeNumber%2 == 0 { // It lasts for most of the episode, since nodes need time to notice it.
 		affected, at := spec.Target{Node: s.toServer(s.drawNode())}, from+(s.until-from)/8
 		if s.below(2) == 0 {
 			affected = spec.Target{Role: spec.Leader}

@@ -21,13 +21,13 @@ const swarmMTU = 1500
 // timeouts in a row to tell a gray failure from an ordinary one.
 const grayRecoveryTicks = 60
 
-// grayBelow returns a random number from 0 to n-1, from the stream for gray failures.
+// grayBelow returns a random number from 0 to n-1. It uses a separate random stream for gray
+// failures, so that drawing them does not change a seed's other faults.
 func (s *swarm) grayBelow(n int) int { return int(network.Below(&s.grayStream, uint64(n))) }
 
-// drawTemporaryGrayFailure sometimes adds a gray failure of one server, such as a hung disk,
-// alongside another fault with the given start and duration. The failure lasts up to four times as
-// long as that fault, so that nodes can detect it, and ends before the current period of faults
-// does.
+// drawTemporaryGrayFailure may schedule a gray failure of one server, such as a hung disk,
+// alongside another fault that starts at time at and lasts for duration. The gray failure lasts up
+// to four times as long, so that nodes can detect it, and ends before s.until.
 func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
 	if len(s.run.Swarm.Gray) == 0 || at < s.grayUntil || s.grayBelow(4) != 0 {
 		return
@@ -38,11 +38,12 @@ func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
 	}
 }
 
-// drawPermanentGrayFailure gives a minority of the servers a gray failure for the rest of the run,
-// and reports whether it did. It does so for three seeds in four, if the scenario allows. The
-// failure begins while other faults still cause elections, and half of the time it includes the
-// leader.
-func (s *swarm) drawPermanentGrayFailure(order []protocols.NodeID, until time.Duration) bool {
+// drawPermanentGrayFailure schedules a gray failure, such as a hung disk, for a minority of the
+// servers until the run ends, and reports whether it did. It does so for three seeds in four, if
+// the scenario allows. The servers are the first ones in shuffledNodes, and half of the time
+// include the leader. The failure begins shortly before faultsEnd, while other faults still cause
+// elections.
+func (s *swarm) drawPermanentGrayFailure(shuffledNodes []protocols.NodeID, faultsEnd time.Duration) bool {
 	settings := &s.run.Swarm
 	minority := (len(s.run.Cluster.Voters()) - s.protocol.Lab.Applications - 1) / 2
 	if s.run.Cluster.Members != nil {
@@ -52,14 +53,14 @@ func (s *swarm) drawPermanentGrayFailure(order []protocols.NodeID, until time.Du
 	if len(settings.Gray) == 0 || limitIsTooShort || minority == 0 || s.victimStaysDown || s.victimLostData || s.grayBelow(4) == 0 {
 		return false
 	}
-	servers := slices.DeleteFunc(slices.Clone(order), func(id protocols.NodeID) bool { return s.toServer(id) != id })
+	servers := slices.DeleteFunc(slices.Clone(shuffledNodes), func(id protocols.NodeID) bool { return s.toServer(id) != id })
 	affected := toTargets(servers[:1+s.grayBelow(minority)])
 	if s.grayBelow(2) == 0 {
 		affected[0] = spec.Target{Role: spec.Leader}
 	}
 	for _, node := range affected {
-		earliest := max(s.grayUntil, settings.From, until-settings.Length.Max)
-		s.addGrayFailure(node, network.Between(&s.grayStream, earliest, until).Truncate(time.Microsecond), 0)
+		earliest := max(s.grayUntil, settings.From, faultsEnd-settings.Length.Max)
+		s.addGrayFailure(node, network.Between(&s.grayStream, earliest, faultsEnd).Truncate(time.Microsecond), 0)
 	}
 	return true
 }

@@ -30,16 +30,16 @@ func (s *swarm) drawLinks() []spec.TargetPair {
 }
 
 // drawConditions returns a random change of the delay, corruption, bandwidth or loss of network
-// links. A new delay ranges from a fraction of a round trip up to the given maximum, which can span
+// links. A new uniform delay ranges from a fraction of a round trip up to maxDelay, which can span
 // several leader terms.
-func (s *swarm) drawConditions(longest time.Duration) spec.ConditionsChange {
+func (s *swarm) drawConditions(maxDelay time.Duration) spec.ConditionsChange {
 	share := func(high int) *network.Probability { return new(network.Probability(s.below(high + 1))) }
 	var c spec.ConditionsChange
 	datagram := s.run.Links.Kind == protocols.Datagram
 	switch s.below(4) {
 	case 0:
-		low := s.logUniform(100*time.Microsecond, longest)
-		c.Delay = new(network.UniformDelay(low, max(low, min(2*low, longest))))
+		low := s.logUniform(100*time.Microsecond, maxDelay)
+		c.Delay = new(network.UniformDelay(low, max(low, min(2*low, maxDelay))))
 	case 1:
 		c.Corrupt = share(20_000)
 	case 2:

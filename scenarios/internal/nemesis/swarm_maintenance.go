@@ -122,16 +122,16 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 	return all
 }
 
-// replaceDisk schedules a disk replacement for s.victim, the one node that may lose data. The
-// parameter older is the age of the backup that the node gets, or 0 for an empty disk. It reports
-// false if the node cannot be stopped at that time.
-func (s *swarm) replaceDisk(at, duration, older time.Duration) bool {
+// replaceDisk schedules, for time at, a disk replacement of s.victim, the one node that may lose
+// data, and its restart after duration. The node gets a backup of age backupAge, or an empty disk
+// if backupAge is 0. It returns false if the node cannot be stopped at that time.
+func (s *swarm) replaceDisk(at, duration, backupAge time.Duration) bool {
 	if !s.reserveDowntime(s.victim, at, duration) {
 		return false
 	}
 	s.victimLostData = s.victimLostData || !s.othersCanRepair(s.victim)
 	node := spec.Target{Node: s.victim}
-	s.add(at, spec.DiskFault{Node: node, Lost: older == 0, Older: older})
+	s.add(at, spec.DiskFault{Node: node, Lost: backupAge == 0, Older: backupAge})
 	s.add(at+duration, spec.Restart{Node: node})
 	return true
 }
@@ -153,8 +153,9 @@ func (s *swarm) restartAll(at, duration time.Duration) bool {
 	return true
 }
 
-// swapDisks swaps the disks of two nodes that are down. Both refuse to boot with the wrong disk,
-// and halfway through the duration the operator swaps the disks back.
+// swapDisks schedules a swap of the disks of nodes a and b for time at. Both refuse to boot with
+// the wrong disk. After half of duration the disks are swapped back, and after all of it the nodes
+// restart.
 func (s *swarm) swapDisks(a, b protocols.NodeID, at, duration time.Duration) {
 	node, other := spec.Target{Node: a}, spec.Target{Node: b}
 	for _, at := range []time.Duration{at, at + duration/2} {
@@ -184,13 +185,13 @@ func (s *swarm) drawMembershipChange() spec.Reconfigure {
 	return change
 }
 
-// drawEdit restarts a node with another configuration. The edit may include a newer version, fewer
-// peers, a tick between half and twice the cluster's, and other values for parameters that the run
-// does not set. If the node would refuse to boot or lacks peers, the operator restores the
-// configuration after the duration.
+// drawEdit schedules, for time at, a restart of node with a randomly edited configuration file. The
+// edit may bring a newer version, fewer peers, a tick between half and twice the cluster's, and
+// other values for parameters that the run does not set. If the node would refuse to boot or lacks
+// peers, the edit is undone after duration.
 //
-// The tick changes only if the scenario lists edits, because its time limits depend on the tick.
-// Parameters do not change if applications rely on them.
+// The tick changes only if the scenario lists `edit` among its random faults, because its time
+// limits depend on the tick. Parameters do not change if applications rely on them.
 func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	if !s.reserveDowntime(node.Node, at, duration) {
 		return

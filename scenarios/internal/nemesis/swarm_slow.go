@@ -35,13 +35,14 @@ const (
 	slowOperations = 40
 )
 
-// SlowSwarm returns a copy of a run with slow links and disks. It returns false for most seeds, and
-// if the protocol does not state its timeouts (protocols.Timeouts.Latencies).
+// SlowSwarm returns a copy of original whose links and disks have high, random latencies. It
+// returns false for most seeds, and if the protocol does not say how its timeouts depend on latency
+// (protocols.Timeouts.Latencies).
 //
-// Timeouts that are too short for the drawn latencies are raised to the stated minimum. The tick
-// stays the same, which exposes any other code that counts ticks as a hidden assumption about
-// speed. The first half of the run has no faults. If the scenario allows crashes, the second half
-// begins with one.
+// Timeouts that are too short for the new latencies are raised to the protocol's minimum. The tick
+// stays the same, which exposes any other code that counts ticks and so assumes a fast network. The
+// first half of the run has no faults. If the scenario allows crashes, the second half begins with
+// one.
 func SlowSwarm(original spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
 	s := &swarm{run: &original, protocol: protocol, random: sim.Stream(seed, "slow", 0)}
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
@@ -93,15 +94,15 @@ func (s *swarm) slowDelay(limit time.Duration) network.Distribution {
 	return network.UniformDelay(s.between(longest/100, longest), longest)
 }
 
-// raiseTimeouts lengthens each of the protocol's timeout parameters that is too short for the given
-// commit latency. The argument timeouts gives the minimum of each such parameter, as a multiple of
-// that latency. It returns the largest of these minimums.
-func (s *swarm) raiseTimeouts(parameters map[string]string, timeouts map[string]int, latency time.Duration) (longest time.Duration) {
+// raiseTimeouts lengthens each of the protocol's timeout parameters that is too short for
+// commitLatency. parameters holds their current values in ticks, and minimums holds the least value
+// of each, as a multiple of commitLatency. It returns the largest of these least values.
+func (s *swarm) raiseTimeouts(parameters map[string]string, minimums map[string]int, commitLatency time.Duration) (longest time.Duration) {
 	tick := s.run.Cluster.Tick
 	raised := map[string]string{}
 	maps.Copy(raised, s.run.Parameters)
-	for _, name := range slices.Sorted(maps.Keys(timeouts)) {
-		needed := int((time.Duration(timeouts[name])*latency+tick-1)/tick) + 2
+	for _, name := range slices.Sorted(maps.Keys(minimums)) {
+		needed := int((time.Duration(minimums[name])*commitLatency+tick-1)/tick) + 2
 		if given, _ := strconv.Atoi(parameters[name]); given < needed {
 			raised[name] = strconv.Itoa(needed)
 		}
@@ -111,20 +112,20 @@ func (s *swarm) raiseTimeouts(parameters map[string]string, timeouts map[string]
 	return longest
 }
 
-// stretchWorkload lengthens the run to the given end time, and spreads a subset of its operations
-// evenly over that time. It makes the clients wait for at least twice the given timeout.
-func (s *swarm) stretchWorkload(until, timeout time.Duration) {
+// stretchWorkload makes the run end at newEnd, and spreads a subset of its operations evenly over
+// that time. It makes the clients wait for at least twice protocolTimeout.
+func (s *swarm) stretchWorkload(newEnd, protocolTimeout time.Duration) {
 	run := s.run
-	run.Until, run.Deadline = until, max(run.Deadline, timeout)
+	run.Until, run.Deadline = newEnd, max(run.Deadline, protocolTimeout)
 	run.Clients = slices.Clone(run.Clients)
 	for i := range run.Clients {
-		run.Clients[i].Timeout = max(run.Clients[i].Timeout, 2*timeout)
+		run.Clients[i].Timeout = max(run.Clients[i].Timeout, 2*protocolTimeout)
 	}
 	step := max(1, len(run.Script)/max(1, slowOperations*len(run.Clients)))
 	var script []spec.Operation
 	for i := 0; i < len(run.Script); i += step {
 		operation := run.Script[i]
-		operation.At = (until / time.Duration(len(run.Script)) * time.Duration(i)).Truncate(time.Microsecond)
+		operation.At = (newEnd / time.Duration(len(run.Script)) * time.Duration(i)).Truncate(time.Microsecond)
 		script = append(script, operation)
 	}
 	run.Script = script

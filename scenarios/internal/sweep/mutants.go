@@ -117,9 +117,9 @@ func TestMutants(ctx context.Context, r *runner.Runner, options MutationOptions)
 	return report, err
 }
 
-// runControl runs the named scenario with a range of seeds and no planted bug. If a seed fails
-// anyway, it records that failure for each bug that was detected in this scenario with this seed or
-// a later one.
+// runControl is the control experiment of mutation testing. It runs the built-in scenario called
+// name without a planted bug, with the seeds in options. If a seed fails anyway, it records that
+// failure in r for each bug that was detected in this scenario with the same seed or a later one.
 func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, name string, options Options) error {
 	scenario, err := lab.LoadBuiltin(name)
 	if err != nil {
@@ -138,10 +138,9 @@ func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, nam
 	return ctx.Err()
 }
 
-// testMutant looks for a seed with which the planted bug m violates the property that it is meant
-// to, and minimizes that failure. It tries the seed known to detect the bug, and then the allowed
-// number of seeds in order. If no seed violates that property, the first failure of another
-// property counts.
+// testMutant looks for a seed with which the planted bug m violates m.Property, and minimizes that
+// failure. It tries m.Seed, which is known to detect the bug, and then the seeds from 1 to m.Seeds.
+// If none violates m.Property, it uses the first failure of any other property.
 func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progress func(i18n.Message)) (MutantResult, error) {
 	result := MutantResult{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
 	scenario, err := r.LoadBuiltin(m.Scenario)

@@ -45,8 +45,8 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 				t.Errorf("seed %d of %s does not break %s any more (but %d others); quorumlab sweep --mutants %s finds another seed",
 					m.Seed, m.Scenario, m.Property, len(found), m.Name)
 			}
-			if twin, err := findFailures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, SkipHash: true}); err != nil || len(twin) > 0 {
-				t.Errorf("without the mutant: %v, %+v", err, twin)
+			if control, err := findFailures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, SkipHash: true}); err != nil || len(control) > 0 {
+				t.Errorf("without the mutant: %v, %+v", err, control)
 			}
 		})
 	}

@@ -51,17 +51,19 @@ func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdic
 	return failure
 }
 
-// NeedsRefine reports whether the failure is a deviation from the protocol's specification, which
-// reproduces only with the option Refine.
+// NeedsRefine reports whether f is a step that deviates from the protocol's formal specification.
+// Reproducing it then requires refinement checking (Options.Refine).
 func (f *Failure) NeedsRefine() bool { return f.Property == refine.Property }
 
 // key returns the name under which a report counts the failed expectation, in the form
 // "scenario/run: property subject".
 func (f *Failure) key() string { return expectationKey(f.Scenario, f.Run, f.Property, f.Subject) }
 
-// expectationKey returns the name of an expectation in the form "scenario/run: property subject".
-func expectationKey(scenario, run, name, subject string) string {
-	return scenario + "/" + run + ": " + strings.TrimSpace(name+" "+subject)
+// expectationKey returns the name under which a report counts one expected result of a run, in the
+// form "scenario/run: property subject". subject says what was measured, such as a group of
+// clients, and may be empty.
+func expectationKey(scenario, run, propertyName, subject string) string {
+	return scenario + "/" + run + ": " + strings.TrimSpace(propertyName+" "+subject)
 }
 
 // SeedRange is an interval of seeds.
@@ -200,11 +202,11 @@ func (r *Report) merge(other *Report) {
 	}
 }
 
-// addUnchecked adds the given expectations to r.Unchecked unless they are listed already. It puts
-// the prefix before the name of each one's run.
-func (r *Report) addUnchecked(prefix string, unchecked []spec.Unchecked) {
+// addUnchecked appends to r.Unchecked those of the unchecked expectations that it does not list
+// yet. It prepends runPrefix to each one's run name.
+func (r *Report) addUnchecked(runPrefix string, unchecked []spec.Unchecked) {
 	for _, u := range unchecked {
-		u.Run = prefix + u.Run
+		u.Run = runPrefix + u.Run
 		isSame := func(v spec.Unchecked) bool {
 			return v.Run == u.Run && v.Expectation == u.Expectation && v.Reason.Equal(u.Reason)
 		}
@@ -285,8 +287,8 @@ func Merge(shards []*Report) (*Report, error) {
 	return merged, nil
 }
 
-// checkSameSweep returns an error unless the given report can be merged with r. It must be
-// complete, and come from the same scenarios, range of seeds and options.
+// checkSameSweep returns an error unless other can be merged with r. For that, other must be
+// complete, and have the same scenarios, range of seeds and options.
 func (r *Report) checkSameSweep(other *Report) error {
 	switch {
 	case other.Schema != r.Schema:

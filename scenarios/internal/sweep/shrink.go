@@ -85,11 +85,12 @@ type shrinker struct {
 	originalHadFaults *bool
 }
 
-// failsWith reports whether the run still fails if it has only the given faults and operations.
+// failsWith reports whether the run that is being minimized still fails if it has only the faults
+// and client operations in items.
 func (s *shrinker) failsWith(items []item) bool { return s.reproduce(withItems(s.run, items)) != nil }
 
-// minimize returns a subset of the given faults and operations with which the run still fails. It
-// stops when the limit on test runs is reached.
+// minimize returns a small subset of items, the faults and client operations of a failing run, with
+// which the run still fails. It gives up after maxShrinkTests runs in all.
 func (s *shrinker) minimize(items []item) shrink.Result[item] {
 	s.options.MaxTests = max(1, maxShrinkTests-s.tests)
 	result := shrink.Minimize(items, s.failsWith, s.options)
@@ -97,8 +98,9 @@ func (s *shrinker) minimize(items []item) shrink.Result[item] {
 	return result
 }
 
-// shortenRun ends s.run as early as possible. It tries each tenth of the run's length that comes
-// after all the given faults and operations, and keeps the first at which the run still fails.
+// shortenRun makes the failing run s.run end as early as possible. It tries 10%, 20% and so on of
+// the run's length, skipping ends that would cut off one of items, the run's faults and operations.
+// It keeps the first end at which the run still fails.
 func (s *shrinker) shortenRun(items []item) {
 	original := s.run.Until
 	for tenths := time.Duration(1); tenths < 10; tenths++ {

@@ -143,8 +143,8 @@ func (o *Options) normalize() error {
 	return nil
 }
 
-// seeds returns the first of the seeds that this machine's share (Shard) of the range contains, and
-// how many it contains.
+// seeds returns the first seed and the number of seeds that this machine must run: those from
+// o.From to o.To that belong to o.Shard.
 func (o *Options) seeds() (first, count uint64) {
 	shards := uint64(o.Shard.Of)
 	first = o.From + (uint64(o.Shard.Index-1)+shards-o.From%shards)%shards
@@ -190,8 +190,9 @@ func runSeed(ctx context.Context, r *runner.Runner, options *Options, seed uint6
 // scenario accepts any verdict on linearizability.
 const quickSearchSteps = 10_000
 
-// executeVariants executes each run of a scenario with one seed. The given mode selects scripted
-// faults, random faults or both. It calls onResult with each result.
+// executeVariants executes each run of scenario with the seed in options. mode selects the
+// scenario's own faults, random faults or both. It calls onResult with each result and the kind of
+// faults that it had.
 func executeVariants(ctx context.Context, r *runner.Runner, scenario *spec.Scenario, mode Mode, options runner.Options, onResult func(*runner.Result, Mode)) error {
 	for i := range scenario.Runs {
 		for _, v := range variantsOf(r, scenario.Runs[i], mode, options.Seed) {
@@ -215,9 +216,8 @@ type variant struct {
 	mode Mode
 }
 
-// variantsOf returns the variants of a run that a sweep executes with a seed. Depending on the mode,
-// these are the run as written, the run with random faults and, for some seeds, the run on slow
-// links and disks.
+// variantsOf returns the versions of run to execute with one seed. Depending on mode, these are the
+// run as written, the run with random faults and, for some seeds, the run on slow links and disks.
 func variantsOf(r *runner.Runner, run spec.Run, mode Mode, seed uint64) []variant {
 	var variants []variant
 	if mode != Swarm {

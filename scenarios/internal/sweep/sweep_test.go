@@ -146,7 +146,7 @@ func TestUnknownIsCounted(t *testing.T) {
 		}
 	}
 	if len(report.Undecided) != report.Unknown {
-		t.Errorf("%d of %d unknown verdicts are told", len(report.Undecided), report.Unknown)
+		t.Errorf("%d of %d unknown verdicts are listed", len(report.Undecided), report.Unknown)
 	}
 }
 

@@ -72,11 +72,10 @@ func sortByStart(operations []spec.Operation) []spec.Operation {
 // maxTransferAmount is the largest amount of a random transfer between accounts.
 const maxTransferAmount = 9
 
-// appendOperations appends to script the random operations that generator g produces for one
-// client. The parameter number is the generator's index in the run. Start times do not depend on
-// replies, and are g.Interval apart on average. A CAS expects the value that this client wrote
-// last.
-func appendOperations(script []spec.Operation, g *spec.Generator, client protocols.ClientID, number int, random network.Source) []spec.Operation {
+// appendOperations appends to script the random operations that generator g produces for client.
+// generatorIndex is g's index in the run. Start times are g.Interval apart on average. A CAS
+// expects the value that this client wrote last.
+func appendOperations(script []spec.Operation, g *spec.Generator, client protocols.ClientID, generatorIndex int, random network.Source) []spec.Operation {
 	before := len(script)
 	written := map[string]string{}
 	weights := 0
@@ -91,10 +90,10 @@ func appendOperations(script []spec.Operation, g *spec.Generator, client protoco
 		o.Kind = kindAt(g.Mix, int(network.Below(random, uint64(weights))))
 		switch o.Kind {
 		case spec.Write:
-			o.Value = uniqueValue(client, number, len(script)-before)
+			o.Value = uniqueValue(client, generatorIndex, len(script)-before)
 			o.Value += strings.Repeat("_", max(0, g.Size-len(o.Value)))
 		case spec.CAS:
-			o.Value, o.Expect = uniqueValue(client, number, len(script)-before), written[o.Key]
+			o.Value, o.Expect = uniqueValue(client, generatorIndex, len(script)-before), written[o.Key]
 			o.Absent = o.Expect == ""
 		case spec.Transfer:
 			other := network.Below(random, uint64(len(g.Keys)-1)) // The index skips the source key.
@@ -106,7 +105,7 @@ func appendOperations(script []spec.Operation, g *spec.Generator, client protoco
 				o.AlsoRead = drawThirdKey(g.Keys, o.Key, o.To, random)
 			}
 		case spec.Transaction:
-			o.Lists = drawListSteps(g.Keys, o.Key, uniqueValue(client, number, len(script)-before), random)
+			o.Lists = drawListSteps(g.Keys, o.Key, uniqueValue(client, generatorIndex, len(script)-before), random)
 			o.Key = ""
 		}
 		if o.Kind == spec.Write || o.Kind == spec.CAS || o.Kind == spec.Delete {
@@ -117,23 +116,23 @@ func appendOperations(script []spec.Operation, g *spec.Generator, client protoco
 	return script
 }
 
-// drawThirdKey returns a random key that differs from the two given ones.
-func drawThirdKey(keys []string, one, other string, random network.Source) string {
-	rest := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == one || key == other })
+// drawThirdKey returns a random element of keys other than key1 and key2.
+func drawThirdKey(keys []string, key1, key2 string, random network.Source) string {
+	rest := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == key1 || key == key2 })
 	return rest[network.Below(random, uint64(len(rest)))]
 }
 
-// uniqueValue returns a value that no other client operation of the run writes. The second argument
-// is the index of the generator of random operations. The third is how many operations that
-// generator has already produced for the client.
-func uniqueValue(client protocols.ClientID, generator, before int) string {
+// uniqueValue returns a value to write that no other client operation of the run writes, such as
+// "2.0.17". generatorIndex identifies the run's generator of random operations, and operationCount
+// is how many operations that generator has already produced for client.
+func uniqueValue(client protocols.ClientID, generatorIndex, operationCount int) string {
 	value := append(strconv.AppendUint(nil, uint64(client), 10), '.')
-	value = append(strconv.AppendInt(value, int64(generator), 10), '.')
-	return string(strconv.AppendInt(value, int64(before)+1, 10))
+	value = append(strconv.AppendInt(value, int64(generatorIndex), 10), '.')
+	return string(strconv.AppendInt(value, int64(operationCount)+1, 10))
 }
 
-// kindAt makes a weighted choice of a kind of operation. Given a number between 0 and the sum of
-// the weights, it returns the kind into whose share that number falls.
+// kindAt makes a weighted choice of a kind of operation. number is at least 0 and less than the sum
+// of the weights in mix. The result is the kind into whose share number falls.
 func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	for _, w := range mix {
 		if number < w.Weight {
@@ -144,10 +143,10 @@ func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	panic("scenarios: a number beyond all weights")
 }
 
-// drawListSteps generates the random reads and appends of a list-append transaction, starting with
-// the given key. The argument own is a prefix for the appended elements, which no other transaction
-// of the run may use.
-func drawListSteps(keys []string, key, own string, random network.Source) []spec.ListStep {
+// drawListSteps generates the random reads and appends of a list-append transaction. The first step
+// uses key, and the others use random elements of keys. The appended elements begin with
+// elementPrefix, which no other transaction of the run may use.
+func drawListSteps(keys []string, key, elementPrefix string, random network.Source) []spec.ListStep {
 	steps := make([]spec.ListStep, 1+network.Below(random, maxListSteps))
 	for i := range steps {
 		if i > 0 {
@@ -155,7 +154,7 @@ func drawListSteps(keys []string, key, own string, random network.Source) []spec
 		}
 		steps[i].Key = key
 		if network.Below(random, 2) == 0 {
-			steps[i].Element = fmt.Sprintf("%s.%d", own, i+1)
+			steps[i].Element = fmt.Sprintf("%s.%d", elementPrefix, i+1)
 		}
 	}
 	return steps

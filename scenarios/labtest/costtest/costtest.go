@@ -59,16 +59,15 @@ func Cost(t testing.TB, document string, overrides ...string) cost.Cost {
 const Transactions = 10
 
 // Banking returns a YAML scenario without faults, in which one client repeats one operation on bank
-// accounts. The parameter client names the node at which the client sits, and work is the
-// operation, such as "read: ann". The accounts ann and bob are on n1, kim is on n2, and zoe is on
-// n3.
-func Banking(protocol, client, work string) string {
+// accounts. clientNode names the node at which the client is located, and operation is written as
+// in YAML, such as "read: ann". The accounts ann and bob are on n1, kim is on n2, and zoe is on n3.
+func Banking(protocol, clientNode, operation string) string {
 	text := "name: cost\nprotocol: " + protocol + "\nparameters: {ranges: \"h,p\"}\n" +
 		"initial: {ann: 1000, bob: 1000, kim: 1000, zoe: 1000}\n" +
 		"cluster: {disk: {latency: {constant: 1ms}}}\nlinks: {delay: {constant: 2ms}}\n" +
-		"clients: [{at: " + client + "}]\nuntil: 30s\nworkload:\n  script:\n"
+		"clients: [{at: " + clientNode + "}]\nuntil: 30s\nworkload:\n  script:\n"
 	for i := range Transactions {
-		text += fmt.Sprintf("    - {at: %dms, %s}\n", 1000+500*i, work)
+		text += fmt.Sprintf("    - {at: %dms, %s}\n", 1000+500*i, operation)
 	}
 	return text
 }
@@ -107,14 +106,14 @@ func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	}
 }
 
-// Bench sends client commands to a three-node cluster that stores bank accounts (see Banking), and
-// measures their cost in messages and fsyncs. It is for commands that YAML cannot express, and
-// takes at most ten (Transactions). The argument client names the node at which the client sits.
-// The run ends one second after the last command. Bench also returns a line for each message and
-// each fsync in order, such as "1.002s n1→n2" and "1.003s n2".
-func Bench(t testing.TB, protocol, client string, commands []protocols.Command, overrides ...string) (cost.Cost, []string) {
+// Bench makes one client, located at the node clientNode, send commands to a three-node cluster
+// that stores bank accounts (see Banking). It is for commands that YAML cannot express, and takes
+// at most ten. The run ends one second after the last command. Bench returns the cost in messages
+// and fsyncs, and a line for each message and each fsync in order, such as "1.002s n1→n2" and
+// "1.003s n2".
+func Bench(t testing.TB, protocol, clientNode string, commands []protocols.Command, overrides ...string) (cost.Cost, []string) {
 	t.Helper()
-	lab, scenario := parse(t, Banking(protocol, client, "read: ann"), overrides)
+	lab, scenario := parse(t, Banking(protocol, clientNode, "read: ann"), overrides)
 	run := &scenario.Runs[0]
 	s, err := lab.NewSimulator(run, func(c *sim.Client) {
 		c.Script = c.Script[:len(commands)]
@@ -139,17 +138,17 @@ type ioLog struct {
 
 // Observe logs a line for each message and fsync in the given simulator step, once the first client
 // request has been made.
-func (f *ioLog) Observe(w *sim.World, step *sim.Step) {
-	f.started = f.started || step.Client.Invoked
-	if !f.started {
+func (l *ioLog) Observe(w *sim.World, step *sim.Step) {
+	l.started = l.started || step.Client.Invoked
+	if !l.started {
 		return
 	}
 	if step.Choice.Kind == sim.Sync {
-		f.steps = append(f.steps, fmt.Sprintf("%v %s", step.Time, w.Setup().Name(step.Choice.Node)))
+		l.steps = append(l.steps, fmt.Sprintf("%v %s", step.Time, w.Setup().Name(step.Choice.Node)))
 	}
 	for _, effect := range step.Effects {
 		if send, ok := effect.(protocols.Send); ok {
-			f.steps = append(f.steps, fmt.Sprintf("%v %s→%s", step.Time, w.Setup().Name(step.Node), w.Setup().Name(send.To)))
+			l.steps = append(l.steps, fmt.Sprintf("%v %s→%s", step.Time, w.Setup().Name(step.Node), w.Setup().Name(send.To)))
 		}
 	}
 }

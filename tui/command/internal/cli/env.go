@@ -66,8 +66,8 @@ func (e *Env) AddLanguageFlag(cmd *cobra.Command) {
 	RestrictFlag(cmd, "lang", "language", course.Languages)
 }
 
-// AddVerboseFlag adds the flag --verbose to a command. The argument completes the flag's help,
-// which begins with "also show".
+// AddVerboseFlag adds the flag --verbose to cmd. Its help text is "also show " followed by
+// extraOutput.
 func (e *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
 	cmd.Flags().BoolVarP(&e.Verbose, "verbose", "v", false, "also show "+extraOutput)
 }
@@ -75,14 +75,14 @@ func (e *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
 // Text returns the text of a message in the language of --lang.
 func (e *Env) Text(m i18n.Message) string { return render.In(e.Lang, m) }
 
-// PrintResult writes a command's result as JSON if --json is set. Otherwise it calls the given
-// function, which writes the result as text. Callers need not check for write errors, because the
-// output stream remembers them and the command then fails.
-func (e *Env) PrintResult(result any, print func()) {
+// PrintResult writes result as JSON if --json is set. Otherwise it calls printText, which writes
+// the result as text. Callers need not check for write errors, because the output stream remembers
+// them and the command then fails.
+func (e *Env) PrintResult(result any, printText func()) {
 	if e.Progress.Clear(); e.JSON {
 		_ = render.WriteJSON(e.Out, result)
 	} else {
-		print()
+		printText()
 	}
 }
 

@@ -65,8 +65,8 @@ func ExitWith(code int) error {
 	return &ExitError{Code: code}
 }
 
-// ViolatedUnless returns nil if its argument is true. Otherwise it returns an error that prints
-// nothing and makes the process exit with the code for a violated property.
+// ViolatedUnless returns nil if passed is true. Otherwise it returns an error that prints nothing
+// and makes the process exit with ExitViolated, the code for a violated property.
 func ViolatedUnless(passed bool) error {
 	if passed {
 		return nil

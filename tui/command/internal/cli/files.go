@@ -34,8 +34,8 @@ func FileError(name string, err error) error {
 	return WithFileName(name, err)
 }
 
-// CreateFile creates the named file, and calls the given function to write its contents. If writing
-// fails, it removes the file unless the file is a device or a pipe.
+// CreateFile creates the named file, and calls write to fill it. If writing fails, it removes the
+// file unless the file is a device or a pipe.
 func CreateFile(name string, write func(io.Writer) error) error {
 	file, err := os.Create(name)
 	if err != nil {
@@ -100,14 +100,14 @@ func CheckWritable(name string) error {
 	return errors.Join(file.Close(), os.Remove(file.Name()))
 }
 
-// InsertBeforeExtension inserts the given text into a file name, before the extension. The suffix
+// InsertBeforeExtension returns the file name with text inserted before its extension. The suffix
 // ".trace.jsonl" counts as one extension.
-func InsertBeforeExtension(name, word string) string {
+func InsertBeforeExtension(name, text string) string {
 	extension := filepath.Ext(name)
 	if strings.HasSuffix(name, TraceExtension) {
 		extension = TraceExtension
 	}
-	return strings.TrimSuffix(name, extension) + word + extension
+	return strings.TrimSuffix(name, extension) + text + extension
 }
 
 // WithFileName prefixes an error about a file's contents with the file's name. It returns nil if
@@ -121,8 +121,8 @@ func WithFileName(name string, err error) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// ReadFile opens the named file, and returns what the given function decodes from it. Errors begin
-// with the file's name.
+// ReadFile opens the named file, and returns the result of calling decode on it. Errors begin with
+// the file's name.
 func ReadFile[T any](name string, decode func(io.Reader) (T, error)) (value T, err error) {
 	file, err := OpenFile(name)
 	if err != nil {

@@ -15,10 +15,9 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Group adds subcommands to cmd and returns cmd, which by itself then only prints its help. The
-// string argument, such as " of cluster", follows the unknown name in the error for an unknown
-// subcommand.
-func Group(cmd *cobra.Command, errorSuffix string, members ...*cobra.Command) *cobra.Command {
+// Group adds subcommands to cmd and returns cmd, which by itself then only prints its help.
+// errorSuffix, such as " of cluster", follows the name in the error for an unknown subcommand.
+func Group(cmd *cobra.Command, errorSuffix string, subcommands ...*cobra.Command) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			return unknownCommand(cmd, errorSuffix, args[0])
@@ -26,7 +25,7 @@ func Group(cmd *cobra.Command, errorSuffix string, members ...*cobra.Command) *c
 		return nil
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	cmd.AddCommand(members...)
+	cmd.AddCommand(subcommands...)
 	return cmd
 }
 
@@ -69,24 +68,21 @@ func FlagError(cmd *cobra.Command, err error) error {
 // it accepts.
 var expectedInput = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
 
-// RejectTogether returns a usage error if the user combined flags that exclude each other. The
-// argument "flag" names one flag, and "others" those that it excludes. The given reason is appended
-// to the error.
+// RejectTogether returns a usage error if the user gave flag together with one of excludedFlags.
+// reason is appended to the error.
 //
-// The flag's name may be followed by a value, as in "mutant all". That value only appears in the
-// error's text.
-func RejectTogether(cmd *cobra.Command, flag, reason string, others ...string) error {
-	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && cmd.Flags().Changed(strings.Fields(flag)[0]) {
-		return UsageError("", "--%s cannot be combined with --%s%s", flag, others[at], reason)
+// flag may be followed by a value, as in "mutant all". That value only appears in the error's text.
+func RejectTogether(cmd *cobra.Command, flag, reason string, excludedFlags ...string) error {
+	if at := slices.IndexFunc(excludedFlags, cmd.Flags().Changed); at >= 0 && cmd.Flags().Changed(strings.Fields(flag)[0]) {
+		return UsageError("", "--%s cannot be combined with --%s%s", flag, excludedFlags[at], reason)
 	}
 	return nil
 }
 
-// RequireFlag returns a usage error if the user gave a flag without another one that it needs. The
-// second argument names the needed flag, and the remaining arguments name those that need it.
-func RequireFlag(cmd *cobra.Command, flag string, others ...string) error {
-	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && !cmd.Flags().Changed(flag) {
-		return UsageError(HelpHint(cmd), "--%s needs --%s", others[at], flag)
+// RequireFlag returns a usage error if the user gave one of dependentFlags without requiredFlag.
+func RequireFlag(cmd *cobra.Command, requiredFlag string, dependentFlags ...string) error {
+	if at := slices.IndexFunc(dependentFlags, cmd.Flags().Changed); at >= 0 && !cmd.Flags().Changed(requiredFlag) {
+		return UsageError(HelpHint(cmd), "--%s needs --%s", dependentFlags[at], requiredFlag)
 	}
 	return nil
 }
@@ -96,23 +92,23 @@ func HelpHint(cmd *cobra.Command) string {
 	return fmt.Sprintf("see `%s --help`", cmd.CommandPath())
 }
 
-// MinArgs returns a validator that requires at least n arguments. The last parameter describes the
-// missing argument for the error message, as in "a scenario".
-func MinArgs(n int, what string) cobra.PositionalArgs {
+// MinArgs returns a validator that requires at least n command-line arguments. description names
+// the missing argument in the error message, as in "a scenario".
+func MinArgs(n int, description string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < n {
-			return UsageError(HelpHint(cmd), "%s needs %s", cmd.CommandPath(), what)
+			return UsageError(HelpHint(cmd), "%s needs %s", cmd.CommandPath(), description)
 		}
 		return nil
 	}
 }
 
-// OneArg returns a validator that requires exactly one argument. The parameter describes that
-// argument for the error message, as in "a trace".
-func OneArg(what string) cobra.PositionalArgs {
+// OneArg returns a validator that requires exactly one command-line argument. description names
+// that argument in the error message, as in "a trace".
+func OneArg(description string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
-			return UsageError(HelpHint(cmd), "%s needs %s, found %d arguments", cmd.CommandPath(), what, len(args))
+			return UsageError(HelpHint(cmd), "%s needs %s, found %d arguments", cmd.CommandPath(), description, len(args))
 		}
 		return nil
 	}
@@ -136,11 +132,10 @@ type checkedValue struct {
 // validation.
 func (v checkedValue) Set(text string) error { return cmp.Or(v.Value.Set(text), v.check(text)) }
 
-// RestrictFlag makes the named flag accept only the values that the given function returns, and
-// offers them for shell completion. The third argument is the noun for such a value in the error
-// message, such as "language".
-func RestrictFlag(cmd *cobra.Command, name, what string, names func() []string) {
-	CompleteFlag(cmd, name, names)
+// RestrictFlag makes the named flag accept only the values that choices returns, and offers them
+// for shell completion. noun is what the error message calls such a value, such as "language".
+func RestrictFlag(cmd *cobra.Command, name, noun string, choices func() []string) {
+	CompleteFlag(cmd, name, choices)
 	f := cmd.Flag(name)
 	f.Value = checkedValue{f.Value, func(text string) error {
 		words := []string{text}
@@ -148,8 +143,8 @@ func RestrictFlag(cmd *cobra.Command, name, what string, names func() []string) 
 			words = strings.Split(text, ",")
 		}
 		for _, word := range words {
-			if !slices.Contains(names(), word) {
-				return UsageError("", "--%s: no %s %q; %s", name, what, word, hint.For(word, names()))
+			if !slices.Contains(choices(), word) {
+				return UsageError("", "--%s: no %s %q; %s", name, noun, word, hint.For(word, choices()))
 			}
 		}
 		return nil
@@ -172,19 +167,18 @@ func CountFlag(cmd *cobra.Command, into *int, name string, defaultValue, minValu
 	}}
 }
 
-// CompleteFlag makes the shell complete the value of a flag with the strings that the given
-// function returns.
-func CompleteFlag(cmd *cobra.Command, flag string, names func() []string) {
-	if err := cmd.RegisterFlagCompletionFunc(flag, CompleteFrom(names)); err != nil {
+// CompleteFlag makes the shell complete the value of flag with the strings that choices returns.
+func CompleteFlag(cmd *cobra.Command, flag string, choices func() []string) {
+	if err := cmd.RegisterFlagCompletionFunc(flag, CompleteFrom(choices)); err != nil {
 		panic(err) // The caller has not defined the flag.
 	}
 }
 
-// CompleteFrom returns a shell completion that offers file names, and those strings from the given
-// function that begin with the typed text.
-func CompleteFrom(names func() []string) cobra.CompletionFunc {
+// CompleteFrom returns a shell completion that offers file names, and the results of choices that
+// begin with the typed text.
+func CompleteFrom(choices func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		matching := slices.DeleteFunc(names(), func(name string) bool { return !strings.HasPrefix(name, prefix) })
+		matching := slices.DeleteFunc(choices(), func(name string) bool { return !strings.HasPrefix(name, prefix) })
 		return matching, cobra.ShellCompDirectiveDefault
 	}
 }

@@ -19,8 +19,8 @@ type ProgressLine struct {
 	w          io.Writer
 	isTerminal bool             // If w is a terminal, each update overwrites the previous one.
 	now        func() time.Time // Tests replace the clock.
-	last       time.Time        // This is the time of the latest update.
-	shown      atomic.Bool      // It is true while the terminal shows a line that Clear must erase.
+	last       time.Time        // last is the time of the latest update.
+	shown      atomic.Bool      // shown is true while the terminal shows a line that Clear must erase.
 }
 
 // ANSI control sequences for the progress line. Wrapping is turned off while it is written, because

@@ -106,10 +106,10 @@ type ErrorTrackingWriter struct {
 }
 
 // Write writes to W, and records the error if it is the first.
-func (s *ErrorTrackingWriter) Write(b []byte) (int, error) {
-	n, err := s.W.Write(b)
-	if s.Err == nil {
-		s.Err = err
+func (w *ErrorTrackingWriter) Write(b []byte) (int, error) {
+	n, err := w.W.Write(b)
+	if w.Err == nil {
+		w.Err = err
 	}
 	return n, err
 }
@@ -117,14 +117,14 @@ func (s *ErrorTrackingWriter) Write(b []byte) (int, error) {
 // JSONObject is a JSON object for output that has no struct type of its own.
 type JSONObject = map[string]any
 
-// ForStatus returns the given text, preceded by the symbol for the verdict on a property, such as ✓
-// or ✗. Both are in the colour of that verdict.
+// ForStatus returns text preceded by the symbol of status, such as ✓ or ✗, all in the colour of
+// that status.
 func (p Painter) ForStatus(status verdict.Status, text string) string {
 	return p.ForSymbol(status.Symbol(), status.Symbol()+" "+text)
 }
 
-// ForSymbol returns the given text in the colour of a verdict on a property. The verdict is given
-// by its symbol, such as ✓ or ✗.
+// ForSymbol returns text in the colour that belongs to symbol, which stands for the result of a
+// check, such as ✓ or ✗.
 func (p Painter) ForSymbol(symbol, text string) string {
 	switch symbol {
 	case verdict.SymbolHolds:

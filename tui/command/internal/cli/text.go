@@ -35,11 +35,11 @@ func QuoteArgument(arg string) string {
 	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
 }
 
-// Map returns the results of calling the given function on each element of a slice.
-func Map[T, U any](all []T, convert func(T) U) []U {
-	results := make([]U, len(all))
-	for i, one := range all {
-		results[i] = convert(one)
+// Map returns convert(item) for each of items.
+func Map[T, U any](items []T, convert func(T) U) []U {
+	results := make([]U, len(items))
+	for i, item := range items {
+		results[i] = convert(item)
 	}
 	return results
 }
@@ -65,15 +65,15 @@ func GroupDigits(n uint64) string {
 // textWidth is the number of columns at which paragraphs are wrapped.
 const textWidth = 100
 
-// PrintParagraph prints text wrapped at 100 columns. The two strings before the text are the prefix
-// of the first line, and the prefix of the other lines.
-func PrintParagraph(w io.Writer, lead, indent, text string) {
+// PrintParagraph prints text wrapped at 100 columns. The first line begins with firstPrefix, and
+// the other lines with indent.
+func PrintParagraph(w io.Writer, firstPrefix, indent, text string) {
 	margin := utf8.RuneCountInString(indent)
-	for i, line := range tui.Wrap(text, textWidth-margin, tui.Columns(lead)-margin) {
+	for i, line := range tui.Wrap(text, textWidth-margin, tui.Columns(firstPrefix)-margin) {
 		if i > 0 {
-			lead = indent
+			firstPrefix = indent
 		}
-		fmt.Fprintln(w, lead+line)
+		fmt.Fprintln(w, firstPrefix+line)
 	}
 }
 
