@@ -8,8 +8,7 @@ import (
 )
 
 // Conditions describe the delay, loss and bandwidth of one direction of a simulated link. The zero
-// value is a perfect link. They are kept outside the Network type because only random simulation
-// needs them.
+// value is a perfect link. Only the simulator uses Conditions; the model checker does not.
 type Conditions struct {
 	// Delay is the one-way latency.
 	Delay Distribution `json:"delay,omitzero"`
@@ -31,8 +30,8 @@ type Conditions struct {
 	MTU uint64 `json:"mtu,omitzero"`
 }
 
-// Transit is the randomly chosen fate of one simulated packet: its delay, and whether it is lost,
-// corrupted or duplicated.
+// Transit says what happens to one simulated packet: its delay, and whether it is lost, corrupted
+// or duplicated.
 type Transit struct {
 	// Delay is the time until the packet arrives.
 	Delay time.Duration
@@ -46,10 +45,10 @@ type Transit struct {
 	DuplicateDelay time.Duration
 }
 
-// DrawTransit decides at random how long a packet is delayed, and whether it is lost, corrupted,
-// reordered or duplicated. It always takes a random number for each of those four choices, and does
-// so before it draws the delays. Changing one probability therefore leaves the other choices as
-// they were, unless the packet becomes reordered or duplicated.
+// DrawTransit decides at random how long a packet is delayed and whether it is corrupted. On a
+// datagram link it also decides whether the packet is lost, duplicated or reordered. Each yes-or-no
+// choice takes one number from s, before any delay is drawn, so changing one probability does not
+// affect the other yes-or-no choices.
 func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) Transit {
 	var transit Transit
 	reordered := false

@@ -60,13 +60,13 @@ func ConstantDelay(d time.Duration) Distribution {
 	return Distribution{Kind: Constant, Min: d}
 }
 
-// UniformDelay returns a distribution of delays that is uniform between the two given durations.
+// UniformDelay returns the uniform distribution of delays from shortest to longest, inclusive.
 func UniformDelay(shortest, longest time.Duration) Distribution {
 	return Distribution{Kind: Uniform, Min: shortest, Max: longest}
 }
 
-// LogNormalDelay returns the log-normal distribution with the given median. The argument sigma is
-// the standard deviation of the delay's natural logarithm, in thousandths.
+// LogNormalDelay returns a log-normal distribution of delays. sigma is the standard deviation of
+// the delay's natural logarithm, in thousandths.
 func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 	return Distribution{Kind: LogNormal, Median: median, Sigma: sigma}
 }

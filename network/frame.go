@@ -39,9 +39,8 @@ func AppendFrame(dst, payload []byte) []byte {
 	return dst
 }
 
-// SealFrame writes the header (length and checksums) of a frame in place. The given slice must
-// consist of FrameHeader bytes of room followed by the payload, which is not copied. SealFrame
-// panics if the payload has 4 GiB or more.
+// SealFrame writes the header (length and checksums) into the first FrameHeader bytes of frame. The
+// rest of frame is the payload. SealFrame panics if the payload has 4 GiB or more.
 func SealFrame(frame []byte) {
 	payload := frame[FrameHeader:]
 	if uint64(len(payload)) > uint64(^uint32(0)) {
@@ -52,10 +51,10 @@ func SealFrame(frame []byte) {
 	binary.BigEndian.PutUint32(frame[8:], Checksum(frame[:8]))
 }
 
-// ReadFrame reads one checksummed frame and returns its payload, in the given buffer if that is
+// ReadFrame reads one checksummed frame from r and returns its payload, reusing buffer if it is
 // large enough. It returns io.EOF if the stream ends before the frame, io.ErrUnexpectedEOF if it
 // ends within the frame, ErrFrameCorrupt for a wrong checksum, and ErrFrameLimit if the payload has
-// more bytes than the given limit. Other errors come from r.
+// more than limit bytes. Other errors come from r.
 func ReadFrame(r io.Reader, buffer []byte, limit uint32) ([]byte, error) {
 	if cap(buffer) < FrameHeader {
 		buffer = make([]byte, FrameHeader)
@@ -86,8 +85,8 @@ func ReadFrame(r io.Reader, buffer []byte, limit uint32) ([]byte, error) {
 // arrived.
 const initialPayloadBuffer = 64 << 10
 
-// readPayload reads the given number of bytes. It grows the buffer as the bytes arrive, so that a
-// peer cannot exhaust memory by merely announcing a long payload.
+// readPayload reads length bytes from r into buffer, and returns them. It grows buffer only as the
+// bytes arrive, so that a peer cannot exhaust memory by merely announcing a long payload.
 func readPayload(r io.Reader, buffer []byte, length int) ([]byte, error) {
 	payload := buffer[:0]
 	for len(payload) < length {

@@ -36,9 +36,8 @@ type Link struct {
 	// Queue holds the packets in flight, in increasing order of ID. A datagram link can deliver any of
 	// them, and a stream only the first.
 	Queue []Packet
-	// Breaks counts the packets in Queue that signal a broken connection. While it is not 0, the
-	// link's receiver has yet to learn of the break, and everything that it sends back to the
-	// link's sender is lost.
+	// Breaks counts the packets in Queue that signal a broken connection. While Breaks > 0, node To
+	// has yet to learn of the break, and everything that it sends to node From is lost.
 	Breaks int
 }
 
@@ -88,15 +87,15 @@ func (l *Link) remove(i int) Packet {
 	return taken
 }
 
-// truncate drops the packets from the given index to the end of the queue.
-func (l *Link) truncate(from int) {
-	for i := from; i < len(l.Queue); i++ {
+// truncate keeps the first length packets of the link's queue, and drops the rest.
+func (l *Link) truncate(length int) {
+	for i := length; i < len(l.Queue); i++ {
 		if l.Queue[i].Break {
 			l.Breaks--
 		}
 	}
-	clear(l.Queue[from:])
-	l.Queue = l.Queue[:from]
+	clear(l.Queue[length:])
+	l.Queue = l.Queue[:length]
 }
 
 // current returns the index in Queue at which the packets of the current connection begin. Any

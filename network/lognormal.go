@@ -26,25 +26,25 @@ func logNormal(u uint64, median time.Duration, sigma uint32) time.Duration {
 	return shiftRight(high, low, 63-whole)
 }
 
-// shiftRight shifts the 128-bit number high:low right by the given number of bits. It returns the
-// result as a duration of at most MaxDelay. The number must be 0 or at least 2^63.
-func shiftRight(high, low uint64, by int) time.Duration {
+// shiftRight shifts the 128-bit number high:low right by n bits, and returns the result as a
+// duration of at most MaxDelay. high:low must be 0 or at least 2^63.
+func shiftRight(high, low uint64, n int) time.Duration {
 	switch {
 	case high == 0 && low == 0:
 		return 0
-	case by <= 0: // The result is at least 2^63.
+	case n <= 0: // The result is at least 2^63.
 		return MaxDelay
-	case by >= 64:
-		return time.Duration(min(high>>(by-64), uint64(MaxDelay)))
-	case high>>by != 0:
+	case n >= 64:
+		return time.Duration(min(high>>(n-64), uint64(MaxDelay)))
+	case high>>n != 0:
 		return MaxDelay
 	}
-	return time.Duration(min(high<<(64-by)|low>>by, uint64(MaxDelay)))
+	return time.Duration(min(high<<(64-n)|low>>n, uint64(MaxDelay)))
 }
 
 // power returns 2^(fraction/2^32) in units of 2^-63, with a relative error below 2^-25. It handles
-// the upper 12 bits of the argument by table lookup, and the rest with the approximation 2^x = 1 +
-// x ln 2.
+// the upper 12 bits of fraction by table lookup, and the rest with the approximation 2^x ≈ 1 +
+// x·ln(2).
 func power(fraction uint32) uint64 {
 	product := powers[0][fraction>>28]
 	for i, group := range powers[1:] {

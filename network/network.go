@@ -141,10 +141,10 @@ func (n *Network) nextID() uint64 {
 	return n.LastID
 }
 
-// Send puts a message on the link from one node to another. The argument now is the simulated time.
-// A datagram is always put in flight, because partitions take effect on delivery. A message on a
-// stream is lost at once if no connection can be opened, or if the sender has not yet learned that
-// its connection broke. Send panics if the sender is down.
+// Send puts a message on the link from one node to another, at the simulated time now. A datagram
+// is always put in flight, because partitions take effect on delivery. A message on a stream is
+// lost at once if no connection can be opened, or if the sender has not yet learned that its
+// connection broke. Send panics if the sender is down.
 func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now time.Duration) Sent {
 	link := n.Link(from, to)
 	if !n.Up[from-1] {
@@ -188,9 +188,9 @@ func (n *Network) Deliver(from, to protocols.NodeID, id uint64) Delivery {
 	return Delivery{Outcome: Delivered, Packet: packet}
 }
 
-// Drop removes a message in flight as if it were lost, and reports whether that was possible. A
-// stream retransmits, so it can lose messages only after its connection has broken. Dropping the
-// first message of such a connection drops all the remaining ones too.
+// Drop removes the in-flight message id as if it were lost, and reports whether that was possible.
+// A stream retransmits, so it can lose only the first message in its queue, and only after the
+// connection has broken. The connection's later messages are then lost too.
 func (n *Network) Drop(from, to protocols.NodeID, id uint64) bool {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
@@ -244,9 +244,9 @@ func (n *Network) Restart(node protocols.NodeID) {
 // flight to tell the node's peers that their connections broke.
 //
 // Datagrams stay in flight, and may arrive after a restart. On streams, all messages to the node
-// are lost, and the callback keep decides about those from the node. It is called for each peer
-// with such messages, in increasing order of ID, and returns how many of the first ones still
-// arrive. If the callback is nil, none does.
+// are lost. Crash calls keep for each peer to which the node has messages in flight, in order of
+// peer ID. keep returns how many of those messages still arrive, oldest first. If keep is nil, all
+// are lost.
 func (n *Network) Crash(node protocols.NodeID, keep func(to protocols.NodeID, inFlight int) int) []Marker {
 	if !n.Up[node-1] {
 		panic(fmt.Sprintf("network: node %d crashes while it is down", node))

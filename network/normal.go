@@ -2,9 +2,9 @@ package network
 
 import "math/bits"
 
-// normalOctaves is how far the table of normal quantiles (normalTail) reaches into the tail of the
-// distribution: the tail probability halves this many times. A draw beyond that, at more than 5.4
-// standard deviations, gets the table's last entry.
+// normalOctaves is how far the table of normal quantiles (normalTail) reaches: down to a tail
+// probability of 2^-(normalOctaves+1), or 5.4 standard deviations. A draw beyond that gets the
+// table's last entry.
 const normalOctaves = 24
 
 // normal maps a uniform random number to a standard normal one, and returns its magnitude in units

@@ -6,9 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// The functions in this file return the links that a partition of a common shape cuts, sorted, as
-// an argument for Cut. Their parameter nodes is the size of the network. They panic if a node is
-// not in it.
+// The functions in this file return the sorted links to pass to Cut for a partition of a common
+// shape. They panic if a node ID is not between 1 and nodeCount.
 
 // Split returns the links to cut so that the given groups of nodes cannot reach each other in
 // either direction. A node that is in no group keeps all its links.
@@ -27,20 +26,21 @@ func Split(groups ...[]protocols.NodeID) []Pair {
 }
 
 // All returns every link of a network with the given number of nodes.
-func All(nodes int) []Pair {
+func All(nodeCount int) []Pair {
 	var pairs []Pair
-	for i := range nodes {
+	for i := range nodeCount {
 		from := protocols.NodeID(i + 1)
-		for _, to := range others(nodes, from) {
+		for _, to := range others(nodeCount, from) {
 			pairs = append(pairs, Pair{from, to})
 		}
 	}
 	return pairs
 }
 
-// Isolate returns the links between one node and all others, in both directions.
-func Isolate(nodes int, node protocols.NodeID) []Pair {
-	return Split([]protocols.NodeID{node}, others(nodes, node))
+// Isolate returns the links to cut so that node is separated from all other nodes, in both
+// directions.
+func Isolate(nodeCount int, node protocols.NodeID) []Pair {
+	return Split([]protocols.NodeID{node}, others(nodeCount, node))
 }
 
 // OneWay returns the link from one node to another, without the opposite direction.
@@ -51,50 +51,50 @@ func OneWay(from, to protocols.NodeID) []Pair {
 // Bridge returns the links to cut so that the other nodes form two halves which are connected only
 // through the given node, as in Jepsen's bridge partition. If the halves differ in size, the one
 // with the lower IDs is larger.
-func Bridge(nodes int, node protocols.NodeID) []Pair {
-	rest := others(nodes, node)
+func Bridge(nodeCount int, node protocols.NodeID) []Pair {
+	rest := others(nodeCount, node)
 	half := (len(rest) + 1) / 2
 	return Split(rest[:half], rest[half:])
 }
 
 // Ring returns the links to cut so that each node is connected only to its two neighbours in a
 // ring.
-func Ring(nodes int) []Pair {
-	return slices.DeleteFunc(All(nodes), func(p Pair) bool {
-		distance := (int(p.To) - int(p.From) + nodes) % nodes
-		return distance == 1 || distance == nodes-1
+func Ring(nodeCount int) []Pair {
+	return slices.DeleteFunc(All(nodeCount), func(p Pair) bool {
+		distance := (int(p.To) - int(p.From) + nodeCount) % nodeCount
+		return distance == 1 || distance == nodeCount-1
 	})
 }
 
 // Majority returns the links to cut so that the given node is in the smallest possible majority,
 // together with the nodes that follow it in cyclic order. With fewer than three nodes it returns
 // none.
-func Majority(nodes int, node protocols.NodeID) []Pair {
-	return splitAfter(nodes, node, nodes/2+1)
+func Majority(nodeCount int, node protocols.NodeID) []Pair {
+	return splitAfter(nodeCount, node, nodeCount/2+1)
 }
 
 // Minority returns the links to cut so that the given node is in the largest possible minority,
 // together with the nodes that follow it in cyclic order. With two nodes it isolates the node.
-func Minority(nodes int, node protocols.NodeID) []Pair {
-	return splitAfter(nodes, node, max(1, (nodes-1)/2))
+func Minority(nodeCount int, node protocols.NodeID) []Pair {
+	return splitAfter(nodeCount, node, max(1, (nodeCount-1)/2))
 }
 
-// splitAfter returns the links to cut so that a group of the given size is separated from the other
-// nodes. The group consists of the given node and those that follow it in cyclic order of IDs.
-func splitAfter(nodes int, node protocols.NodeID, size int) []Pair {
-	rest := others(nodes, node)
+// splitAfter returns the links to cut so that a group of size nodes is separated from the rest of
+// the network. The group consists of node and its successors in cyclic order of IDs.
+func splitAfter(nodeCount int, node protocols.NodeID, size int) []Pair {
+	rest := others(nodeCount, node)
 	successors := append(rest[node-1:len(rest):len(rest)], rest[:node-1]...)
 	group := append([]protocols.NodeID{node}, successors[:size-1]...)
 	return Split(group, successors[size-1:])
 }
 
-// others returns the IDs of all nodes except the given one, in increasing order.
-func others(nodes int, node protocols.NodeID) []protocols.NodeID {
-	if node < 1 || int(node) > nodes {
+// others returns the IDs from 1 to nodeCount, except node, in increasing order.
+func others(nodeCount int, node protocols.NodeID) []protocols.NodeID {
+	if node < 1 || int(node) > nodeCount {
 		panic("network: a partition names a node that does not exist")
 	}
-	rest := make([]protocols.NodeID, 0, nodes-1)
-	for i := range nodes {
+	rest := make([]protocols.NodeID, 0, nodeCount-1)
+	for i := range nodeCount {
 		if other := protocols.NodeID(i + 1); other != node {
 			rest = append(rest, other)
 		}

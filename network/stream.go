@@ -49,11 +49,12 @@ func (n *Network) stalled(from, to protocols.NodeID) bool {
 	return !n.Reachable(from, to) && len(link.Queue) > link.current()
 }
 
-// Break breaks the connection between two nodes, if there is one. It returns the packets that it
-// puts in flight to tell each end, like TCP resets. The arguments keepAB and keepBA say how many of
-// the first messages in flight from a to b, and from b to a, still arrive unless their link is cut.
-// The rest are lost. An end that has not yet learned of an earlier break, and receives nothing from
-// this connection, is not told a second time.
+// Break breaks the connection between nodes a and b, if there is one. Of the messages in flight
+// from a to b, the first keepAB still arrive unless the link is cut, and the rest are lost. keepBA
+// does the same for the opposite direction.
+//
+// Break returns the packets that it puts in flight to notify the two nodes, like TCP resets. A node
+// gets no new notification if the last packet in flight to it already is one.
 func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	connection := n.Connection(a, b)
 	if !connection.Established {
@@ -64,10 +65,9 @@ func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	return n.closeLink(markers, n.Link(b, a), keepBA)
 }
 
-// closeLink ends one direction of a connection. The argument keep is how many of the connection's
-// first packets stay in flight; the rest are dropped. closeLink then queues a packet that signals
-// the break, unless the link's queue already ends with one. It returns the given slice with any
-// such new packet appended.
+// closeLink ends one direction of a connection. The first keep packets of the connection stay in
+// flight, and the rest are dropped. Unless the link's queue then ends with a packet that signals a
+// break, closeLink queues such a packet and appends it to markers. It returns markers.
 func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 	keep = max(0, min(keep, n.InFlight(link.From, link.To)))
 	link.truncate(link.current() + keep)
@@ -110,7 +110,7 @@ func (n *Network) deliverStream(link *Link, i int) Delivery {
 
 // discard handles a corrupted packet at the head of a stream. The receiver reads nothing more from
 // that connection, and closes it if it is still open. The messages that the receiver has sent still
-// arrive.
+// arrive. discard returns the packets that it puts in flight to signal the broken connection.
 func (n *Network) discard(link *Link) []Marker {
 	if link.Breaks == 0 {
 		return n.Break(link.From, link.To, 0, n.InFlight(link.To, link.From))

@@ -157,7 +157,7 @@ func (s *streams) crashOrRestart(t *rapid.T) {
 	})
 	s.model.crash(node, s.nodes, keep)
 	for p := range s.got {
-		if p.To == node { // a new life has heard nothing
+		if p.To == node { // a restarted node has received nothing
 			delete(s.got, p)
 		}
 	}
@@ -409,7 +409,7 @@ func TestCrashEmptiesItsOwnBuffers(t *testing.T) {
 	}
 	s.send(2, "lost")
 	s.n.Restart(1)
-	s.receives(1) // neither "x" nor a break: it is a new life
+	s.receives(1) // neither "x" nor a break: it is a new incarnation
 	s.send(1, "c")
 	s.send(2, "lost too")
 	s.receives(2, "a", "-", "c")

@@ -13,9 +13,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Check validates a node's configuration without starting the node, and writes a description of
-// that node to w. It opens no port and changes no file, so it may be called while the node runs. It
-// returns the same errors for a bad configuration as the function Run.
+// Check validates a node's configuration without starting the node, and writes a description of the
+// node to w. It opens no port and changes no file, so it may be called while the node runs. It
+// rejects a bad configuration with the same error as Run.
 func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) error {
 	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
 	plan, err := s.preflight()

@@ -70,7 +70,8 @@ func (s *server) startIncarnation(ctx context.Context) error {
 }
 
 // protocolIdentity returns the name of the protocol followed by the settings on which its safety
-// depends. Both the data folder and the peers reject a node for which this text has changed.
+// depends. The text is stored in the data folder and sent to peers, so that a node cannot start or
+// connect with different settings.
 func (s *server) protocolIdentity(parameters map[string]string) string {
 	return strings.TrimSpace(s.protocol.Name + " " + s.protocol.FixedSettings(s.config.Tick, parameters))
 }
@@ -81,7 +82,7 @@ func (s *server) diskIdentity(parameters map[string]string) string {
 }
 
 // describeIncarnation returns the settings from which the consensus node is constructed at its next
-// start: its ID, its peers, its state machine and its parameters.
+// start: its ID, its peers, its state machine and its protocol parameters.
 func (s *server) describeIncarnation(parameters map[string]string) Incarnation {
 	c := s.config
 	return Incarnation{Self: c.ID, Nodes: c.Nodes(), Members: c.Members, Machine: s.machine, Parameters: parameters}
@@ -134,9 +135,9 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 	return node, nil
 }
 
-// logConfigDifferences logs where the configuration disagrees with what the node has learned from
-// its disk or its peers. The arguments are what it has learned: the cluster's initial voters, and
-// all nodes that the cluster has ever had.
+// logConfigDifferences logs where the configuration file disagrees with what the node has learned
+// from its disk or its peers: the cluster's initial voters (members), and all nodes that the
+// cluster has ever had (nodes).
 func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	c := s.config
 	if c.Members != nil && !slices.Equal(c.Members, members) {
@@ -150,8 +151,9 @@ func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	}
 }
 
-// startDriver starts the event loop that runs the consensus node, and waits until the cluster has
-// formed and that node runs. It then directs the requests of clients and operators to the node.
+// startDriver starts the event loop that runs the consensus node. It waits until the cluster's
+// initial voters are known and the node is running, and then directs the requests of clients and
+// operators to the node.
 func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation Incarnation) error {
 	var record func(tcp.Step)
 	if s.startRecorder != nil {
@@ -238,8 +240,9 @@ func (s *server) transferLeadership() {
 	s.admin.TransferLeadership(ctx)
 }
 
-// restrictFolderAccess sets the mode of an existing, empty data folder to 0700. A folder that already
-// has files may be open to other users on purpose, so it only gets a warning.
+// restrictFolderAccess sets the mode of the data folder dir to 0700 if dir is empty and open to
+// other users. If dir already has files, its mode may be deliberate, so restrictFolderAccess only
+// logs a warning.
 func (s *server) restrictFolderAccess(dir string) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() || info.Mode().Perm()&0o077 == 0 {
 		return

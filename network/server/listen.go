@@ -17,11 +17,10 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// listen opens a TCP listener, and adds it to the given list of things to close later. The argument
-// path is the YAML path of the address in the configuration, for error messages. An address that is
-// in use is retried briefly, because another cluster that is starting on this machine may be
-// testing whether it is free.
-func (s *server) listen(path, address string, closers *[]io.Closer) (net.Listener, error) {
+// listen opens a TCP listener at address, and appends it to closers. yamlPath locates the address
+// in the configuration, for error messages. If the address is in use, listen retries briefly,
+// because another cluster that is starting on this machine may be testing whether it is free.
+func (s *server) listen(yamlPath, address string, closers *[]io.Closer) (net.Listener, error) {
 	for deadline := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
 		listener, err := net.Listen("tcp", address)
 		if err == nil {
@@ -30,7 +29,7 @@ func (s *server) listen(path, address string, closers *[]io.Closer) (net.Listene
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
 			_, port, _ := net.SplitHostPort(address)
-			return nil, s.config.ErrorAt(path, "ss -ltnp 'sport = :"+port+"' shows which process listens there", "%v", err)
+			return nil, s.config.ErrorAt(yamlPath, "ss -ltnp 'sport = :"+port+"' shows which process listens there", "%v", err)
 		}
 	}
 }
@@ -124,9 +123,9 @@ func (s *server) listenForAdmins() error {
 	return nil
 }
 
-// adminNeedsLogin reports whether callers of the operators' HTTP API must log in. The argument says
-// whether that API listens only on loopback. Even then a login is needed if ordinary clients need
-// one, because a backup would otherwise give any local user the data.
+// adminNeedsLogin reports whether callers of the admin HTTP API must log in. onLoopback says
+// whether that API listens only on loopback. Even on loopback a login is needed if ordinary clients
+// need one, because any local user could otherwise download a backup.
 func (s *server) adminNeedsLogin(onLoopback bool) bool {
 	return !onLoopback || s.config.HTTP.Login != "" || len(s.config.ZooKeeper.RequireAuth) > 0
 }
@@ -156,11 +155,11 @@ func (s *server) disabledOperations() map[string]string {
 	return disabled
 }
 
-// enablingSetting returns the configuration line that turns a disabled admin operation on. The
-// argument is the YAML path of the setting that disables it, such as http.disableBackup. In a
-// zoo.cfg the line sets a value to true, and in YAML to false.
-func (s *server) enablingSetting(path string) string {
-	return s.config.SettingSyntax(path, strconv.FormatBool(s.config.ZooCfg != nil))
+// enablingSetting returns the configuration line that turns a disabled admin operation on. yamlPath
+// names the setting that disables the operation, such as http.disableBackup. The line sets that
+// setting to false in YAML, or sets its inverse to true in a zoo.cfg.
+func (s *server) enablingSetting(yamlPath string) string {
+	return s.config.SettingSyntax(yamlPath, strconv.FormatBool(s.config.ZooCfg != nil))
 }
 
 // isLoopback reports whether only this machine can reach an address.

@@ -49,10 +49,9 @@ func (s *server) logIgnoredSettings() {
 	}
 }
 
-// observeNotes logs what an operator needs to know from the node's handling of one event, such as a
-// change of role and its reason. It takes this from the notes, the node's reports about itself. If
-// a note says that the node's history has diverged from its peers', observeNotes also writes a
-// backup of the node's data.
+// observeNotes logs the notes (a node's reports about itself) in step that matter to an operator,
+// such as a change of role. If a note says that the node's history has diverged from its peers',
+// observeNotes also saves a backup of the node's data.
 func (s *server) observeNotes(step tcp.Step) {
 	for _, effect := range step.Effects {
 		note, ok := effect.(protocols.Note)
@@ -104,8 +103,8 @@ func (s *server) saveDivergedData(node protocols.Node) {
 	}()
 }
 
-// writeFileAtomically creates the named file with the content that the given function writes. The
-// file appears only once it is complete and synced.
+// writeFileAtomically creates the named file, and calls write to fill it. The file appears only
+// once it is complete and synced.
 func writeFileAtomically(name string, write func(io.Writer) error) error {
 	file, err := os.OpenFile(name+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -19,11 +19,10 @@ func WithLogOutput(w io.Writer) Option { return func(s *server) { s.logOutput = 
 // WithMutant runs the node with a known bug, to test whether the bug is detected.
 func WithMutant(mutant protocols.Mutant) Option { return func(s *server) { s.mutant = mutant } }
 
-// WithRecorder records every event that the node handles, for a later replay. The given function is
-// called each time the node starts or restarts. It returns the Recorder to use until the node next
-// stops.
-func WithRecorder(start func(Incarnation) (Recorder, error)) Option {
-	return func(s *server) { s.startRecorder = start }
+// WithRecorder records every event that the node handles, for a later replay. newRecorder is called
+// each time the node starts or restarts, and its Recorder is used until the node next stops.
+func WithRecorder(newRecorder func(Incarnation) (Recorder, error)) Option {
+	return func(s *server) { s.startRecorder = newRecorder }
 }
 
 // WithFaultInjector lets the given injector disturb the node's clock, slow the node down, and make
@@ -51,10 +50,9 @@ type Incarnation struct {
 // A Recorder records the events that a node handles, and its responses, from one start to the next
 // stop.
 type Recorder interface {
-	// Observe records one event and the node's response to it, before that response is carried out.
-	// The first argument is the wall-clock time of the event, and the second is the reading of the
-	// node's own clock.
-	Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects)
+	// Observe records one event and the node's effects in response, before they are carried out.
+	// wallTime is the real time of the event, and nodeClock is the reading of the node's own clock.
+	Observe(wallTime time.Time, nodeClock time.Duration, event protocols.Event, effects protocols.Effects)
 	// Close is called when the node has stopped, after its last event.
 	Close() error
 }

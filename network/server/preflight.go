@@ -76,16 +76,15 @@ func (s *server) preflight() (p startPlan, err error) {
 	return p, s.rejectZooKeeperData()
 }
 
-// loadTLSIdentity reads a certificate, its key and the certificate authority from the given files.
-// It returns nil if no files are configured. The argument path is the YAML path of their setting in
-// the configuration, for error messages.
-func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.TLSIdentity, error) {
+// loadTLSIdentity reads the certificate, key and certificate authority that files names. It returns
+// nil if files is nil. yamlPath locates the TLS settings in the configuration, for error messages.
+func (s *server) loadTLSIdentity(yamlPath string, files *nodeconfig.TLS) (*tcp.TLSIdentity, error) {
 	if files == nil {
 		return nil, nil
 	}
 	identity, err := tcp.NewTLSIdentity(files.Certificate, files.Key, files.Authority, s.log)
 	if err != nil {
-		return nil, s.config.ErrorAt(path, "files in PEM; relative names start from the folder in which the program was started", "%v", err)
+		return nil, s.config.ErrorAt(yamlPath, "files in PEM; relative names start from the folder in which the program was started", "%v", err)
 	}
 	return identity, nil
 }
@@ -130,11 +129,10 @@ func checkListeners(c *nodeconfig.Config) error {
 	return nil
 }
 
-// Parameters returns the value of every parameter of the protocol, as a server with this
-// configuration would use it. A value in the configuration takes precedence over the protocol's
-// defaults for real servers, and those over its ordinary defaults. The error is a
-// *nodeconfig.Problem if the configuration names another protocol, if the protocol cannot run on a
-// real cluster, or if a parameter is unknown or has a value that it does not allow.
+// Parameters returns the value of every parameter of protocol, as a server with config would use
+// it. A value comes from config if it is set there, else from protocol.ServerDefaults, else from
+// the parameter's own default. The error is a *nodeconfig.Problem if config names another protocol,
+// if the protocol cannot run on a real cluster, or if a parameter is unknown or invalid.
 func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[string]string, error) {
 	switch {
 	case config.Protocol != protocol.Name:

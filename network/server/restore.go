@@ -55,14 +55,14 @@ func hasZooKeeperData(dir string) (bool, error) {
 }
 
 // importInstructions returns instructions for importing the data of an Apache ZooKeeper server from
-// its folders of snapshots and of logs. They name every setting that the present configuration
-// lacks for the import.
-func (s *server) importInstructions(snapshots, logs string) string {
+// snapshotDir and logDir. The text names every setting that the node's configuration still lacks
+// for the import.
+func (s *server) importInstructions(snapshotDir, logDir string) string {
 	const backup = "zookeeper.jsonl"
 	c := s.config
-	arguments := []string{"cluster", "import", snapshots, backup}
-	if logs != snapshots {
-		arguments = append(arguments, "--logs", logs)
+	arguments := []string{"cluster", "import", snapshotDir, backup}
+	if logDir != snapshotDir {
+		arguments = append(arguments, "--logs", logDir)
 	}
 	settings, address := []string{c.SettingSyntax("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
 	if address == "" {

@@ -29,7 +29,8 @@ import (
 // transfers its leadership first, and requests in flight get a few seconds to finish.
 //
 // Run returns nil after a clean shutdown, and a *FailureError if the node could not continue. Any
-// other error means that the configuration was rejected; a *nodeconfig.Problem gives the position.
+// other error means that the configuration was rejected. A *nodeconfig.Problem says where in the
+// configuration file the mistake is.
 //
 // Run is meant to be the main work of its process. It reloads the list of peers from the configuration
 // file on SIGHUP, and it tunes the garbage collector unless GOGC is set.
@@ -68,26 +69,30 @@ type server struct {
 	config   *nodeconfig.Config
 	log      *slog.Logger
 
-	// The next four fields are set by the Option arguments of the function Run.
+	// The next four fields are set by WithLogOutput, WithMutant, WithRecorder and
+	// WithFaultInjector.
 	logOutput     io.Writer
 	mutant        protocols.Mutant
 	startRecorder func(Incarnation) (Recorder, error)
 	injector      FaultInjector
 
 	// machine names the replicated key-value state machine: "journal" or "kv".
-	machine     string
+	machine string
+	// diskMonitor watches for slow or hung fsyncs.
 	diskMonitor *wal.Monitor
 	// admin serves the node's HTTP requests.
 	admin *admin.Service
 	// port serves ZooKeeper's clients. It is nil for other protocols.
-	port           *zkport.Port
+	port *zkport.Port
+	// clientListener listens at the node's main address for clients.
 	clientListener net.Listener
 	// connectionLimits divides the process's file descriptors among the listeners.
 	connectionLimits tcp.ConnectionLimits
 	// portListeners are the listeners for ZooKeeper's clients.
 	portListeners []io.Closer
 	httpServers   []*http.Server
-	// closers are the remaining files and listeners, which stay open until the server shuts down.
+	// closers holds the HTTP listeners and the audit log file, which are closed when the server
+	// shuts down.
 	closers []io.Closer
 	// awaitsRestore is true while clients are rejected because no backup has been restored yet.
 	awaitsRestore atomic.Bool

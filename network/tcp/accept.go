@@ -36,18 +36,18 @@ type acceptor struct {
 // handshakes have ended. A new connection has a short time to complete its handshake. If too many
 // are doing so, the oldest is closed. So neither a flood of connections nor a silent one locks out
 // a peer whose handshake is quick.
-func (r *acceptor) run(ctx context.Context) {
+func (a *acceptor) run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	config := &r.driver.config
+	config := &a.driver.config
 	acceptErrors := NewLimitedLog(config.Log, slog.LevelWarn, "no connection can be accepted", 1)
 	defer acceptErrors.Flush()
 	for pause := time.Duration(0); config.Listener != nil && Sleep(ctx, pause); {
 		switch conn, err := config.Listener.Accept(); {
 		case err == nil:
 			pause = 0
-			element := r.unauthenticated.add(conn, config.Limits.MaxUnauthenticated)
-			all.Go(func() { r.handleConnection(ctx, conn, element) })
+			element := a.unauthenticated.add(conn, config.Limits.MaxUnauthenticated)
+			all.Go(func() { a.handleConnection(ctx, conn, element) })
 		case ctx.Err() != nil || errors.Is(err, net.ErrClosed):
 			return
 		default: // The process may be out of descriptors. Open connections are not affected.
@@ -57,12 +57,12 @@ func (r *acceptor) run(ctx context.Context) {
 	}
 }
 
-// handleConnection answers the handshake of an incoming connection, and closes the connection
-// unless the handshake succeeds and it is kept for a peer. The last argument is its entry in the
-// list of unauthenticated connections.
-func (r *acceptor) handleConnection(ctx context.Context, conn net.Conn, element *list.Element) {
-	d := r.driver
-	r.accepted.Add(1)
+// handleConnection answers the handshake of an incoming connection. It closes conn unless conn
+// becomes the connection with a peer. element is conn's entry in the list of unauthenticated
+// connections, which handleConnection removes.
+func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element *list.Element) {
+	d := a.driver
+	a.accepted.Add(1)
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	conn.SetDeadline(time.Now().Add(d.config.Limits.HandshakeTimeout))
 	secured, h, err := d.readHello(conn)
@@ -74,39 +74,39 @@ func (r *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	default:
 		err = d.acceptPeer(secured, h)
 	}
-	if r.unauthenticated.remove(element); err == nil {
+	if a.unauthenticated.remove(element); err == nil {
 		return
 	}
 	level := slog.LevelDebug
 	if refused, ok := errors.AsType[*refusal](err); ok {
 		writeHandshake(secured, refused.encode()) // If this fails, the dialer sees the connection close.
-		if refused.Code != refuseDialing && r.shouldWarn(refused.Text) {
+		if refused.Code != refuseDialing && a.shouldWarn(refused.Text) {
 			level = slog.LevelWarn
 		}
 	}
 	conn.Close()
-	r.rejected.Add(1)
+	a.rejected.Add(1)
 	d.log.Log(context.Background(), level, "a connection was rejected", "address", conn.RemoteAddr().String(), "error", err)
 }
 
-// shouldWarn reports whether a refused connection is to be logged as a warning. The argument is the
-// reason for the refusal. The answer is true if the last warning is at least a second old, or at
-// least a minute old if it gave the same reason.
-func (r *acceptor) shouldWarn(text string) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	since := time.Since(r.lastRefusalTime)
-	if since < time.Second || since < time.Minute && text == r.lastRefusal {
+// shouldWarn reports whether to log a warning about a connection that was refused for reason. It
+// allows one warning per second, or one per minute if reason is the same as in the last warning.
+func (a *acceptor) shouldWarn(reason string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	since := time.Since(a.lastRefusalTime)
+	if since < time.Second || since < time.Minute && reason == a.lastRefusal {
 		return false
 	}
-	r.lastRefusal, r.lastRefusalTime = text, time.Now()
+	a.lastRefusal, a.lastRefusalTime = reason, time.Now()
 	return true
 }
 
-// acceptPeer completes the handshake of an incoming connection whose first frame was h. While this
-// node is still checking that no other process uses its ID, the peer is kept waiting rather than
-// refused. A starting peer would take a refusal to mean that this node is down, and would start
-// without asking it whether the peer's own disk was rolled back.
+// acceptPeer completes the handshake of an incoming connection whose first frame was h.
+//
+// While this node is still checking that no other process uses its ID, acceptPeer waits instead of
+// refusing. A starting peer would conclude from a refusal that this node is down, and would skip
+// asking it whether the peer's own disk was rolled back.
 func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 	select {
 	case <-d.idIsUnique:

@@ -19,19 +19,18 @@ import (
 // counts as a new one.
 var ErrRolledBack = errors.New("the data folder is an older copy: the node has forgotten later promises, and has no vote until the others readmit it")
 
-// NodeFactory creates the consensus node once the cluster's membership is known. The first argument
-// lists the initial voters, and the second all nodes that the cluster has ever had, both in
-// increasing order.
+// NodeFactory creates the consensus node once the cluster's membership is known. members lists the
+// initial voters, and nodes lists all nodes that the cluster has ever had, both in increasing order
+// of ID.
 type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
 
 // Bootstrap starts the event loop of a real server, and returns once the consensus node runs. That
 // node is wrapped in a bootstrap.Node, which forms a new cluster and detects wiped or rolled-back
 // disks. A new cluster starts when all its initial members are up.
 //
-// The argument members lists the initial voters according to the configuration, and is ignored if
-// the cluster already exists. The node is created by newNode, and config.Node is ignored.
-// config.Codec must know bootstrap.Types. ctx limits only the wait, not the lifetime of the
-// returned Driver.
+// members lists the initial voters according to the configuration, and is ignored if the cluster
+// already exists. newNode creates the consensus node; config.Node is ignored. config.Codec must
+// know bootstrap.Types. ctx limits only the wait, not the lifetime of the returned Driver.
 func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, newNode NodeFactory) (*Driver, error) {
 	d, content, err := newDriver(config)
 	if err != nil {
@@ -98,9 +97,10 @@ func (d *Driver) logBootstrapNote(note protocols.Note) {
 // disk that identifies the node and holds what it has seen of its peers' disks.
 const maxLabelWait = time.Second
 
-// saveLabelBeforeStop saves what this node has seen of its peers' disks, so that it can later
-// detect if one of them is replaced by an older copy. It triggers that write by reporting all
-// connections as ended, and waits for the write. The consensus node gets no more events.
+// saveLabelBeforeStop makes a stopping node save its label, the record on disk that holds what the
+// node has seen of its peers' disks. With that record the node can later detect that a peer's disk
+// was replaced by an older copy. saveLabelBeforeStop triggers the write by reporting every peer as
+// disconnected, and waits briefly for it. The consensus node gets no more events.
 func (d *Driver) saveLabelBeforeStop() {
 	if d.bootstrap == nil || d.err != nil || !d.hasStarted() {
 		return

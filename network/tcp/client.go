@@ -45,7 +45,7 @@ type Admission interface {
 	Priority(node protocols.Node, message protocols.Message) Priority
 	// Admit reports whether the node gets the next message now. If not, that message and all later
 	// ones wait until Link.Resume is called.
-	Admit(Priority) bool
+	Admit(priority Priority) bool
 }
 
 // Link is the connection of one client with the node. The client's messages wait in it until the
@@ -93,9 +93,9 @@ type clientTable struct {
 	lastID protocols.NodeID
 }
 
-// Connect registers a client under a temporary node ID, so that the consensus node can exchange
-// messages with it until the returned Link is closed. The second argument is the client's flow
-// control. Connect returns ErrBusy if all client IDs are in use.
+// Connect registers client under a temporary node ID, so that the consensus node can exchange
+// messages with it until the returned Link is closed. admission decides when the node gets each of
+// the client's messages. Connect returns ErrBusy if all client IDs are in use.
 func (d *Driver) Connect(client Client, admission Admission) (*Link, error) {
 	c := &d.clients
 	c.mu.Lock()
@@ -131,15 +131,15 @@ func (l *Link) DeliverAhead(message protocols.Message) {
 	}})
 }
 
-// Charge deducts the given duration from the event loop's current time slice. The duration is the
-// time that another goroutine will spend on the client, for example to write a large answer. This
-// keeps the event loop from starting such work faster than it gets done. Charge may be called only
-// from a method of Client or Admission.
+// Charge deducts work from the event loop's current time slice. work is the time that another
+// goroutine will spend on the client, for example to write a large response. This keeps the event
+// loop from starting such tasks faster than they get done. Charge may be called only from a method
+// of Client or Admission.
 func (l *Link) Charge(work time.Duration) { l.driver.scheduler.charged += work }
 
-// Close tells the node that the client has disconnected. The node first gets the client's queued
-// messages, up to the first that flow control holds back. Only then may another client get the same
-// ID.
+// Close tells the node that the client has disconnected. Before that, the node gets the client's
+// queued messages; if flow control holds one back, that one and the rest are dropped. The client's
+// ID can be reused once the node has handled the disconnection.
 func (l *Link) Close() { l.driver.scheduler.wake(l, nil, true) }
 
 // disconnectClient tells the consensus node that a client has disconnected, and frees the client's

@@ -18,9 +18,8 @@ import (
 type Config struct {
 	// Cluster is the name of the cluster. Nodes with another name are refused.
 	Cluster string
-	// Format names the protocol and the settings on which all nodes must agree. Nodes with another
-	// format
-	// are refused.
+	// Format names the protocol and the settings on which all nodes must agree. A peer with a
+	// different Format is refused.
 	Format string
 	// Self is the ID of this node.
 	Self protocols.NodeID
@@ -38,16 +37,14 @@ type Config struct {
 	// peers.
 	Listener net.Listener
 	// TLS, if not nil, makes both ends of every peer connection present a certificate. Without it,
-	// anybody
-	// who can reach Listener can speak as a peer.
+	// anybody who can reach Listener can speak as a peer.
 	TLS *TLSIdentity
 	// Clock reads the node's monotonic clock, whose rate must be as exact as the protocol's leases
-	// require.
-	// Its origin does not matter. The default is BootTime.
+	// require. Its origin does not matter. The default is BootTime.
 	Clock func() time.Duration
 	// WallClockCommand, if not nil, creates a state machine command that tells the node what time
-	// it is. The argument is the wall-clock time since 1970 minus the reading of the node's
-	// monotonic clock. The node gets such a command at its start and whenever that offset changes.
+	// it is. offset is the wall-clock time since 1970 minus the reading of the node's monotonic
+	// clock. The node gets such a command at its start and whenever offset changes.
 	WallClockCommand func(offset time.Duration) protocols.Command
 	// Observers are called in order each time the consensus node has handled an event, before the
 	// actions that it requests (its effects) are carried out. They may keep the event and the
@@ -77,19 +74,16 @@ type Step struct {
 }
 
 // Limits bounds the memory and the time that peers and clients can make a driver use. A field that
-// is 0
-// has its default.
+// is 0 has its default.
 type Limits struct {
 	// MaxFrameBytes is the largest frame between nodes, and so the largest message. The default is
 	// DefaultMaxFrameBytes.
 	MaxFrameBytes int
 	// MaxQueueBytes is how many bytes may be queued for one peer. A further message breaks a stream
-	// link,
-	// and is dropped on a datagram link. The default is 64 MiB.
+	// link, and is dropped on a datagram link. The default is 64 MiB.
 	MaxQueueBytes int
-	// MaxMailboxBytes is how many bytes of the peers' messages may wait for the event loop. The default
-	// is
-	// 16 MiB.
+	// MaxMailboxBytes is how many bytes of the peers' messages may wait for the event loop. The
+	// default is 16 MiB.
 	MaxMailboxBytes int
 	// MaxRequests is how many client requests may be in flight. The default is 4096.
 	MaxRequests int
@@ -98,13 +92,13 @@ type Limits struct {
 	// may exceed the limit. The default is DefaultMaxRequestBytes.
 	MaxRequestBytes int
 	// MaxUnauthenticated is how many incoming connections may be in their handshake. A further one
-	// closes
-	// the oldest. The default is 64.
+	// closes the oldest. The default is 64.
 	MaxUnauthenticated int
-	// HandshakeTimeout is how long dialing a peer and completing the handshake may take. The default is
-	// 2 s.
+	// HandshakeTimeout is how long dialing a peer and completing the handshake may take. The
+	// default is 2 s.
 	HandshakeTimeout time.Duration
-	// KeepAlive is the interval of the empty frames on an idle connection. The default is 1 s.
+	// KeepAlive is how often an empty frame is sent on an idle connection with a peer. The default
+	// is 1 s.
 	KeepAlive time.Duration
 	// SilenceTimeout is how long a peer may send nothing, or accept nothing, before its connection is
 	// broken. The default is 5 s.
@@ -173,28 +167,25 @@ func ReadConfigFile(name string) ([]byte, error) {
 }
 
 // Disk is the stable storage of one node, as a Driver uses it. wal.Store implements it. A Disk
-// belongs
-// to one Driver, which calls Recover once, before any other method.
+// belongs to one Driver, which calls Recover once, before any other method.
 type Disk interface {
 	// Recover opens the disk and returns its content, which then belongs to the node. An error
 	// means that the disk cannot be used, for example because it is locked or belongs to another
 	// node. Damaged records are not an error, but are reported in the content.
 	//
-	// From then on the disk calls the given callback, which does not block, from any goroutine. A
-	// call with a nil error passes the sequence number of a Persist request, and means that this
-	// request and all earlier ones are durable. A call with an error means that the disk has
-	// failed, that the outcome of the remaining writes is unknown, and that no further call
+	// From then on the disk calls report, which does not block, from any goroutine. If err is nil,
+	// the Persist request with the sequence number mark and all earlier ones are durable. Otherwise
+	// the disk has failed, the outcome of the remaining writes is unknown, and no further call
 	// follows.
 	Recover(report func(mark uint64, err error)) (protocols.Disk, error)
 
-	// Persist queues writes behind all earlier ones. It never waits: if too much is queued, the disk
-	// fails. After a failure it does nothing. A crash keeps a prefix of the writes, and keeps each
-	// write
-	// completely or not at all.
+	// Persist queues writes behind all earlier ones. It never waits: if too much is queued, the
+	// disk fails. After a failure it does nothing. A crash keeps a prefix of the writes, and keeps
+	// each write completely or not at all.
 	Persist(persist protocols.Persist)
 
 	// Close waits for an fsync in flight and releases the disk. Any prefix of the queued writes may
-	// become
-	// durable, as in a crash. Nothing is reported after Close returns, and a second call does nothing.
+	// become durable, as in a crash. Nothing is reported after Close returns, and a second call
+	// does nothing.
 	Close() error
 }

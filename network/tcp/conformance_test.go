@@ -40,7 +40,7 @@ var conformance = map[string]func(f linkUnderTest){
 		f.send(2, "x")
 		f.expectEvents(1, "x")
 	},
-	"a break is told to both ends, once": func(f linkUnderTest) {
+	"a break is reported to both ends, once": func(f linkUnderTest) {
 		f.send(1, "a")
 		f.expectEvents(2, "a")
 		f.breakConnection()
@@ -136,7 +136,7 @@ var conformance = map[string]func(f linkUnderTest){
 		f.send(1, "b")
 		f.expectEvents(2, "b")
 	},
-	"a new life hears nothing of the old one": func(f linkUnderTest) {
+	"a new incarnation receives nothing sent to the old one": func(f linkUnderTest) {
 		f.send(1, "a")
 		f.expectEvents(2, "a")
 		f.crash(2)

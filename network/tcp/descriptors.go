@@ -35,12 +35,11 @@ type ConnectionLimits struct {
 	Clients int
 }
 
-// DivideDescriptors divides a process's file descriptors among a node's listeners. The first
-// argument is how many files the process may have open, and the second is the number of the node's
-// peers. Under the returned limits the node never needs more descriptors than that.
-// DivideDescriptors returns an error if there are too few for a node to run.
-func DivideDescriptors(maxOpenFiles, peers int, limits Limits) (ConnectionLimits, error) {
-	reserved := reservedDescriptors + descriptorsPerPeer*max(peers, minReservedPeers)
+// DivideDescriptors divides a process's file descriptors among a node's listeners. With the
+// returned limits, a node with peerCount peers never has more than maxOpenFiles files and sockets
+// open. DivideDescriptors returns an error if maxOpenFiles is too low for a node to run.
+func DivideDescriptors(maxOpenFiles, peerCount int, limits Limits) (ConnectionLimits, error) {
+	reserved := reservedDescriptors + descriptorsPerPeer*max(peerCount, minReservedPeers)
 	shared := maxOpenFiles - reserved
 	if shared < minListenerDescriptors {
 		return ConnectionLimits{}, fmt.Errorf("the process may open %d files, and a node needs at least %d", maxOpenFiles, reserved+minListenerDescriptors)

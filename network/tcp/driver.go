@@ -65,30 +65,32 @@ type Driver struct {
 
 	// The next fields are used only by the event loop.
 
-	// root is the outermost wrapper around the consensus node, and receives all events first. It is
-	// the bootstrap.Node, which forms the cluster, if there is one. Otherwise it is the wrapper
-	// that only reports events to observers.
+	// root receives every event from the event loop, and passes it on to the consensus node. It is
+	// the bootstrap.Node that forms the cluster or, if the driver was created by Start, an
+	// observedNode.
 	root protocols.Node
 	// bootstrap wraps the consensus node in order to form the cluster and detect rolled-back disks.
 	// It is nil if the driver was created by Start.
 	bootstrap *bootstrap.Node
 	// node is the consensus node. If the driver was started by the function Bootstrap, it is nil
 	// until the cluster's membership is known.
-	node    protocols.Node
+	node protocols.Node
+	// newNode creates the consensus node once the cluster's membership is known. It is nil if the
+	// driver was created by Start.
 	newNode NodeFactory
 	// stopping is true once the protocol's node must get no more events.
 	stopping bool
-	// now is the monotonic time that the node is given with the next events. It was read after
-	// those events had arrived, and just after the wall-clock time wallTime.
-	now      time.Duration
+	// now is the reading of the monotonic clock that the node gets with the events being handled.
+	// It is read after those events have arrived.
+	now time.Duration
+	// wallTime is the wall-clock time, read just before now.
 	wallTime time.Time
-	// wallOffset is by how much the wall clock was ahead of the monotonic clock when the node was
-	// last told.
+	// wallOffset is the wall-clock time minus the monotonic time, as last reported to the node.
 	wallOffset time.Duration
 	timers     timerSet
 	// effects and nodeEffects are reused buffers for the actions (sends, writes, timers) that are
-	// requested in response to one event. The first is for the outermost wrapper around the
-	// consensus node, and the second for that node itself.
+	// requested in response to one event. nodeEffects is filled by the consensus node, and effects
+	// by the wrapper around it (root).
 	effects, nodeEffects protocols.Effects
 	// waiters maps each client request in flight to the channels on which callers wait for its
 	// response.
@@ -117,9 +119,8 @@ type Driver struct {
 }
 
 // Start recovers the disk and runs config.Node on it. It trusts the disk: a wiped or rolled-back
-// disk
-// goes unnoticed, so a real server uses Bootstrap instead. The error describes a problem with the
-// configuration or the disk.
+// disk goes unnoticed, so a real server uses Bootstrap instead. The error describes a problem with
+// the configuration or the disk.
 func Start(config Config) (*Driver, error) {
 	if config.Node == nil {
 		return nil, errors.New("tcp: Start needs a node")
@@ -133,8 +134,7 @@ func Start(config Config) (*Driver, error) {
 }
 
 // newDriver checks the configuration and recovers the disk. It returns a driver that does not run
-// yet,
-// and the content of the disk.
+// yet, and the content of the disk.
 func newDriver(config Config) (*Driver, protocols.Disk, error) {
 	config = config.withDefaults()
 	if err := config.validate(); err != nil {
@@ -180,7 +180,7 @@ func (d *Driver) hasStarted() bool {
 	}
 }
 
-// onSynced tells the node that its disk writes up to the given sequence number are durable. If err
+// onSynced tells the node that its disk writes up to the sequence number mark are durable. If err
 // is not nil, the disk has failed, and the driver stops instead.
 func (d *Driver) onSynced(mark uint64, err error) {
 	if err != nil {
@@ -202,10 +202,9 @@ func (d *Driver) Close() error {
 	return d.err
 }
 
-// Inspect has the event loop call the given function between two events, with the consensus node
-// and the current reading of its clock. The function must not change the node or keep references
-// into it. Inspect reports whether the function was called, which it is not if the driver stops or
-// ctx ends first.
+// Inspect has the event loop call inspect between two events, with the consensus node and the
+// current reading of its clock. inspect must not change the node or keep references into it. called
+// is false if the driver stops or ctx ends before the call.
 func (d *Driver) Inspect(ctx context.Context, inspect func(node protocols.Node, now time.Duration)) (called bool) {
 	var once sync.Once
 	finished := make(chan struct{})
@@ -328,7 +327,7 @@ func (d *Driver) reportWallClock() {
 func (d *Driver) readClock() { d.wallTime, d.now = time.Now(), d.config.Clock() }
 
 // waitForWork blocks the event loop until another goroutine queues work for it, the node's next
-// timer is due, or the driver stops. The argument is a Go timer that is reused for the wait.
+// timer is due, or the driver stops. It resets and reuses alarm for the wait.
 func (d *Driver) waitForWork(alarm *time.Timer) {
 	if _, first := d.timers.earliest(); first != never {
 		alarm.Reset(first - d.config.Clock())
@@ -433,8 +432,7 @@ func (d *Driver) onNote(note protocols.Note) {
 }
 
 // send queues a message for a peer or a client. A message to a client that has disconnected is
-// dropped.
-// It panics if the receiver is neither, which is a bug in the node.
+// dropped. send panics if the receiver is neither a peer nor a client, which is a bug in the node.
 func (d *Driver) send(e protocols.Send) {
 	var to Client
 	if e.To > protocols.MaxNodeID {

@@ -287,22 +287,22 @@ func TestRequestsAreBounded(t *testing.T) {
 // set.
 func TestWallClockIsReported(t *testing.T) {
 	var set atomic.Int64
-	told := make(chan time.Duration, 1000)
+	offsets := make(chan time.Duration, 1000)
 	l := newTestCluster(t, 1, protocols.Stream, func(c *tcp.Config) {
 		c.Clock = func() time.Duration { return time.Duration(time.Now().UnixNano() - set.Load() - int64(time.Hour)) }
 		c.WallClockCommand = func(ahead time.Duration) protocols.Command {
-			told <- ahead.Round(time.Minute)
+			offsets <- ahead.Round(time.Minute)
 			return effectsCommand{}
 		}
 	})
-	if got := <-told; got != time.Hour {
+	if got := <-offsets; got != time.Hour {
 		t.Errorf("at the start it is %v ahead", got)
 	}
 	set.Store(int64(time.Hour))
 	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {})
 	var last time.Duration
-	for len(told) > 0 {
-		last = <-told
+	for len(offsets) > 0 {
+		last = <-offsets
 	}
 	if last != 2*time.Hour {
 		t.Errorf("after it was set it is %v ahead", last)

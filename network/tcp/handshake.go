@@ -19,9 +19,8 @@ import (
 
 // The dialer of a connection sends a hello, which says who it is and whom it wants to reach. The
 // acceptor answers with a welcome or a refusal. If the dialer still wants the connection, it
-// confirms
-// it with an empty frame. The connection counts only from that confirmation on, so a delayed dial
-// that was abandoned long ago breaks no current connection.
+// confirms it with an empty frame. The connection counts only from that confirmation on, so a
+// delayed dial that was abandoned long ago breaks no current connection.
 //
 // Every handshake frame begins with a magic number and its kind, so a connection with some other
 // program fails at once. Numbers are big-endian, with their sizes in bits shown below. A text is
@@ -180,7 +179,7 @@ func encodeHandshake(kind byte, fields []any) []byte {
 	return b
 }
 
-// decodeFields decodes the bytes of a handshake frame into the given field pointers, and reports
+// decodeFields decodes b, the bytes of a handshake frame, into the pointers in fields, and reports
 // whether b held a valid value for each. It ignores further bytes, which a later version may have
 // appended.
 func decodeFields(b []byte, fields []any) bool {
@@ -318,9 +317,9 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address 
 	return agreed, answer, err
 }
 
-// exchangeHello sends h, the first handshake frame, over conn to the node with the given ID, and
-// reads the answer. It first fills in the frame's protocol versions, node IDs and description of
-// the cluster.
+// exchangeHello completes h, the first handshake frame, with the protocol versions, the node IDs
+// and the cluster's description, and sends it over conn to node id. It returns the connection,
+// wrapped in TLS if that is configured, and the node's answer. A refusal is returned as the error.
 func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
 		conn = tls.Client(conn, c.TLS.clientConfig(id, c.Cluster)) // The TLS handshake happens with the first write.

@@ -15,8 +15,8 @@ type connectionList struct {
 	conns list.List
 }
 
-// add appends a connection to the list. It first closes and removes connections from the front
-// until there is room within the given limit.
+// add appends conn to the list and returns its element. It first closes and removes connections
+// from the front until fewer than maxConnections remain.
 func (c *connectionList) add(conn net.Conn, maxConnections int) *list.Element {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -27,10 +27,10 @@ func (c *connectionList) add(conn net.Conn, maxConnections int) *list.Element {
 }
 
 // remove takes a connection out of the list. It does nothing if the connection was already evicted.
-func (c *connectionList) remove(place *list.Element) {
+func (c *connectionList) remove(element *list.Element) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.conns.Remove(place)
+	c.conns.Remove(element)
 }
 
 // LimitListener returns a listener that keeps at most maxConnections connections open. A further

@@ -27,8 +27,8 @@ type LimitedLog struct {
 	count int
 }
 
-// NewLimitedLog returns a rate-limited log whose lines all have the given level and message. The
-// argument burst is the maximum number of lines in 5 s.
+// NewLimitedLog returns a rate-limited log that writes message to log at level, at most burst times
+// in 5 s.
 func NewLimitedLog(log *slog.Logger, level slog.Level, message string, burst int) *LimitedLog {
 	return &LimitedLog{log: log, level: level, message: message, burst: burst}
 }

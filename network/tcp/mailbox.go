@@ -31,28 +31,28 @@ type mailbox struct {
 	wake chan struct{}
 }
 
-// newMailbox returns an empty work queue for the event loop. The argument limits the total size of
-// the peers' messages that may wait in it.
+// newMailbox returns an empty work queue for the event loop, in which up to maxBytes of peers'
+// messages may wait.
 func newMailbox(maxBytes int) *mailbox {
 	m := &mailbox{maxBytes: maxBytes, wake: make(chan struct{}, 1)}
 	m.hasRoom.L = &m.mu
 	return m
 }
 
-// deliver queues a peer's messages for the event loop, and first waits until the queue has room.
-// The last argument is their total encoded size. It reports false if the queue is closed.
-func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, bytes int) bool {
+// deliver waits until the event loop's queue has room, and then queues messages from the peer
+// sender. encodedBytes is their total size. deliver reports false if the queue is closed.
+func (m *mailbox) deliver(sender protocols.NodeID, messages []protocols.Message, encodedBytes int) bool {
 	m.mu.Lock()
-	for !m.closed && m.bytes > 0 && m.bytes+bytes > m.maxBytes {
+	for !m.closed && m.bytes > 0 && m.bytes+encodedBytes > m.maxBytes {
 		m.hasRoom.Wait()
 	}
 	if m.closed {
 		m.mu.Unlock()
 		return false
 	}
-	m.bytes += bytes
+	m.bytes += encodedBytes
 	for _, message := range messages {
-		m.entries = append(m.entries, mailboxEntry{event: protocols.Received{From: from, Message: message}})
+		m.entries = append(m.entries, mailboxEntry{event: protocols.Received{From: sender, Message: message}})
 	}
 	m.mu.Unlock()
 	notify(m.wake)
@@ -61,13 +61,13 @@ func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, b
 
 // post queues one piece of work for the event loop, without waiting for room. It reports false if
 // the queue is closed.
-func (m *mailbox) post(l mailboxEntry) bool {
+func (m *mailbox) post(entry mailboxEntry) bool {
 	m.mu.Lock()
 	if m.closed {
 		m.mu.Unlock()
 		return false
 	}
-	m.entries = append(m.entries, l)
+	m.entries = append(m.entries, entry)
 	m.mu.Unlock()
 	notify(m.wake)
 	return true
@@ -82,13 +82,13 @@ func notify(wake chan<- struct{}) {
 	}
 }
 
-// take removes and returns all work that is queued for the event loop. The argument is the slice
-// that the previous call returned, whose memory is reused.
-func (m *mailbox) take(used []mailboxEntry) []mailboxEntry {
-	clear(used) // This lets the garbage collector free the old events.
+// take removes and returns all work that is queued for the event loop. It reuses the memory of
+// previous, the slice that the last call returned.
+func (m *mailbox) take(previous []mailboxEntry) []mailboxEntry {
+	clear(previous) // This lets the garbage collector free the old events.
 	m.mu.Lock()
 	taken := m.entries
-	m.entries = used[:0]
+	m.entries = previous[:0]
 	m.bytes = 0
 	m.mu.Unlock()
 	m.hasRoom.Broadcast()

@@ -17,8 +17,7 @@ const lengthBytes = 4
 const fullFrameBytes = 64 << 10
 
 // outbox holds the messages that are queued for a peer, as frames whose headers are not filled in
-// yet.
-// Messages are encoded when they are added, so the size of the queue is always known.
+// yet. Messages are encoded when they are added, so the size of the queue is always known.
 type outbox struct {
 	// maxFrameBytes is the largest payload of a frame.
 	maxFrameBytes int
@@ -78,11 +77,11 @@ func (o *outbox) newFrame() []byte {
 	return make([]byte, network.FrameHeader, 4<<10)
 }
 
-// take removes and returns all frames that are queued for the peer. The argument is the slice that
-// the previous call returned, whose memory is reused.
-func (o *outbox) take(used [][]byte) [][]byte {
+// take removes and returns all frames that are queued for the peer. It reuses the memory of
+// previous, the slice that the last call returned, which may be nil.
+func (o *outbox) take(previous [][]byte) [][]byte {
 	taken := o.frames
-	o.frames, o.bytes, o.messages = used[:0], 0, 0
+	o.frames, o.bytes, o.messages = previous[:0], 0, 0
 	return taken
 }
 

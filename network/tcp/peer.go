@@ -62,8 +62,8 @@ type peer struct {
 	stream *stream
 	out    outbox
 	// pendingDisconnects counts the protocols.Disconnected events for this peer that the node has
-	// not handled yet. Until it has, its messages to the peer are dropped, so the peer never sees a
-	// gap in a stream.
+	// not handled yet. While it is above 0, the node's messages to the peer are dropped, so the
+	// peer never sees a gap in a stream.
 	pendingDisconnects int
 	// receivedSinceDisconnect is true if messages have arrived from the peer since the last notice
 	// of a broken connection was queued for the consensus node.
@@ -172,13 +172,13 @@ func (p *peer) deliverDisconnect() {
 	p.driver.step(protocols.Disconnected{Peer: p.id})
 }
 
-// onFrameReceived records that a frame from the peer, with the given numbers of messages and bytes,
-// has been queued for the event loop. It also resets the backoff for dialing.
-func (p *peer) onFrameReceived(messages, bytes int) {
+// onFrameReceived counts a frame from the peer, with messageCount messages and a size of
+// frameBytes, after it has been queued for the event loop. It also resets the backoff for dialing.
+func (p *peer) onFrameReceived(messageCount, frameBytes int) {
 	p.mu.Lock()
-	p.stats.Received += uint64(messages)
-	p.stats.BytesIn += uint64(bytes)
-	p.receivedSinceDisconnect = p.receivedSinceDisconnect || messages > 0
+	p.stats.Received += uint64(messageCount)
+	p.stats.BytesIn += uint64(frameBytes)
+	p.receivedSinceDisconnect = p.receivedSinceDisconnect || messageCount > 0
 	p.backoff, p.lastLoggedError = 0, ""
 	p.mu.Unlock()
 }
@@ -216,16 +216,16 @@ func (p *peer) dial() {
 	})
 }
 
-// unlessCanceled calls the given function with p.mu held and reports true, unless ctx, the context
-// of an attempt to dial the peer, has been canceled. Everything else that changes the peer's state
-// cancels that attempt first, so the function never acts on outdated state.
-func (p *peer) unlessCanceled(ctx context.Context, step func()) bool {
+// unlessCanceled calls update with p.mu held and reports true, unless ctx has been canceled. ctx
+// belongs to one attempt to dial the peer. Anything else that changes the connection's state
+// cancels that attempt first, so update never acts on outdated state.
+func (p *peer) unlessCanceled(ctx context.Context, update func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if ctx.Err() != nil {
 		return false
 	}
-	step()
+	update()
 	return true
 }
 
@@ -243,8 +243,7 @@ func (p *peer) onDialFailed(reason error) {
 }
 
 // dialErrorLevel returns the log level for a failed attempt to connect. A refusal is a warning,
-// because
-// it lasts until an operator corrects a configuration.
+// because it lasts until an operator corrects a configuration.
 func dialErrorLevel(reason error) slog.Level {
 	if _, refused := errors.AsType[*refusal](reason); refused {
 		return slog.LevelWarn
@@ -253,8 +252,8 @@ func dialErrorLevel(reason error) slog.Level {
 }
 
 // startStream makes conn, whose handshake has succeeded, the connection with the peer, and starts
-// to read and write. The argument processID is the random number that identifies the peer's
-// process. The last argument is true if this node opened the connection. The caller holds p.mu.
+// to read and write. processID is the random number that identifies the peer's process. dialed is
+// true if this node opened the connection. The caller holds p.mu.
 func (p *peer) startStream(conn net.Conn, processID uint64, dialed bool) {
 	p.state = stateConnected
 	p.stats.Connects++
@@ -333,8 +332,9 @@ func (p *peer) accept(conn net.Conn, h hello) error {
 	return nil
 }
 
-// isConnectedToOtherProcess reports whether a live process other than the given one is connected as
-// this peer. It waits briefly, so that a process that has just ended is not taken to be alive.
+// isConnectedToOtherProcess reports whether the current connection with this peer belongs to a live
+// process other than processID, the random number from a new handshake. It waits briefly, so that a
+// process that has just ended is not taken to be alive.
 func (p *peer) isConnectedToOtherProcess(processID uint64) bool {
 	p.mu.Lock()
 	s := p.stream

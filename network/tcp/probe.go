@@ -16,26 +16,23 @@ import (
 // ends. It never reaches the peer's node, so it leaves no trace there.
 
 const (
-	// probeTimeout is how long a node waits if no peer answers its probes, the one-off queries for
-	// a peer's configuration and for duplicate IDs. It allows for several round trips on a very
-	// slow link.
+	// probeTimeout is the longest that a node waits for its peers to answer a probe, a one-off
+	// query for their configuration and for duplicate node IDs. Limits.HandshakeTimeout applies
+	// instead if it is shorter.
 	probeTimeout = 4 * time.Second
-	// minStragglerWait is the least time that a node waits for the remaining peers once the first
-	// has answered a probe. A probe is a one-off query for the nodes that a peer knows and for
-	// another process with the asker's ID. On slow links the node waits twice as long as the first
-	// answer took.
+	// minStragglerWait is the least time that a node waits for the remaining peers after one peer
+	// has answered a probe (a one-off query for a peer's configuration). On slow links the node
+	// waits twice as long as that first answer took.
 	minStragglerWait = 500 * time.Millisecond
-	// probeRetryInterval is the pause before a node repeats a probe of a peer that is down. A probe
-	// is a one-off query for the nodes that the peer knows and for another process with the asker's
-	// ID.
+	// probeRetryInterval is the pause before a node repeats a probe (a one-off query for a peer's
+	// configuration) of a peer that is down.
 	probeRetryInterval = 50 * time.Millisecond
 )
 
 // awaitUniqueID waits until no peer is connected to another process with this node's ID, or until
-// the driver stops. If both processes ran, some peers could not tell them apart: they would count
-// the votes of both, and take one's disk for an older copy of the other's. The node waits rather
-// than fails, because the other process may be its own predecessor on a machine that has just
-// crashed.
+// the driver stops. Peers could not tell two such processes apart, and would count the votes of
+// both. The node waits rather than fails, because the other process may be its own predecessor on a
+// machine that has just crashed.
 func (d *Driver) awaitUniqueID() {
 	for warned := false; ; warned = true {
 		replies := d.config.probePeers(d.ctx, probeTimeout)
@@ -81,10 +78,9 @@ func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []pr
 	return slices.Compact(nodes)
 }
 
-// FindMissingAddress checks that each of the given nodes has the addresses of all the others, by
-// asking the peers for their configurations. A node that lacked one would have to stop if all of
-// them became members. The first result is such a node, and the second is the node whose address it
-// lacks. Both are 0 if every node that answers knows all addresses.
+// FindMissingAddress asks the peers for their configurations, to check that each of nodes has the
+// addresses of all the others, as members must. If one does not, it returns that node and the ID
+// whose address is missing. It returns 0, 0 if every peer that answers has all the addresses.
 func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeID) (node, missing protocols.NodeID) {
 	replies := d.config.probePeers(ctx, probeTimeout)
 	for _, id := range nodes {

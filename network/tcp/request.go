@@ -64,10 +64,10 @@ func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request
 }
 
 // removeWaiter unregisters the channel of a caller that no longer waits for a request.
-func (d *Driver) removeWaiter(name requestID, answer chan Response) {
-	left := slices.DeleteFunc(d.waiters[name], func(other chan Response) bool { return other == answer })
-	if d.waiters[name] = left; len(left) == 0 {
-		delete(d.waiters, name)
+func (d *Driver) removeWaiter(id requestID, answer chan Response) {
+	left := slices.DeleteFunc(d.waiters[id], func(other chan Response) bool { return other == answer })
+	if d.waiters[id] = left; len(left) == 0 {
+		delete(d.waiters, id)
 	}
 }
 
@@ -95,29 +95,29 @@ type requestLimiter struct {
 
 // acquire counts one more client request of the given size as in flight and reports true, unless
 // that would exceed the limits. A request of any size is admitted if no other bytes are counted.
-func (b *requestLimiter) acquire(bytes int, limits *Limits) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.requests >= limits.MaxRequests || b.bytes > 0 && b.bytes+bytes > limits.MaxRequestBytes {
+func (l *requestLimiter) acquire(bytes int, limits *Limits) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.requests >= limits.MaxRequests || l.bytes > 0 && l.bytes+bytes > limits.MaxRequestBytes {
 		return false
 	}
-	b.requests, b.bytes = b.requests+1, b.bytes+bytes
+	l.requests, l.bytes = l.requests+1, l.bytes+bytes
 	return true
 }
 
-// release subtracts the given numbers of client requests and bytes from those that count as in
+// release subtracts requests and bytes from the number and the size of the client requests in
 // flight.
-func (b *requestLimiter) release(requests, bytes int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.requests, b.bytes = b.requests-requests, b.bytes-bytes
+func (l *requestLimiter) release(requests, bytes int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.requests, l.bytes = l.requests-requests, l.bytes-bytes
 }
 
 // abandon releases a request whose client has stopped waiting. The node may keep the command for a
 // while, so its bytes count for another ten seconds. Otherwise many impatient clients could fill
 // the memory.
-func (b *requestLimiter) abandon(bytes int) {
-	if b.release(1, 0); bytes > 0 {
-		time.AfterFunc(10*time.Second, func() { b.release(0, bytes) })
+func (l *requestLimiter) abandon(bytes int) {
+	if l.release(1, 0); bytes > 0 {
+		time.AfterFunc(10*time.Second, func() { l.release(0, bytes) })
 	}
 }

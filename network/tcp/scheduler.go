@@ -133,8 +133,8 @@ func (l *Link) prioritize(node protocols.Node) bool {
 	return true
 }
 
-// serveClients passes clients' messages to the node. Each priority gets one time slice, from the
-// highest priority down to the given one. It reports whether any client was served.
+// serveClients passes clients' messages to the node. Each priority from Urgent down to lowest gets
+// one time slice. serveClients reports whether any client was served.
 func (d *Driver) serveClients(lowest Priority) (served bool) {
 	if d.err != nil {
 		return false

@@ -191,4 +191,4 @@ func (l incarnation) split(prefix, mark string) [][]string {
 	return parts
 }
 
-func (l incarnation) String() string { return fmt.Sprintf("node %d (life %d)", l.id, l.number) }
+func (l incarnation) String() string { return fmt.Sprintf("node %d (incarnation %d)", l.id, l.number) }

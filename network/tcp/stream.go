@@ -43,8 +43,8 @@ type stream struct {
 	cancel context.CancelCauseFunc
 }
 
-// newStream wraps an established connection with a peer. The last argument is true if this node
-// opened the connection. Nothing is read or written until the method run is called.
+// newStream wraps an established connection with the peer p. dialed is true if this node opened the
+// connection. Nothing is read or written until stream.run is called.
 func newStream(p *peer, conn net.Conn, peerProcessID uint64, dialed bool) *stream {
 	s := &stream{peer: p, conn: conn, peerProcessID: peerProcessID, startTime: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
@@ -109,16 +109,16 @@ func (s *stream) writeLoop() error {
 	}
 }
 
-// takeFrames returns the frames that are queued for the peer. The argument holds the frames from
-// the previous call, which have been written and whose memory is reused.
-func (s *stream) takeFrames(used [][]byte) [][]byte {
+// takeFrames removes and returns the frames that are queued for the peer. written is the result of
+// the previous call; takeFrames counts those frames as sent, and reuses their memory.
+func (s *stream) takeFrames(written [][]byte) [][]byte {
 	s.peer.mu.Lock()
 	defer s.peer.mu.Unlock()
-	for _, frame := range used {
+	for _, frame := range written {
 		s.peer.stats.BytesOut += uint64(len(frame))
 	}
-	s.peer.out.recycle(used)
-	return s.peer.out.take(used)
+	s.peer.out.recycle(written)
+	return s.peer.out.take(written)
 }
 
 // readLoop queues the peer's messages for the event loop until the connection ends, and returns the
@@ -152,8 +152,8 @@ func (s *stream) readLoop() error {
 	}
 }
 
-// decodeFrame decodes the messages in a frame's payload and appends them to the given slice. It
-// skips messages whose type only a newer version knows.
+// decodeFrame decodes the payload of a frame, and returns messages with the decoded messages
+// appended. It skips messages whose type only a newer version knows.
 func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]protocols.Message, error) {
 	for len(frame) > 0 {
 		if len(frame) < lengthBytes {

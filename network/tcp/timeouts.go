@@ -6,16 +6,15 @@ import (
 	"time"
 )
 
-// WithTimeouts returns limits under which the transport never gives up on a peer before the
-// consensus protocol does. The first argument is how long the protocol waits for a silent peer. The
-// second is how long it lets a peer take to join. Timeouts that are shorter than the transport's
-// defaults change nothing, because a protocol that gives up early can use the same connection
-// again.
-func (l Limits) WithTimeouts(failure, connect time.Duration) Limits {
+// WithTimeouts returns l with its timeouts raised so that the transport never gives up on a peer
+// before the consensus protocol does. failureTimeout is how long the protocol waits for a silent
+// peer, and connectTimeout is how long it lets a peer take to join. WithTimeouts never lowers a
+// timeout, because a protocol that gives up early can use the same connection again.
+func (l Limits) WithTimeouts(failureTimeout, connectTimeout time.Duration) Limits {
 	l = l.withDefaults()
 	// An idle peer may have been quiet for two keep-alive intervals before it was paused.
-	l.SilenceTimeout = max(l.SilenceTimeout, failure+3*l.KeepAlive)
-	l.HandshakeTimeout = max(l.HandshakeTimeout, connect)
+	l.SilenceTimeout = max(l.SilenceTimeout, failureTimeout+3*l.KeepAlive)
+	l.HandshakeTimeout = max(l.HandshakeTimeout, connectTimeout)
 	return l
 }
 

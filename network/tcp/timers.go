@@ -44,21 +44,21 @@ func (t *timerSet) cancel(timer protocols.Timer) {
 	}
 }
 
-// index returns the position of a timer among the pending ones, or -1.
+// index returns the index of timer in t.pending, or -1 if the timer is not set.
 func (t *timerSet) index(timer protocols.Timer) int {
 	return slices.IndexFunc(t.pending, func(a pendingTimer) bool { return a.timer == timer })
 }
 
-// earliest returns the position and the deadline of the timer that fires first, or -1 and never if
-// no timer is pending.
-func (t *timerSet) earliest() (at int, when time.Duration) {
-	at, when = -1, never
+// earliest returns the index in t.pending and the deadline of the timer that fires first. If no
+// timer is pending, it returns -1 and the constant never.
+func (t *timerSet) earliest() (index int, deadline time.Duration) {
+	index, deadline = -1, never
 	for i := range t.pending {
-		if t.pending[i].deadline < when {
-			at, when = i, t.pending[i].deadline
+		if t.pending[i].deadline < deadline {
+			index, deadline = i, t.pending[i].deadline
 		}
 	}
-	return at, when
+	return index, deadline
 }
 
 // popDue removes and returns the earliest timer if it is due at the given time. Otherwise it

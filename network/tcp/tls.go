@@ -136,10 +136,10 @@ func (a *Authority) Issue(id protocols.NodeID) (certificatePEM, keyPEM []byte, e
 	return certificatePEM, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}), errors.Join(unsigned, err)
 }
 
-// sign fills in the name and the validity of the template c, signs it for the given key, and
-// returns the certificate in PEM format.
-func (a *Authority) sign(name string, c *x509.Certificate, key *ecdsa.PrivateKey) ([]byte, error) {
-	c.Subject.CommonName, c.NotBefore, c.NotAfter = name, time.Now().Add(-time.Hour), time.Now().Add(certificateLifetime)
-	der, err := x509.CreateCertificate(rand.Reader, c, a.certificate, &key.PublicKey, a.key)
+// sign issues a certificate for the public half of key, and returns it in PEM format. It first sets
+// the common name (to name) and the validity period of template.
+func (a *Authority) sign(name string, template *x509.Certificate, key *ecdsa.PrivateKey) ([]byte, error) {
+	template.Subject.CommonName, template.NotBefore, template.NotAfter = name, time.Now().Add(-time.Hour), time.Now().Add(certificateLifetime)
+	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, &key.PublicKey, a.key)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), err
 }

@@ -61,7 +61,7 @@ func TestMessagesOfALaterVersion(t *testing.T) {
 	l.expectEvents(2, "1:a", "1:b", "1:c")
 	l.crash(2)
 	if lines := strings.Count(said.String(), "messages of a newer version of quorumlab are dropped"); lines != 1 {
-		t.Errorf("it is told %d times: %s", lines, said)
+		t.Errorf("it is logged %d times: %s", lines, said)
 	}
 	if breaks := strings.Count(said.String(), "the connection broke"); breaks != 1 { // Stopping the node breaks it once.
 		t.Errorf("the connection broke %d times: %s", breaks, said)

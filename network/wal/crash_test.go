@@ -47,7 +47,7 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 		m := &diskModel{}
 		memory := vfs.NewCrashableMem()
 		logDir := rapid.SampledFrom([]string{"", "/log/node"}).Draw(r, "folder of the log")
-		for range rapid.IntRange(10, 30).Draw(r, "lives") {
+		for range rapid.IntRange(10, 30).Draw(r, "incarnations") {
 			var l *syncListener
 			power := &powerFailure{
 				memory: memory,

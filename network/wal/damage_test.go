@@ -99,16 +99,16 @@ func TestBitFlipsAreDetected(t *testing.T) {
 		fs := killed.CrashClone(vfs.CrashCloneCfg{})
 		problem := flipRandomBit(t, fs, r)
 		options.FS = inMemory{fs}
-		told := ""
-		options.OnDamage = func(file, _ string) { told += file + " " }
+		reported := ""
+		options.OnDamage = func(file, _ string) { reported += file + " " }
 		store := wal.New("/node", options)
 		got, err := store.Recover(func(uint64, error) {})
 		switch {
 		case err != nil:
 			outcomes["refused"]++
 			continue
-		case told != "" && !strings.HasSuffix(problem, " "+strings.TrimSpace(told)):
-			t.Fatalf("%s: told is %q", problem, told)
+		case reported != "" && !strings.HasSuffix(problem, " "+strings.TrimSpace(reported)):
+			t.Fatalf("%s: reported is %q", problem, reported)
 		case equalDisks(disk, got):
 			outcomes["unharmed"]++
 		case got.DescribeDamage() == "":
@@ -116,8 +116,8 @@ func TestBitFlipsAreDetected(t *testing.T) {
 		default:
 			outcomes["damaged"]++
 			checkDamage(t, problem, disk, got)
-			if told == "" {
-				t.Fatalf("%s: the file is not told", problem)
+			if reported == "" {
+				t.Fatalf("%s: the file is not reported", problem)
 			}
 		}
 		if err := store.Close(); err != nil {
@@ -173,16 +173,16 @@ func TestDamageInTwoFiles(t *testing.T) {
 	intact, gone := func(b []byte) []byte { return b }, func([]byte) []byte { return nil }
 	lastRecord := func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("last"))) }
 	for name, c := range map[string]struct {
-		log, witness func([]byte) []byte
-		damaged      bool
+		log, marker func([]byte) []byte
+		damaged     bool
 	}{
-		"no witness":                  {intact, gone, false},
-		"last record, no witness":     {lastRecord, gone, true},
-		"last record, rotten witness": {lastRecord, func(b []byte) []byte { return rot(b, 3) }, true},
-		"first record, no witness":    {func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("first"))) }, gone, true},
-		"cut short, no witness":       {func(b []byte) []byte { return b[:bytes.Index(b, []byte("last"))] }, gone, true},
-		"header of the first frame":   {func(b []byte) []byte { return rot(b, 4) }, intact, false},
-		"identity in the first frame": {func(b []byte) []byte { return rot(b, 58) }, intact, false},
+		"no sync marker":                  {intact, gone, false},
+		"last record, no sync marker":     {lastRecord, gone, true},
+		"last record, rotten sync marker": {lastRecord, func(b []byte) []byte { return rot(b, 3) }, true},
+		"first record, no sync marker":    {func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("first"))) }, gone, true},
+		"cut short, no sync marker":       {func(b []byte) []byte { return b[:bytes.Index(b, []byte("last"))] }, gone, true},
+		"header of the first frame":       {func(b []byte) []byte { return rot(b, 4) }, intact, false},
+		"identity in the first frame":     {func(b []byte) []byte { return rot(b, 58) }, intact, false},
 	} {
 		dir, options := t.TempDir(), wal.Options{Codec: recordCodec(t), Identity: "1"}
 		store, l, _ := recoverStore(t, dir, options)
@@ -192,7 +192,7 @@ func TestDamageInTwoFiles(t *testing.T) {
 		if err := errors.Join(l.await(1), store.Close()); err != nil {
 			t.Fatal(err)
 		}
-		for file, damage := range map[string]func([]byte) []byte{segment: c.log, "sync-marker": c.witness} {
+		for file, damage := range map[string]func([]byte) []byte{segment: c.log, "sync-marker": c.marker} {
 			b, err := os.ReadFile(filepath.Join(dir, file))
 			if err = errors.Join(err, os.WriteFile(filepath.Join(dir, file), damage(b), 0o600)); err != nil {
 				t.Fatal(err)

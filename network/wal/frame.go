@@ -74,9 +74,9 @@ const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// append appends the encoded frame to dst. The last argument is the number of the segment file that
-// will hold the frame. The header's checksum covers that number, so leftovers of another file are
-// not taken for frames of this one.
+// append appends the encoded frame to dst. segment is the number of the log file that will hold the
+// frame. The header's checksum covers that number, so leftovers of another file are not taken for
+// frames of this one.
 func (f *frame) append(dst []byte, segment uint64) []byte {
 	at := len(dst)
 	dst = append(dst, 0, 0, 0, 0, byte(f.kind))
@@ -151,23 +151,23 @@ func encodeUint64s(all ...uint64) (b []byte) {
 	return b
 }
 
-// encodeIdentity returns the payload of the first frame of a segment file: the format version,
-// followed by the given text, which names the cluster and node that own the log.
+// encodeIdentity returns the payload of the first frame of a log file: the format version, followed
+// by identity, the text that names the cluster and node that own the log.
 func encodeIdentity(identity string) []byte { return append(encodeUint64s(FormatVersion), identity...) }
 
-// checkIdentity checks the payload of the first frame of a segment file. It returns an error unless
-// the payload holds this program's format version and the expected text that names the log's
+// checkIdentity checks the payload of the first frame of a log file. It returns an error unless the
+// payload holds this program's format version and wantIdentity, the text that names the log's
 // cluster and node.
-func checkIdentity(payload []byte, want string) error {
+func checkIdentity(payload []byte, wantIdentity string) error {
 	if len(payload) < 8 {
 		return errors.New("the folder was written by another program")
 	}
 	if version := binary.BigEndian.Uint64(payload); version != FormatVersion {
 		return fmt.Errorf("the folder has format %d, but this program reads format %d\n  hint: run the version of quorumlab that wrote it; to change to this version, take a backup with that one and restore it into a new cluster", version, FormatVersion)
 	}
-	if identity := string(payload[8:]); identity != want {
+	if identity := string(payload[8:]); identity != wantIdentity {
 		return fmt.Errorf("the folder belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct the cluster, id, protocol or data in the configuration."+
-			"\n        The settings named here are fixed when a cluster first starts; to change one, restore a backup into a new cluster", identity, want)
+			"\n        The settings named here are fixed when a cluster first starts; to change one, restore a backup into a new cluster", identity, wantIdentity)
 	}
 	return nil
 }
@@ -187,8 +187,8 @@ type syncMarker struct {
 const syncMarkerBytes = 4*8 + 4
 
 // encode returns the content of the file that records how far the log was synced.
-func (w syncMarker) encode() []byte {
-	b := encodeUint64s(w.sequence, w.writes, w.first, w.next)
+func (m syncMarker) encode() []byte {
+	b := encodeUint64s(m.sequence, m.writes, m.first, m.next)
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 

@@ -17,8 +17,8 @@ type FS interface {
 	Create(name string) (File, error)
 	// Open opens an existing file for reading and writing.
 	Open(name string) (File, error)
-	// Rename moves a file from the first path to the second, atomically replacing any file there.
-	Rename(old, name string) error
+	// Rename moves a file from oldPath to newPath, atomically replacing any file there.
+	Rename(oldPath, newPath string) error
 	// Remove deletes a file.
 	Remove(name string) error
 	// RemoveGradually deletes a large file in small steps, so that fsyncs of other files are not
@@ -68,8 +68,8 @@ func openOSFile(name string, flags int) (File, error) {
 	return osFile{f}, nil
 }
 
-// Rename moves a file from the first path to the second, atomically replacing any file there.
-func (OS) Rename(old, name string) error { return os.Rename(old, name) }
+// Rename moves a file from oldPath to newPath, atomically replacing any file there.
+func (OS) Rename(oldPath, newPath string) error { return os.Rename(oldPath, newPath) }
 
 // Remove deletes a file.
 func (OS) Remove(name string) error { return os.Remove(name) }

@@ -38,8 +38,8 @@ func (s *Store) loadLabel() (protocols.Record, error) {
 }
 
 // findLabel returns the encoded label, the record that identifies this disk and its cluster. It
-// reads the label's file or, if that is unusable, its copy. The second result is false if the store
-// is new. A log without a label file is an error.
+// reads the label's file or, if that is unusable, the file's copy. exists is false if the store is
+// new. A log without a label file is an error.
 func (s *Store) findLabel() (payload []byte, exists bool, err error) {
 	payload, err = s.readLabelFile(labelName)
 	if err == nil {
@@ -85,8 +85,8 @@ func (s *Store) readLabelFile(name string) ([]byte, error) {
 	return payload, checkIdentity(append(encodeUint64s(version), identity...), s.options.Identity)
 }
 
-// labelTrailer returns the last line of the file that identifies the disk and its cluster. The line
-// holds the checksum of the given payload, which is the encoded record in that file.
+// labelTrailer returns the last line of a label file, the file that identifies a disk and its
+// cluster. The line holds the checksum of payload, the encoded record in that file.
 func labelTrailer(payload []byte) string {
 	return fmt.Sprintf("\n%08x\n", crc32.Checksum(payload, castagnoli))
 }

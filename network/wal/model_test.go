@@ -61,9 +61,9 @@ func (l *syncListener) report(mark uint64, err error) {
 	defer l.mu.Unlock()
 	switch {
 	case l.err != nil:
-		panic(fmt.Sprintf("told %d, %v after the failure %v", mark, err, l.err))
+		panic(fmt.Sprintf("reported %d, %v after the failure %v", mark, err, l.err))
 	case err == nil && mark <= l.mark:
-		panic(fmt.Sprintf("told %d after %d", mark, l.mark))
+		panic(fmt.Sprintf("reported %d after %d", mark, l.mark))
 	case err == nil:
 		l.mark = mark
 	default:

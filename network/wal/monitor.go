@@ -61,8 +61,8 @@ func (s DiskStats) Describe() string {
 	return fmt.Sprintf("the disk is stalled: an fsync of %s has been outstanding for %v", s.File, s.Outstanding.Round(100*time.Millisecond))
 }
 
-// NewMonitor returns a Monitor that warns about file system calls that take at least the given
-// time. A threshold of 0 stands for DefaultFsyncWarning.
+// NewMonitor returns a Monitor that warns about file system calls that take threshold or longer. A
+// threshold of 0 stands for DefaultFsyncWarning.
 func NewMonitor(threshold time.Duration, log *slog.Logger) *Monitor {
 	return &Monitor{threshold: cmp.Or(threshold, DefaultFsyncWarning), log: log, inFlight: map[*fileCall]struct{}{}}
 }
@@ -143,18 +143,18 @@ func (m *Monitor) warnIfStalled() {
 	}
 }
 
-// measure runs the given function, a file system call on the named file, and tracks how long it
-// takes. A nil Monitor only runs the function.
-func (m *Monitor) measure(file string, do func() error) error {
+// measure calls operation, a file system call on file, and tracks how long it takes. A nil Monitor
+// only makes the call.
+func (m *Monitor) measure(file string, operation func() error) error {
 	if m == nil {
-		return do()
+		return operation()
 	}
 	call := &fileCall{file: file, start: time.Now()}
 	m.mu.Lock()
 	m.inFlight[call] = struct{}{}
 	m.mu.Unlock()
 
-	err := do()
+	err := operation()
 
 	took := time.Since(call.start)
 	m.mu.Lock()
@@ -180,8 +180,7 @@ func (f monitoredFS) Create(name string) (File, error) { return f.openWith(f.FS.
 // Open opens an existing file. It times that call and the later writes to the file.
 func (f monitoredFS) Open(name string) (File, error) { return f.openWith(f.FS.Open, name) }
 
-// openWith opens the named file with the given function. It times that call and the later writes to
-// the file.
+// openWith returns open(name). It times that call and the later writes to the file.
 func (f monitoredFS) openWith(open func(string) (File, error), name string) (File, error) {
 	var file File
 	err := f.monitor.measure(name, func() (err error) {
@@ -195,8 +194,8 @@ func (f monitoredFS) openWith(open func(string) (File, error), name string) (Fil
 }
 
 // Rename renames a file and times the call.
-func (f monitoredFS) Rename(old, name string) error {
-	return f.monitor.measure(name, func() error { return f.FS.Rename(old, name) })
+func (f monitoredFS) Rename(oldPath, newPath string) error {
+	return f.monitor.measure(newPath, func() error { return f.FS.Rename(oldPath, newPath) })
 }
 
 // SyncFolder fsyncs a folder and times the call.

@@ -163,9 +163,10 @@ func (s *Store) reportDamage(name, problem string) {
 	}
 }
 
-// readFrames returns all frames of the segment file with the given number, skipping any other bytes
-// between them. It reports the file as torn if it has no frame, or has such bytes anywhere except
-// in the zero padding at its end.
+// readFrames returns all frames (checksummed entries) in the log file numbered segment, skipping
+// any other bytes between them. torn is true if the file has no frame, or has such other bytes
+// before the zero padding at its end. readFrames also syncs the file, and records its sizes in
+// s.frameBytes and s.fileBytes.
 func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 	file, err := s.fs.Open(s.path(fmt.Sprintf(segmentName, segment)))
 	if err != nil {
@@ -191,11 +192,12 @@ func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 	return all, torn || len(all) == 0, nil
 }
 
-// replaySegments replays all files of the write-ahead log and returns the resulting state. The
-// first argument says how far the log was synced. A frame that is missing up to that point counts
-// as damage. Of the later frames, those before the first torn one are kept. If the second argument
-// is false, that point is unknown. A torn end then cannot be told from damage, so the whole disk
-// counts as damaged.
+// replaySegments replays all files of the write-ahead log and returns the resulting state. marker
+// says up to which frame the log was synced. A frame that is missing up to there counts as damage.
+// Later frames are kept up to the first torn one.
+//
+// If markerValid is false, a torn end cannot be distinguished from damage, so the whole disk counts as
+// damaged if the log's end is torn.
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
 	state, syncedSequence, last := &replayState{}, marker.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))
@@ -235,10 +237,11 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 	return state, s.removeEmptySegments(state.sequence)
 }
 
-// removeEmptySegments removes the log's segment files whose first sequence number is greater than
-// the given one. A crash leaves such an empty file if it happens right after the file was created.
-func (s *Store) removeEmptySegments(after uint64) error {
-	for len(s.segments) > 0 && s.segments[len(s.segments)-1].first > after {
+// removeEmptySegments removes the log files that begin after lastSequence, the sequence number of
+// the last recovered frame. A crash leaves such a file behind if it happens right after the file
+// was created.
+func (s *Store) removeEmptySegments(lastSequence uint64) error {
+	for len(s.segments) > 0 && s.segments[len(s.segments)-1].first > lastSequence {
 		last := s.segments[len(s.segments)-1].first
 		if err := s.fs.Remove(s.path(fmt.Sprintf(segmentName, last))); err != nil {
 			return err
@@ -248,9 +251,9 @@ func (s *Store) removeEmptySegments(after uint64) error {
 	return nil
 }
 
-// replaySegment applies the frames of one segment file to the state that recovery is rebuilding.
-// The argument index is the file's position in s.segments. The last argument is the sequence number
-// of the last frame that is known to have been durable.
+// replaySegment applies frames, the entries of the log file s.segments[index], to the state that
+// recovery is rebuilding. syncedSequence is the sequence number of the last frame that is known to
+// have been durable.
 func (s *Store) replaySegment(state *replayState, index int, frames []frame, syncedSequence uint64) error {
 	current, end, intact := &s.segments[index], uint64(math.MaxUint64), true
 	defer func() {
@@ -384,10 +387,10 @@ func (s *Store) markFileDamaged(name string) error {
 	return s.fs.Rename(s.path(name), s.path(name+".damaged"))
 }
 
-// newDecodeError returns the error for data that has a valid checksum but cannot be decoded. The
-// first argument names the data, such as "the metadata".
-func newDecodeError(part string, err error) error {
-	return fmt.Errorf("%s cannot be decoded: %w\n  hint: another version of quorumlab wrote it; run that version or a newer one", part, err)
+// newDecodeError returns the error for stored data that has a valid checksum but cannot be decoded.
+// what names the data, such as "the metadata".
+func newDecodeError(what string, err error) error {
+	return fmt.Errorf("%s cannot be decoded: %w\n  hint: another version of quorumlab wrote it; run that version or a newer one", what, err)
 }
 
 // decodeDisk turns the result of replaying the write-ahead log into the disk content that the node

@@ -91,34 +91,34 @@ func (s *Store) installSnapshot() error {
 }
 
 // writeSnapshot encodes a snapshot into its file and makes the file durable.
-func (s *Store) writeSnapshot(v *snapshotJob) error {
-	p := &v.pointer
+func (s *Store) writeSnapshot(job *snapshotJob) error {
+	p := &job.pointer
 	file, err := s.fs.Create(s.path(fmt.Sprintf(snapshotName, p.file)))
 	if err != nil {
 		return err
 	}
 	start := time.Now()
-	err = s.options.Codec.AppendPieces(v.Snapshot, snapshotPieceBytes, func(piece []byte) error {
+	err = s.options.Codec.AppendPieces(job.Snapshot, snapshotPieceBytes, func(piece []byte) error {
 		_, err := file.WriteAt(piece, int64(p.bytes))
 		p.bytes += uint64(len(piece))
 		p.sum = crc32.Update(p.sum, castagnoli, piece)
 		if err != nil || p.bytes%snapshotSyncBytes != 0 {
 			return err
 		}
-		err = errors.Join(file.Sync(), s.throttleSnapshot(v, time.Since(start)))
+		err = errors.Join(file.Sync(), s.throttleSnapshot(job, time.Since(start)))
 		start = time.Now()
 		return err
 	})
 	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
 }
 
-// throttleSnapshot pauses a snapshot for the given time, which leaves the disk and the CPU to the
-// log. The pause ends early if the log is waiting for the snapshot. It returns errStopping if the
-// snapshot should be abandoned.
-func (s *Store) throttleSnapshot(v *snapshotJob, pause time.Duration) error {
+// throttleSnapshot makes the goroutine that writes the snapshot job sleep for pause, which leaves
+// the disk and the CPU to the log. The pause ends early if the log is waiting for the snapshot.
+// throttleSnapshot returns errStopping if the store is closed or has failed.
+func (s *Store) throttleSnapshot(job *snapshotJob, pause time.Duration) error {
 	select {
 	case <-time.After(pause):
-	case <-v.logIsWaiting:
+	case <-job.logIsWaiting:
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

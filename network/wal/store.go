@@ -38,8 +38,8 @@ type Options struct {
 	// byte to the end of its fsync. It must not block.
 	OnSync func(took time.Duration)
 	// OnDamage, if not nil, is called during recovery for each file that differs from what was
-	// written. The second argument completes a sentence about the file, such as "is damaged". The
-	// recovered protocols.Disk shows which data is affected.
+	// written. problem completes a sentence about the file, such as "is damaged". The recovered
+	// protocols.Disk shows which data is affected.
 	OnDamage func(file, problem string)
 	// Monitor, if not nil, measures how long the store waits for the file system.
 	Monitor *Monitor
@@ -65,7 +65,8 @@ type Store struct {
 	// snapshots lists the numbers of the existing snapshot files.
 	snapshots   []uint64
 	segmentFile File
-	markerFile  File
+	// markerFile is the open file that records how far the log was synced.
+	markerFile File
 	// frameBytes is how many bytes of the open segment file hold data (frames) rather than
 	// preallocated zeros.
 	frameBytes int
@@ -113,9 +114,11 @@ type Store struct {
 	// error.
 	snapshotDone bool
 	// failure is the error after which nothing is written or reported.
-	failure   error
+	failure error
+	// recovered is true once Recover has succeeded.
 	recovered bool
-	closing   bool
+	// closing is true once Close has been called.
+	closing bool
 }
 
 // maxQueuedPersists is how many write requests may wait for the disk before the store fails. A node
@@ -137,10 +140,11 @@ func New(dir string, options Options) *Store {
 	return s
 }
 
-// Recover opens the store's folder and returns the node's data. Damaged data is reported in the
-// returned Disk; an error means that the folder cannot be used at all. From then on the store calls
-// the given callback, from any goroutine. Each call passes the sequence number of the latest
-// Persist request that is durable. If the disk fails, one last call passes the error.
+// Recover opens the store's folder and returns the node's data. Damaged data is listed in the
+// returned Disk; an error means that the folder cannot be used at all.
+//
+// From then on the store calls report from any goroutine, with mark set to the sequence number of
+// the latest durable Persist request. If the disk fails, one last call passes the error.
 func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, error) {
 	if s.recovered || s.closing {
 		return protocols.Disk{}, errors.New("wal: Recover was called twice, or after Close")
@@ -207,8 +211,8 @@ func (s *Store) lockFolder(folder string) (io.Closer, error) {
 	return lock, err
 }
 
-// describeFolderError replaces err by a clearer error if its cause is that the given path is a file
-// rather than a folder.
+// describeFolderError returns a clearer error than err if folder turns out to be a file, and
+// otherwise err.
 func describeFolderError(folder string, err error) error {
 	if errors.Is(err, fs.ErrExist) || errors.Is(err, syscall.ENOTDIR) {
 		return fmt.Errorf("%s is not a folder, so it cannot hold a node's data\n  hint: name a folder, which need not exist", folder)

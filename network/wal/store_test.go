@@ -290,7 +290,7 @@ func TestDiskErrorsStopTheNode(t *testing.T) {
 			options.FS = inMemory{memory.CrashClone(vfs.CrashCloneCfg{})}
 			store, _, disk := recoverStore(t, "/node", options)
 			if m.prefix(disk, m.upTo[l.reached()]) < 0 {
-				t.Errorf("of %d writes told to be stable there are %d", l.reached(), len(disk.Log))
+				t.Errorf("of %d writes reported as durable there are %d", l.reached(), len(disk.Log))
 			}
 			if err := store.Close(); err != nil {
 				t.Error(err)
@@ -335,9 +335,9 @@ func TestHeldWritesAreLostInAKill(t *testing.T) {
 
 // TestMissingSyncMarkerIsReported checks that Recover reports a removed sync marker as damage.
 func TestMissingSyncMarkerIsReported(t *testing.T) {
-	dir, told := t.TempDir(), []string{}
+	dir, reported := t.TempDir(), []string{}
 	options := wal.Options{Codec: recordCodec(t), Identity: "1", OnDamage: func(file, problem string) {
-		told = append(told, filepath.Base(file)+" "+problem)
+		reported = append(reported, filepath.Base(file)+" "+problem)
 	}}
 	for range 3 {
 		store, _, _ := recoverStore(t, dir, options)
@@ -345,15 +345,15 @@ func TestMissingSyncMarkerIsReported(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(told) > 0 {
-		t.Fatalf("without damage %q is told", told)
+	if len(reported) > 0 {
+		t.Fatalf("without damage %q is reported", reported)
 	}
 	if err := os.Remove(filepath.Join(dir, "sync-marker")); err != nil {
 		t.Fatal(err)
 	}
 	store, _, _ := recoverStore(t, dir, options)
-	if !slices.Equal(told, []string{"sync-marker is missing"}) {
-		t.Errorf("told is %q", told)
+	if !slices.Equal(reported, []string{"sync-marker is missing"}) {
+		t.Errorf("reported is %q", reported)
 	}
 	if err := store.Close(); err != nil {
 		t.Fatal(err)

@@ -40,8 +40,8 @@ type segment struct {
 // closed or has failed.
 func (s *Store) runWriter() {
 	defer close(s.stopped)
-	for batch, saved := s.nextBatch(); batch != nil || saved; batch, saved = s.nextBatch() {
-		if err := s.writeBatch(batch, saved); err != nil {
+	for batch, snapshotDone := s.nextBatch(); batch != nil || snapshotDone; batch, snapshotDone = s.nextBatch() {
+		if err := s.writeBatch(batch, snapshotDone); err != nil {
 			s.fail(err)
 		} else if batch != nil {
 			s.reportDurable(batch[len(batch)-1].Mark)
@@ -56,7 +56,7 @@ func (s *Store) runWriter() {
 // nextBatch waits for work. It returns all queued write requests, and whether the snapshot that was
 // being written in the background has ended. It returns nil and false when the store is closed or
 // has failed.
-func (s *Store) nextBatch() (batch []protocols.Persist, saved bool) {
+func (s *Store) nextBatch() (batch []protocols.Persist, snapshotDone bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for len(s.queue) == 0 && !s.snapshotDone && !s.isStopping() {
@@ -73,8 +73,8 @@ func (s *Store) nextBatch() (batch []protocols.Persist, saved bool) {
 // isStopping reports whether the store is closed or has failed. The caller holds s.mu.
 func (s *Store) isStopping() bool { return s.closing || s.failure != nil }
 
-// reportDurable tells the node that all its write requests up to the given sequence number are
-// durable, unless the store has been closed or has failed meanwhile.
+// reportDurable tells the node that its write requests up to the sequence number mark are durable,
+// unless the store has been closed or has failed meanwhile.
 func (s *Store) reportDurable(mark uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,10 +83,10 @@ func (s *Store) reportDurable(mark uint64) {
 	}
 }
 
-// writeBatch writes a batch of requests and waits until it is durable. The last argument is true if
-// a snapshot has just been completed in the background. That snapshot is then made the current one
-// before the batch is written.
-func (s *Store) writeBatch(batch []protocols.Persist, saved bool) error {
+// writeBatch writes a batch of requests and waits until it is durable. If snapshotDone is true, a
+// snapshot has just been written in the background, and writeBatch first makes it the current
+// snapshot.
+func (s *Store) writeBatch(batch []protocols.Persist, snapshotDone bool) error {
 	if s.options.BeforeSync != nil {
 		if err := s.options.Monitor.measure(s.dir, s.options.BeforeSync); err != nil {
 			return err
@@ -98,7 +98,7 @@ func (s *Store) writeBatch(batch []protocols.Persist, saved bool) error {
 			return err
 		}
 	}
-	if saved {
+	if snapshotDone {
 		if err := s.installSnapshot(); err != nil {
 			return err
 		}
@@ -149,11 +149,11 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 	return s.appendFrame(kindTruncate, nil)
 }
 
-// truncateSegments records in memory that the log was truncated at the given index. The records at
-// that index and above no longer keep their segment files from being removed.
-func (s *Store) truncateSegments(from uint64) {
+// truncateSegments records in memory that the log's records from fromIndex on were truncated, so
+// that they no longer keep their segment files from being removed.
+func (s *Store) truncateSegments(fromIndex uint64) {
 	for i := range s.segments {
-		s.segments[i].end = min(s.segments[i].end, from)
+		s.segments[i].end = min(s.segments[i].end, fromIndex)
 	}
 }
 
@@ -188,9 +188,8 @@ func (s *Store) flush() error {
 
 // startSegment closes the open file of the write-ahead log and starts a new one. The new file
 // repeats which cluster and node own the log, the node's metadata (such as its term and vote), and
-// the reference to its snapshot. The arguments are the indices of damaged log records, which the
-// file lists too.
-func (s *Store) startSegment(damaged ...uint64) error {
+// the reference to its snapshot. It also lists damagedIndices, the indices of damaged log records.
+func (s *Store) startSegment(damagedIndices ...uint64) error {
 	if s.segmentFile != nil {
 		if err := s.segmentFile.Close(); err != nil {
 			return err
@@ -218,9 +217,9 @@ func (s *Store) startSegment(damaged ...uint64) error {
 	case s.snapshot != nil:
 		err = errors.Join(err, s.appendFrame(kindSnapshot, s.snapshot))
 	}
-	if len(damaged) > 0 {
+	if len(damagedIndices) > 0 {
 		s.segments[len(s.segments)-1].end = s.bounds.next
-		err = errors.Join(err, s.appendFrame(kindRecordsDamaged, encodeUint64s(damaged...)))
+		err = errors.Join(err, s.appendFrame(kindRecordsDamaged, encodeUint64s(damagedIndices...)))
 	}
 	return err
 }

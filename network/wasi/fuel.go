@@ -80,18 +80,17 @@ func (c *cursor) skipNumbers(count uint64) {
 	}
 }
 
-// appendSized appends the second slice to the first, preceded by its length in LEB128 encoding.
-func appendSized(to, content []byte) []byte {
-	return append(binary.AppendUvarint(to, uint64(len(content))), content...)
+// appendSized appends the length of content in LEB128 encoding, and then content, to dst.
+func appendSized(dst, content []byte) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(content))), content...)
 }
 
-// extendVector appends entries, which are already encoded, to an encoded WebAssembly vector. The
-// argument count says how many there are. It returns the new vector and the previous number of
-// entries.
-func extendVector(vector []byte, count uint64, entries []byte) (longer []byte, had uint64) {
+// extendVector appends count entries, already encoded in entries, to an encoded WebAssembly vector.
+// It returns the new vector and the number of entries that vector had before.
+func extendVector(vector []byte, count uint64, entries []byte) (extended []byte, oldCount uint64) {
 	c := cursor{rest: vector}
-	had = c.number()
-	return slices.Concat(binary.AppendUvarint(nil, had+count), c.rest, entries), had
+	oldCount = c.number()
+	return slices.Concat(binary.AppendUvarint(nil, oldCount+count), c.rest, entries), oldCount
 }
 
 // addFuelMetering rewrites a WebAssembly module so that it counts its calls and loop iterations
@@ -134,16 +133,17 @@ func addFuelMetering(module []byte) ([]byte, error) {
 	return out, c.err
 }
 
-// meterFunctions returns a module's code section with instructions added at every function entry
-// and loop header. They decrement the program's budget of work, and trap when it runs out. The last
-// argument is the index of the WebAssembly global that holds the budget.
-func meterFunctions(c *cursor, fuel uint64) []byte {
+// meterFunctions reads a WebAssembly module's code section from c, and returns it with instructions
+// added at every function entry, loop header and bulk memory operation. These instructions count
+// down the program's budget of work, and trap when it runs out. fuelGlobal is the index of the
+// global variable that holds the budget.
+func meterFunctions(c *cursor, fuelGlobal uint64) []byte {
 	get := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x23}, global) }
 	set := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x24}, global) }
 	// fuel -= 1; if fuel < 0 { unreachable }
-	turn := slices.Concat(get(fuel), []byte{0x41, 1, 0x6b}, set(fuel), get(fuel), []byte{0x41, 0, 0x48, 0x04, 0x40, 0x00, 0x0b})
+	turn := slices.Concat(get(fuelGlobal), []byte{0x41, 1, 0x6b}, set(fuelGlobal), get(fuelGlobal), []byte{0x41, 0, 0x48, 0x04, 0x40, 0x00, 0x0b})
 	// fuel -= length >> 5, where the length is on top of the stack and stays there
-	bulk := slices.Concat(set(fuel+1), get(fuel+1), get(fuel), get(fuel+1), []byte{0x41, 5, 0x76, 0x6b}, set(fuel))
+	bulk := slices.Concat(set(fuelGlobal+1), get(fuelGlobal+1), get(fuelGlobal), get(fuelGlobal+1), []byte{0x41, 5, 0x76, 0x6b}, set(fuelGlobal))
 	count := c.number()
 	out := binary.AppendUvarint(nil, count)
 	var body []byte

@@ -47,15 +47,15 @@ func (h *Host) Admit(file string) (isNative bool, err error) {
 	return isNative, err
 }
 
-// open returns the user's node program in the given file, and loads it on first use. A native
-// executable, which runs outside the sandbox, is loaded only if the last argument is true.
-func (h *Host) open(file string, trusted bool) (p external.Program, err error) {
+// open returns the user's node program in file, and loads it on first use. A native executable,
+// which runs outside the sandbox, is loaded only if allowNative is true.
+func (h *Host) open(file string, allowNative bool) (p external.Program, err error) {
 	h.lock.Lock()
 	defer h.lock.Unlock()
 	if known := h.opened[file]; known != nil {
 		return known, nil
 	}
-	if p, err = h.load(file, trusted); err != nil {
+	if p, err = h.load(file, allowNative); err != nil {
 		if path, ok := errors.AsType[*fs.PathError](err); ok {
 			err = path.Err
 		}
@@ -71,11 +71,11 @@ func (h *Host) open(file string, trusted bool) (p external.Program, err error) {
 // buildHint is appended to errors about files that are not usable WASI modules.
 const buildHint = "\n  hint: build it with `GOOS=wasip1 GOARCH=wasm go build` or `cargo build --target wasm32-wasip1`"
 
-// load reads a user's node program from a file, and compiles it if it is WebAssembly. Any other
-// file must be a native executable, and is accepted only if the last argument is true.
-func (h *Host) load(file string, trusted bool) (external.Program, error) {
+// load reads a user's node program from file, and compiles it if it is WebAssembly. Any other file
+// must be a native executable, and is accepted only if allowNative is true.
+func (h *Host) load(file string, allowNative bool) (external.Program, error) {
 	info, err := os.Stat(file)
-	if errors.Is(err, fs.ErrNotExist) && !trusted && !filepath.IsAbs(file) { // The path probably comes from a trace.
+	if errors.Is(err, fs.ErrNotExist) && !allowNative && !filepath.IsAbs(file) { // The path probably comes from a trace.
 		return nil, errors.New("no such file\n  hint: a trace names its program as the run did: replay it in the same folder")
 	}
 	if err != nil {
@@ -90,7 +90,7 @@ func (h *Host) load(file string, trusted bool) (external.Program, error) {
 		return nil, err
 	case bytes.HasPrefix(code, []byte("\x00asm")):
 		return h.compile(code)
-	case !trusted:
+	case !allowNative:
 		return nil, errors.New("is not WebAssembly, so its runs cannot be repeated" + buildHint)
 	case info.Mode()&0o111 == 0:
 		return nil, errors.New("is neither WebAssembly nor executable" + buildHint + "; a script needs chmod +x")
@@ -165,8 +165,9 @@ func (h *Host) compilationCache(code []byte) wazero.CompilationCache {
 // simulated event.
 type outputBuffers struct{ stdout, stderr []byte }
 
-// logKeepBytes is how many bytes are kept from the beginning of what a program writes to standard
-// error while it handles one event. At least as many are kept from the end.
+// logKeepBytes limits what is kept of a program's standard error while it handles one event. A
+// single write is cut off at this length. If there are many writes, at least this many bytes are
+// kept from both the beginning and the end.
 const logKeepBytes = 32 << 10
 
 // print adds text to the collected standard output of a program. It returns false, and adds
@@ -190,11 +191,11 @@ func (s *outputBuffers) log(text []byte) {
 	}
 }
 
-// takeOutput returns a program's collected output and empties the buffers. Both arguments are
-// copied into the result. The first is the program's uptime at which it must run again. The second
-// is the reason why it has ended, or "".
-func (s *outputBuffers) takeOutput(wake time.Duration, failure string) external.Output {
-	out := external.Output{Stdout: string(s.stdout), Stderr: string(s.stderr), Wake: wake, Failure: failure}
+// takeOutput returns a program's collected output and empties the buffers. The result also holds
+// wakeAt, the program's uptime at which it must run again, and failure, the reason why it has
+// ended, or "".
+func (s *outputBuffers) takeOutput(wakeAt time.Duration, failure string) external.Output {
+	out := external.Output{Stdout: string(s.stdout), Stderr: string(s.stderr), Wake: wakeAt, Failure: failure}
 	s.stdout, s.stderr = s.stdout[:0], s.stderr[:0]
 	return out
 }

@@ -12,16 +12,22 @@ import "encoding/binary"
 // jumpThreader speeds up one WebAssembly function. The Go compiler emulates goto by a switch inside
 // a loop, and jumpThreader replaces forward jumps through that loop by direct branches.
 type jumpThreader struct {
-	depth int       // the number of open blocks
-	last  [2][]byte // the two previous instructions, the latest first
+	// depth is the number of open blocks, loops and ifs at the current instruction.
+	depth int
+	// last holds the two previous instructions, the latest first.
+	last [2][]byte
 	// loop is the nesting depth of a WebAssembly loop that so far contains only blocks and one
 	// local.get, and may therefore be the switch loop with which Go emulates goto. It is 0 if there
 	// is no such loop.
-	loop  int
-	head  int   // the nesting depth of the switch loop that emulates goto
-	open  int   // the depth up to which the switch's target blocks are still open
-	local byte  // the index of the local variable that selects the case
-	cases []int // the depth of the target block of each case
+	loop int
+	// head is the nesting depth of the switch loop with which Go emulates goto.
+	head int
+	// open is the nesting depth up to which the target blocks of that goto switch are still open.
+	open int
+	// local is the index of the local variable that selects the case of the goto switch.
+	local byte
+	// cases holds, for each case of the goto switch, the nesting depth of its target block.
+	cases []int
 }
 
 // rewrite returns the replacement for the function's next instruction, which is usually the

@@ -25,8 +25,9 @@ type nativeProcess struct {
 	command *exec.Cmd
 	stdin   *os.File
 	started time.Time
-	wrote   chan struct{} // signals output since the last input
-	exited  chan struct{}
+	// wrote holds a token if the process has written to standard output since its last input.
+	wrote  chan struct{}
+	exited chan struct{}
 
 	lock    sync.Mutex // guards the fields below
 	written outputBuffers

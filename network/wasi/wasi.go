@@ -36,9 +36,13 @@ type module struct {
 // whenever the program waits.
 type instance struct {
 	outputBuffers
+	// resume runs the program until it next waits, and returns the uptime at which it wants to run
+	// again. stop ends the program.
 	resume func() (time.Duration, bool)
 	stop   func()
-	yield  func(wake time.Duration) bool
+	// yield suspends the program until the next call of resume.
+	yield func(wake time.Duration) bool
+	// fuel is the WebAssembly global that holds the program's remaining budget of work.
 	fuel   api.MutableGlobal
 	memory []byte
 
@@ -49,7 +53,8 @@ type instance struct {
 	// uptime.
 	uptime, skew time.Duration
 	// yields counts the program's calls of sched_yield since the simulator last resumed it.
-	yields  int
+	yields int
+	// failure says why the program has ended or must be aborted. It is "" until then.
 	failure string
 }
 
@@ -166,29 +171,29 @@ func (p *instance) Reallocate(size uint64) []byte {
 // Free releases the program's linear memory, on behalf of wazero.
 func (p *instance) Free() { p.memory = nil }
 
-// abort ends the program, for the given reason, from within a WASI call. It does so by a panic,
-// which the WebAssembly runtime (wazero) recovers.
+// abort ends the program from within a WASI call, and records failure as the reason. It does so by
+// a panic, which the WebAssembly runtime (wazero) recovers.
 func (p *instance) abort(failure string) {
 	p.failure = failure
 	panic(sys.NewExitError(1))
 }
 
-// wait suspends the program until the simulator next resumes it. The argument is the time since the
+// wait suspends the program until the simulator next resumes it. wakeAt is the time since the
 // program's start at which it wants to run again, or 0 if it waits only for input.
-func (p *instance) wait(wake time.Duration) {
-	if !p.yield(wake) {
+func (p *instance) wait(wakeAt time.Duration) {
+	if !p.yield(wakeAt) {
 		p.abort("is stopped")
 	}
 }
 
-// spendFuel deducts the cost of a WASI call from the program's budget of work, and aborts the
-// program when the budget runs out. An endless loop of WASI calls is therefore stopped as soon as
-// any other.
-func (p *instance) spendFuel(fuel uint64) {
+// spendFuel deducts cost from the program's budget of work, and aborts the program when the budget
+// runs out. WASI calls are charged in this way so that an endless loop of them is stopped as
+// quickly as a loop that only computes.
+func (p *instance) spendFuel(cost uint64) {
 	if p.fuel == nil {
 		return
 	}
-	left := int64(int32(p.fuel.Get())) - int64(fuel)
+	left := int64(int32(p.fuel.Get())) - int64(cost)
 	if left < 0 {
 		p.abort(neverWaits)
 	}
@@ -343,14 +348,14 @@ func (p *instance) fdstatSetFlags(args []uint64) errno {
 	return success
 }
 
-// forEachBuffer calls the given function with each buffer of a WASI fd_read or fd_write call. It
-// stores the sum of the byte counts that the function returns as the call's result. The slice args
+// forEachBuffer calls transfer with each buffer of a WASI fd_read or fd_write call. transfer
+// returns how many bytes it has read or written, and the sum is stored as the call's result. args
 // holds the call's arguments: the descriptor, the address and number of the I/O vectors, and the
-// result address.
-func (p *instance) forEachBuffer(args []uint64, move func(buffer []byte) int) errno {
+// address for the result.
+func (p *instance) forEachBuffer(args []uint64, transfer func(buffer []byte) int) errno {
 	moved := 0
 	for list := p.memoryAt(args[1], 8*args[2]); len(list) > 0; list = list[8:] {
-		moved += move(p.memoryAt(uint64(littleEndian.Uint32(list)), uint64(littleEndian.Uint32(list[4:]))))
+		moved += transfer(p.memoryAt(uint64(littleEndian.Uint32(list)), uint64(littleEndian.Uint32(list[4:]))))
 	}
 	littleEndian.PutUint32(p.memoryAt(args[3], 4), uint32(moved))
 	return success
@@ -428,13 +433,12 @@ func (p *instance) poll(args []uint64) errno {
 	}
 }
 
-// deadline returns when a clock subscription of WASI's poll_oneoff expires, as time since the
-// program's start. The last argument is the time, on the same scale, at which the program called
-// poll_oneoff.
-func (p *instance) deadline(subscription []byte, called time.Duration) time.Duration {
+// deadline returns when a clock subscription of WASI's poll_oneoff expires. callTime is when the
+// program called poll_oneoff. Both are times since the program's start.
+func (p *instance) deadline(subscription []byte, callTime time.Duration) time.Duration {
 	timeout := time.Duration(min(littleEndian.Uint64(subscription[24:]), uint64(epoch+2*maxTimeout)))
 	if absolute := subscription[40]&1 != 0; absolute {
 		return timeout - p.clockOrigin(uint64(littleEndian.Uint32(subscription[16:])))
 	}
-	return called + timeout
+	return callTime + timeout
 }

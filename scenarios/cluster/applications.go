@@ -25,8 +25,8 @@ import (
 // An application that takes locks runs as a process of its own, so that it can be killed and paused like
 // a node. An application that only sends the scenario's requests is a client in this process.
 
-// applications holds the client programs that a scenario runs as separate processes, such as the
-// contenders for a lock.
+// applications holds the client programs that a scenario runs as separate processes, such as those
+// that compete for a lock.
 type applications struct {
 	// running holds the latest process of each client program, by its node ID in the scenario.
 	running map[protocols.NodeID]*exec.Cmd
@@ -149,10 +149,10 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 // ephemeralGrace is how long an ephemeral znode may still exist after its session has timed out.
 const ephemeralGrace = 5 * time.Second
 
-// checkEphemeralsExpire kills the scenario's client programs, and checks that their ephemeral
+// checkEphemeralsExpire kills the scenario's lock client processes, and checks that their ephemeral
 // znodes disappear in time. The time limit starts again with each new leader, which resets all
-// session timeouts. If the servers no longer answer, the result says that nothing was checked. The
-// result is nil if the scenario has no client programs.
+// session timeouts. If the servers no longer answer, the verdict says that nothing was checked. The
+// result is nil if the scenario has no such processes.
 func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	if len(b.applications.running) == 0 {
 		return nil
@@ -207,9 +207,9 @@ func sortSteps(steps []sim.Step) []sim.Step {
 	return steps
 }
 
-// firstNote returns what a lock client has reported in one recorded event: an acquisition, a
+// firstNote returns the kind of event that a lock client has reported in step: an acquisition, a
 // release, or a write with a fencing token. For a write it also returns the version of the written
-// resource. It returns zero values if the event holds no such report.
+// resource. It returns zero values if step holds no such report.
 func firstNote(step sim.Step) (protocols.NoteKind, uint64) {
 	if len(step.Effects) == 0 {
 		return "", 0
@@ -218,12 +218,12 @@ func firstNote(step sim.Step) (protocols.NoteKind, uint64) {
 	return note.Kind, note.Slot
 }
 
-// replaceVerdicts merges two lists of verdicts, the results of checking properties. A verdict of
-// the second list replaces any verdict on the same property in the first, and is otherwise added.
-func replaceVerdicts(findings []verdict.Verdict, replacements ...verdict.Verdict) []verdict.Verdict {
+// replaceVerdicts returns verdicts, the results of checking properties, with replacements appended.
+// Each replacement removes any earlier verdict on the same property.
+func replaceVerdicts(verdicts []verdict.Verdict, replacements ...verdict.Verdict) []verdict.Verdict {
 	for _, v := range replacements {
-		findings = slices.DeleteFunc(findings, func(f verdict.Verdict) bool { return f.Property == v.Property })
-		findings = append(findings, v)
+		verdicts = slices.DeleteFunc(verdicts, func(f verdict.Verdict) bool { return f.Property == v.Property })
+		verdicts = append(verdicts, v)
 	}
-	return findings
+	return verdicts
 }

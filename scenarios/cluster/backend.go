@@ -40,9 +40,8 @@ type Options struct {
 	// Namespaces puts each node in its own Linux network namespace, so that the kernel cuts the
 	// links between nodes. Otherwise a TCP proxy does.
 	Namespaces bool
-	// CheckTraces replays the event traces that the nodes recorded in the given cluster folder, and
-	// checks the protocol's invariants on them. It calls its last argument with every replayed
-	// event.
+	// CheckTraces replays the event traces that the nodes recorded in the cluster folder dir, and
+	// checks the protocol's invariants on them. It calls watcher with every replayed event.
 	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
 	// OriginalRuns holds the scenario's runs (the variants of it that are executed) as its author
 	// wrote them, before random client operations were added. A client that falls behind skips
@@ -50,9 +49,9 @@ type Options struct {
 	OriginalRuns []spec.Run
 }
 
-// BackendFactory returns the function that makes the scenario runner use real server processes
-// instead of the simulator (runner.Options.NewBackend). Canceling ctx stops the clients of those
-// servers and ends any waiting for them.
+// BackendFactory returns a value for runner.Options.NewBackend that makes scenarios run on real
+// server processes instead of in the simulator. Canceling ctx stops the scenario's clients and ends
+// any wait for the servers.
 func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
 	return func(config runner.BackendConfig) (runner.Backend, error) {
 		return &backend{
@@ -91,7 +90,8 @@ type backend struct {
 	exitCanceledAt map[protocols.NodeID]time.Time
 	// diskReplacements counts how often each node was given an empty disk or an older copy.
 	diskReplacements map[protocols.NodeID]int
-	leader           leaderCache
+	// leader caches which node was the leader when the nodes were last polled.
+	leader leaderCache
 	// skipped holds the reasons why parts of the scenario could not be executed on real processes.
 	skipped []i18n.Message
 	// maintenance counts the disk replacements, membership changes, leadership transfers and
@@ -346,18 +346,18 @@ func (b *backend) applyCuts() error {
 	return b.injectIntoProcesses(sim.Fault{Kind: sim.HealLinks, Pairs: connected})
 }
 
-// RunUntil lets the real cluster run until the given time since the start of the scenario, or until
-// the given function returns true. It reports whether the function ended the wait. It returns an
-// error if a node exits unexpectedly.
-func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
+// RunUntil lets the real cluster run until deadline, a time since the start of the scenario, or
+// until stop returns true. stopped is true if stop ended the wait. RunUntil returns an error if a
+// node exits unexpectedly.
+func (b *backend) RunUntil(deadline time.Duration, stop func() bool) (stopped bool, err error) {
 	const pollInterval = 10 * time.Millisecond
 	for b.ctx.Err() == nil {
 		now := b.now()
-		b.config.Table.World.Now = max(b.config.Table.World.Now, min(now, until))
+		b.config.Table.World.Now = max(b.config.Table.World.Now, min(now, deadline))
 		switch err := b.checkExits(); {
 		case err != nil:
 			return false, err
-		case now >= until:
+		case now >= deadline:
 			return false, nil
 		case b.cutsPending:
 			if err := b.applyCuts(); err != nil {
@@ -373,7 +373,7 @@ func (b *backend) RunUntil(until time.Duration, stop func() bool) (stopped bool,
 		if stop() {
 			return true, nil
 		}
-		tcp.Sleep(b.ctx, min(until-now, pollInterval))
+		tcp.Sleep(b.ctx, min(deadline-now, pollInterval))
 	}
 	return false, b.ctx.Err()
 }

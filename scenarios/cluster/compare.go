@@ -91,10 +91,10 @@ func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
 // copiesEqual is the name of the property that all replicas hold the same data at the end of a run.
 const copiesEqual = "copies-equal"
 
-// notCompared returns the result of the check that all replicas are equal, for the case that they
-// could not be compared. The result has the given status and reason.
-func notCompared(result verdict.Status, reason i18n.Message) verdict.Verdict {
-	return verdict.Verdict{Property: copiesEqual, Status: result, Detail: reason}
+// notCompared returns the verdict on whether all replicas are equal, for the case that they could
+// not be compared. reason says why not.
+func notCompared(status verdict.Status, reason i18n.Message) verdict.Verdict {
+	return verdict.Verdict{Property: copiesEqual, Status: status, Detail: reason}
 }
 
 // replicaDigest holds the hash of a node's data, or the error that the node returned instead.
@@ -105,15 +105,15 @@ type replicaDigest struct {
 	err    error
 }
 
-// compareDigests checks that the hashes of all nodes' data are equal. If they are, but one of the
-// given voting members returned no hash, the result is "unknown". Other nodes may fail to return
-// one, because a node that was removed need not follow the log.
-func compareDigests(copies []replicaDigest, members []protocols.NodeID) verdict.Verdict {
+// compareDigests checks that the hashes of the data of all replicas are equal. If they are, but a
+// node in voters returned no hash, the verdict is "unknown". Other nodes need not return one,
+// because a node that was removed need not follow the log.
+func compareDigests(replicas []replicaDigest, voters []protocols.NodeID) verdict.Verdict {
 	v := verdict.Verdict{Property: copiesEqual, Status: verdict.Holds}
 	var first *replicaDigest
-	for _, c := range copies {
+	for _, c := range replicas {
 		switch {
-		case c.err != nil && slices.Contains(members, c.id):
+		case c.err != nil && slices.Contains(voters, c.id):
 			v.Status, v.Detail = verdict.Unknown, i18n.New("cluster.copies.no-digest", "Node", c.name, "Error", c.err.Error())
 		case c.err != nil:
 		case first == nil:

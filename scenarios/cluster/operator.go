@@ -21,8 +21,8 @@ type leaderCache struct {
 	polledAt time.Time
 }
 
-// SendAdminRequest sends a membership change or a leadership transfer to the admin API of the given
-// nodes, without waiting for the result.
+// SendAdminRequest sends command, a membership change or a leadership transfer, to the admin API of
+// the nodes in contacts. It does not wait: the outcome is sent to b.adminResults.
 func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, _ int, command protocols.Command) {
 	layout := b.supervisor.Layout()
 	var admins []string
@@ -86,47 +86,46 @@ func (b *backend) Leader() protocols.NodeID {
 // maintenanceCounts counts the maintenance operations that were really carried out in a run.
 type maintenanceCounts struct {
 	emptyDisks, rollbacks, memberChanges, transfers, rollingRestarts int
-	// restarted holds the servers that a rolling restart in progress has covered so far. They are
-	// the most recently restarted ones, each of which was restarted while all others were up.
+	// restarted holds the servers that the current rolling restart has covered so far, in order. A
+	// restart counts only if all other servers were up at the time.
 	restarted []protocols.NodeID
 }
 
-// countFault counts an injected fault as a maintenance operation if it replaces a disk or completes
-// a rolling restart, unless it had no effect. The argument w is the state of the nodes after the
-// fault.
-func (j *maintenanceCounts) countFault(f sim.Fault, w *sim.World, tookEffect bool) {
-	servers := w.Nodes[:w.Setup().Servers()]
+// countFault counts the injected fault f as a maintenance operation if it took effect, and either
+// replaced a disk or completed a rolling restart. world is the state of the nodes after f.
+func (m *maintenanceCounts) countFault(f sim.Fault, world *sim.World, tookEffect bool) {
+	servers := world.Nodes[:world.Setup().Servers()]
 	switch {
 	case !tookEffect:
 	case f.Kind == sim.LoseDisk && f.By > 0:
-		j.rollbacks++
+		m.rollbacks++
 	case f.Kind == sim.LoseDisk:
-		j.emptyDisks++
-	case f.Kind != sim.RestartNode || w.Now == 0:
+		m.emptyDisks++
+	case f.Kind != sim.RestartNode || world.Now == 0:
 	case slices.ContainsFunc(servers, func(c sim.Machine) bool { return !c.Up }):
-		j.restarted = nil
+		m.restarted = nil
 	default:
-		j.restarted = append(j.restarted[slices.Index(j.restarted, f.Node)+1:], f.Node)
-		if len(j.restarted) == len(servers) {
-			j.rollingRestarts, j.restarted = j.rollingRestarts+1, nil
+		m.restarted = append(m.restarted[slices.Index(m.restarted, f.Node)+1:], f.Node)
+		if len(m.restarted) == len(servers) {
+			m.rollingRestarts, m.restarted = m.rollingRestarts+1, nil
 		}
 	}
 }
 
 // countAdminResult counts a membership change or a leadership transfer, if it succeeded.
-func (j *maintenanceCounts) countAdminResult(answer sim.ClientStep) {
+func (m *maintenanceCounts) countAdminResult(answer sim.ClientStep) {
 	switch _, changes := answer.Command.(protocols.Reconfigure); {
 	case answer.Outcome != sim.OK:
 	case changes:
-		j.memberChanges++
+		m.memberChanges++
 	default:
-		j.transfers++
+		m.transfers++
 	}
 }
 
 // describe returns a sentence that says how many disk replacements, membership changes, leadership
 // transfers and rolling restarts were carried out.
-func (j *maintenanceCounts) describe() i18n.Message {
-	return i18n.New("cluster.maintenance", "EmptyDisks", j.emptyDisks, "Rollbacks", j.rollbacks, "MemberChanges", j.memberChanges,
-		"Transfers", j.transfers, "RollingRestarts", j.rollingRestarts)
+func (m *maintenanceCounts) describe() i18n.Message {
+	return i18n.New("cluster.maintenance", "EmptyDisks", m.emptyDisks, "Rollbacks", m.rollbacks, "MemberChanges", m.memberChanges,
+		"Transfers", m.transfers, "RollingRestarts", m.rollingRestarts)
 }

@@ -16,8 +16,8 @@ import (
 // this would reveal no bug. So a disk is rolled back only while all other servers are reachable, and no
 // further fault is injected until they have connected to the node.
 
-// reachesAllPeers reports whether all other servers are working and can exchange messages with the
-// given one.
+// reachesAllPeers reports whether all other servers are working and can exchange messages with
+// server id.
 func (b *backend) reachesAllPeers(id protocols.NodeID) bool {
 	w := b.config.Table.World
 	for _, pair := range network.All(len(w.Nodes)) {

@@ -25,9 +25,9 @@ import (
 // a partitioned or paused server while the fault lasts.
 const sessionTimeout = 2 * time.Second
 
-// connectZooKeeper returns a ZooKeeper client of the given servers (host:port), which closes when
-// ctx is canceled. If the last argument is true, the client reads without a preceding sync, and so
-// may see stale values.
+// connectZooKeeper returns a ZooKeeper client of servers (host:port), which closes when ctx is
+// canceled. If localReads is true, the client reads without a preceding sync, and so may see stale
+// values.
 func connectZooKeeper(ctx context.Context, servers []string, localReads bool) *zkclient.Client {
 	return zkclient.Connect(ctx, zkclient.Options{
 		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout, LocalReads: localReads,
@@ -67,14 +67,16 @@ func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
 }
 
 // RunLockApplication is the main function of a scenario's lock client process. Until ctx is
-// canceled, it repeatedly acquires a lock at the given ZooKeeper servers (host:port), and writes to
-// a resource with its fencing token. The two durations are how long it keeps the lock and how long
-// it pauses afterwards. It prints each acquisition, release and write to the given writer as a line
-// of JSON, which the process that runs the scenario checks.
-func RunLockApplication(ctx context.Context, servers []string, hold, rest time.Duration, out io.Writer) {
+// canceled, it repeatedly acquires a lock at the ZooKeeper servers (host:port), keeps it for
+// holdTime, and pauses for restTime. While it holds the lock, it writes to a resource with its
+// fencing token.
+//
+// It prints each acquisition, release and write to out as a line of JSON, for the process that runs
+// the scenario to check.
+func RunLockApplication(ctx context.Context, servers []string, holdTime, restTime time.Duration, out io.Writer) {
 	a := &lockApplication{out: out, resource: connectZooKeeper(ctx, servers, false)}
 	lock := &recipes.ZnodeLock{Session: zkclient.NewSession(len(servers), sessionTimeout), Path: lockPath, Kind: "lock"}
-	app, stopWriting := zkclient.NewApplication(&recipes.LockClient{Lock: lock, HoldTime: hold, RestTime: rest}, servers), func() {}
+	app, stopWriting := zkclient.NewApplication(&recipes.LockClient{Lock: lock, HoldTime: holdTime, RestTime: restTime}, servers), func() {}
 	app.OnNote = func(note protocols.Note) {
 		if note.Kind != notes.LockAcquired && note.Kind != notes.LockReleased {
 			return
@@ -86,7 +88,7 @@ func RunLockApplication(ctx context.Context, servers []string, hold, rest time.D
 			holdCtx, stopWriting = context.WithCancel(ctx)
 			go func() {
 				for holdCtx.Err() == nil && a.writeFenced(note.Term) == nil {
-					tcp.Sleep(holdCtx, rest)
+					tcp.Sleep(holdCtx, restTime)
 				}
 			}()
 		}
@@ -104,14 +106,16 @@ type lockApplication struct {
 	resource *zkclient.Client
 }
 
-// report prints a lock event as one line of JSON with the current time. The last three arguments
-// are the znode's path, the fencing token, and the version of the written resource.
-func (a *lockApplication) report(kind protocols.NoteKind, text string, term, slot uint64) {
-	json.NewEncoder(a.out).Encode(applicationNote{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
+// report prints a lock event as one line of JSON with the current time. path is the znode
+// concerned, and token is the fencing token. version is the resource's version after a write, and
+// otherwise 0.
+func (a *lockApplication) report(kind protocols.NoteKind, path string, token, version uint64) {
+	json.NewEncoder(a.out).Encode(applicationNote{At: time.Now(), Kind: kind, Text: path, Term: token, Slot: version})
 }
 
-// writeFenced writes a fencing token to the resource, and reports that with the resource's new version.
-// It returns an error if a higher token has been written before.
+// writeFenced writes the fencing token to the resource that the lock protects, and prints that
+// event with the resource's new version. It returns an error if a higher token has been written
+// before.
 func (a *lockApplication) writeFenced(token uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*sessionTimeout)
 	defer cancel()

@@ -75,11 +75,11 @@ func Reconfigure(ctx context.Context, addresses []string, members []protocols.No
 	return err
 }
 
-// TransferLeadership asks the leader, at the given address, to hand its leadership to the given
-// node. The transfer may have happened despite an error, unless that is an *Error which says that
-// the request had no effect.
-func TransferLeadership(ctx context.Context, address string, to protocols.NodeID) error {
-	return request{method: http.MethodPut, path: "/leader", body: Leader{to}}.sendIfAlive(ctx, address, "/healthz")
+// TransferLeadership asks the leader, which listens at address, to hand its leadership to node
+// successor. After an error the transfer may still have happened, unless the error is an *Error
+// whose IsOutcomeUnknown reports false.
+func TransferLeadership(ctx context.Context, address string, successor protocols.NodeID) error {
+	return request{method: http.MethodPut, path: "/leader", body: Leader{successor}}.sendIfAlive(ctx, address, "/healthz")
 }
 
 // Reload asks a node to adopt the peers that its configuration file lists now. It returns when the node
@@ -88,24 +88,24 @@ func Reload(ctx context.Context, address string) error {
 	return request{method: http.MethodPost, path: "/reload"}.sendIfAlive(ctx, address, "/healthz")
 }
 
-// AppendMark appends a mark, a log entry at which every node hashes its data so that the replicas
-// can be compared. It tries one address after another, and gives each node the given time to
-// answer.
+// AppendMark appends a mark to the replicated log. A mark is an entry at which every node hashes
+// its data, so that the replicas can be compared. AppendMark tries one address after another, and
+// waits up to timeout for each node.
 func AppendMark(ctx context.Context, addresses []string, timeout time.Duration) (mark Mark, err error) {
 	err = request{method: http.MethodPost, path: "/mark?timeout=" + timeout.String(), response: &mark}.sendToAny(ctx, addresses)
 	return mark, err
 }
 
-// GetDigests asks each node for the hash of its data, so that the replicas can be compared. The
-// last argument identifies the log entry, added by AppendMark, at which the hashes were taken. It
-// returns the hashes and the errors in the order of the addresses.
+// GetDigests asks each node for the hash of its data at mark, a log entry that AppendMark added so
+// that the replicas can be compared. It returns the hashes and the errors in the order of
+// addresses.
 func GetDigests(ctx context.Context, addresses []string, mark Mark) ([]Digest, []error) {
 	return getFromEach[Digest](ctx, addresses, "/digest?mark="+mark.Name)
 }
 
-// OpenBackup starts to download a backup from the first node that can provide one. If the last
-// argument is true, the node provides its local data without consulting a quorum, so the backup may
-// lack acknowledged writes. The caller must close the result.
+// OpenBackup starts to download a backup from the first node that can provide one. If local is
+// true, the node provides its own data without consulting a quorum, so the backup may lack
+// acknowledged writes. The caller must close backup.
 func OpenBackup(ctx context.Context, addresses []string, local bool) (backup io.ReadCloser, err error) {
 	r := request{method: http.MethodGet, path: "/backup?timeout=5s", response: &backup}
 	if local {

@@ -48,15 +48,17 @@ type BackupHeader struct {
 // backupLine is a line of a backup after the header: a key with its value, a znode with its data, or a
 // checksum.
 type backupLine struct {
+	// Key is set if the line holds a key-value pair.
 	Key string `json:"key,omitempty"`
 	tree.Znode
 	// Grants is the znode's ACL. It is left out if everybody may do everything.
 	Grants []aclEntry `json:"acl,omitempty"`
 	Value
-	// Count is the number of keys or znodes before this checksum.
+	// Count is set in a checksum line. It is the number of keys or znodes in the backup so far.
 	Count int `json:"count,omitempty"`
 	// End is true for the last checksum, which ends the backup.
-	End    bool   `json:"end,omitempty"`
+	End bool `json:"end,omitempty"`
+	// SHA256 is set in a checksum line. It is the hash of all earlier lines, in hexadecimal.
 	SHA256 string `json:"sha256,omitempty"`
 }
 
@@ -107,9 +109,9 @@ func backupLines(machine protocols.StateMachine) iter.Seq[backupLine] {
 	}
 }
 
-// WriteBackup writes the contents of a state machine to w as a backup. The state machine must be a
-// key-value store (*kv.Journal) or ZooKeeper's tree (*tree.Tree). It calls w.Write once for each
-// checksummed group of lines.
+// WriteBackup writes header and the contents of machine to w as a backup. machine must be a
+// key-value store (*kv.Journal) or ZooKeeper's tree (*tree.Tree). WriteBackup calls w.Write once
+// for each checksummed group of lines.
 func WriteBackup(w io.Writer, header BackupHeader, machine protocols.StateMachine) error {
 	var part bytes.Buffer // Writes to a buffer never fail.
 	encoder := json.NewEncoder(&part)
@@ -151,8 +153,8 @@ type BackupPart struct {
 }
 
 // ReadBackup reads a backup to its end, and returns its header and its number of keys or znodes. A
-// backup consists of checksummed parts. The callback, if not nil, gets each part once its checksum
-// has been verified. The error is the callback's, or says in which line the backup is damaged.
+// backup consists of checksummed parts. If onPart is not nil, it is called with each part whose
+// checksum is correct. ReadBackup stops at an error from onPart or at a damaged line.
 func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (header BackupHeader, count int, err error) {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxLineBytes)

@@ -45,8 +45,8 @@ func (c *CommandClient) Do(ctx context.Context, command protocols.Command) (prot
 	return nil, fmt.Errorf("a command of type %T cannot be sent", command)
 }
 
-// maxAttemptTimeout is the longest time that a client waits for one node to answer a command. The
-// timeout grows toward it with each retry.
+// maxAttemptTimeout is the longest time that a client waits for one node to answer a command. A
+// retried read starts with a shorter timeout, which grows up to this limit.
 const maxAttemptTimeout = 30 * time.Second
 
 // execute sends a key-value command to one node after another, and returns the first result.

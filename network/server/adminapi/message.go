@@ -77,8 +77,7 @@ func (v Value) required() (string, error) {
 	return v.optional(), nil
 }
 
-// convertAll applies the given function to each item, and returns the results. It returns nil if
-// there are no items.
+// convertAll returns convert(item) for each of items, or nil if items is empty.
 func convertAll[From, To any](items []From, convert func(From) To) (converted []To) {
 	for _, item := range items {
 		converted = append(converted, convert(item))

@@ -125,9 +125,9 @@ func (r request) readResponse(response *http.Response) error {
 // probeTimeout is how long a node gets to answer the cheap request that tests whether it is alive.
 const probeTimeout = 2 * time.Second
 
-// sendIfAlive sends the request only if the node first answers a GET of the given URL path in time.
-// This keeps a request that may take long, or that must not be repeated, from getting stuck at a
-// paused node.
+// sendIfAlive sends the request only if the node at address first answers a GET of probePath in
+// time. This keeps a request that may take long, or that must not be repeated, from getting stuck
+// at a paused node.
 func (r request) sendIfAlive(ctx context.Context, address, probePath string) error {
 	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -150,15 +150,16 @@ var transientKinds = []string{protocols.NoQuorum, protocols.NotLeader, Stopped, 
 // failover tries a request at one node after another.
 type failover struct {
 	addresses []string
-	// next counts the attempts that failed. It selects the node of the next attempt.
+	// next counts the failed attempts. The next attempt goes to addresses[next%len(addresses)].
 	next int
 	// singleRound limits the attempts to one for each node.
 	singleRound bool
 }
 
-// try calls the given function with one node's address after another, until a call succeeds or
-// fails for a permanent reason, or ctx is canceled. If unsafeToRepeat is true, it also stops at a
-// call whose outcome is unknown. It reports whether any failed call may have had an effect.
+// try calls attempt with one node's address after another, until a call succeeds or fails for a
+// permanent reason, or ctx is canceled. If unsafeToRepeat is true, try also stops at a call whose
+// outcome is unknown. If no call succeeds, outcomeUnknown says whether any of them may have had an
+// effect.
 func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(address string) error) (outcomeUnknown bool, err error) {
 	var cause error // A node's own Error explains more than a connection error, so it takes precedence.
 	for attempts, backoff := 1, minBackoff; ; attempts++ {

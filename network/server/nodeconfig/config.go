@@ -137,18 +137,20 @@ const (
 // specific.
 const helpHint = "`quorumlab serve --help` shows a configuration"
 
-// A Problem is an error in a configuration, with its position.
+// A Problem is an error in a node's configuration, with the file and line where it occurs.
 type Problem struct {
 	// File is the name of the file or the environment variable that has the error.
 	File string
-	// Line counts from 1. It is 0 if the problem concerns the whole file.
+	// Line is the line of the error in File, counted from 1. It is 0 if the error concerns the
+	// whole file.
 	Line int
-	// Column counts from 1. It has no meaning if Line is 0.
+	// Column is the column of the error in its line, counted from 1. It has no meaning if Line is
+	// 0.
 	Column int
 	// Message says what is wrong.
 	Message string
 	// Hint says how to correct the configuration error. It may be empty.
-	Hint string // "" if there is none
+	Hint string
 	// Excerpt shows the faulty line of the configuration, with a caret below the place of the
 	// error. It may be empty.
 	Excerpt string
@@ -305,15 +307,15 @@ func yamlKeys(t reflect.Type) []string {
 	return names
 }
 
-// ErrorAt returns a configuration error (*Problem) with the given hint and formatted message. The
-// error points to the setting at a YAML path, such as $.listen.peers, or to the corresponding line
-// of a zoo.cfg. If the setting does not appear, the error concerns the whole file.
-func (c *Config) ErrorAt(path, hint, format string, args ...any) error {
+// ErrorAt returns a configuration error (*Problem) with hint and a formatted message. The error
+// points to the setting at yamlPath, such as $.listen.peers, or to the corresponding line of a
+// zoo.cfg. If the file lacks the setting, the error concerns the whole file.
+func (c *Config) ErrorAt(yamlPath, hint, format string, args ...any) error {
 	p := &Problem{File: c.name, Message: fmt.Sprintf(format, args...), Hint: hint}
-	if origin, ok := c.ZooCfg.origin(path); ok {
+	if origin, ok := c.ZooCfg.origin(yamlPath); ok {
 		return origin.problem(hint, "%s: %s", origin.name, p.Message)
 	}
-	if where, err := yaml.PathString(path); err == nil && c.file != nil {
+	if where, err := yaml.PathString(yamlPath); err == nil && c.file != nil {
 		if node, err := where.FilterFile(c.file); err == nil && node != nil {
 			position := node.GetToken().Position
 			p.Line, p.Column = position.Line, position.Column
@@ -323,25 +325,25 @@ func (c *Config) ErrorAt(path, hint, format string, args ...any) error {
 	return p
 }
 
-// SettingSyntax returns the line that an operator would write to give a value to a setting, such as
-// http.login. The line is in YAML or in the syntax of a zoo.cfg, whichever this configuration's
-// file uses. Hints in error messages quote it.
-func (c *Config) SettingSyntax(path, value string) string {
+// SettingSyntax returns the configuration line that sets yamlPath, such as http.login, to value.
+// The line is in YAML or in the syntax of a zoo.cfg, whichever this configuration's file uses.
+// Hints in error messages quote it.
+func (c *Config) SettingSyntax(yamlPath, value string) string {
 	if c.ZooCfg != nil {
-		return zooCfgKey(path) + "=" + value
+		return zooCfgKey(yamlPath) + "=" + value
 	}
 	switch {
-	case path == "http.hosts":
+	case yamlPath == "http.hosts":
 		value = "[" + value + "]"
-	case path == "listen.admin": // The value is a port, as in a zoo.cfg.
+	case yamlPath == "listen.admin": // The value is a port, as in a zoo.cfg.
 		value = strconv.Quote(":" + value)
 	case strings.Contains(value, ":"):
 		value = strconv.Quote(value)
 	}
-	if section, name, nested := strings.Cut(path, "."); nested {
+	if section, name, nested := strings.Cut(yamlPath, "."); nested {
 		return fmt.Sprintf("%s: {%s: %s}", section, name, value)
 	}
-	return path + ": " + value
+	return yamlPath + ": " + value
 }
 
 // secretValue matches a YAML key whose value must not get into a log, with that value.

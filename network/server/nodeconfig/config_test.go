@@ -65,7 +65,7 @@ func TestLimitsAreRead(t *testing.T) {
 	}
 }
 
-// Whatever is wrong is told with its place and a hint.
+// Every error is reported with its position and a hint.
 func TestBadConfigs(t *testing.T) {
 	for name, test := range map[string]struct{ old, new, place, message, hint string }{
 		"an unknown key":    {"protocol: zab", "protocoll: zab", ":3:1", "unknown field", `did you mean "protocol"?`},
@@ -87,7 +87,7 @@ func TestBadConfigs(t *testing.T) {
 		"no data":           {"/tmp/data", `""`, ":6:7", "folder", "data:"},
 		"itself as a peer":  {"  2: 127", "  1: 127", ":8:6", "no peer of node 1", "others only"},
 		"a peer nowhere":    {"127.0.0.1:4202", "here", ":8:6", `"here" is no address`, "2: 127.0.0.1:4100"},
-		"a door nowhere":    {"127.0.0.1:4101", "4101", ":10:42", "no address", "clients: 127.0.0.1:4100"},
+		"no host":           {"127.0.0.1:4101", "4101", ":10:42", "no address", "clients: 127.0.0.1:4100"},
 		"half of TLS":       {"id: 1", "tls: {key: a}\nid: 1", ":1:6", "certificate", "authority"},
 		"a log level":       {"id: 1", "log: {level: warning}\nid: 1", ":1:14", `no log level "warning"`, "there are: debug, info, warn, error"},
 		"a log format":      {"id: 1", "log: {format: xml}\nid: 1", ":1:15", "no log format", "there are: text, json"},

@@ -80,20 +80,20 @@ func (c *Config) parseLimits() (tcp.Limits, error) {
 	return c.fitLargestRequest(l)
 }
 
-// fitLargestRequest makes sure that the largest request that a client may send fits the limits on
-// messages and queues between nodes. It raises limits that were left at their defaults, and returns
-// an error for configured ones that are too small. A request that did not fit would break the
-// connections between the nodes.
-func (c *Config) fitLargestRequest(l tcp.Limits) (tcp.Limits, error) {
+// fitLargestRequest returns limits, adjusted so that the largest possible client request fits into
+// a message and a queue between nodes. A request that did not fit would break the connections
+// between the nodes. Limits that were left at their defaults are raised; a configured limit that is
+// too small is an error.
+func (c *Config) fitLargestRequest(limits tcp.Limits) (tcp.Limits, error) {
 	const hint = "remove this setting, and the limit follows jute.maxbuffer (zookeeper.packet in YAML)"
 	needed := min(c.ZooKeeper.Packet+frameOverhead, maxLimitBytes)
 	switch {
-	case l.MaxFrameBytes != 0 && l.MaxFrameBytes < needed:
-		return l, c.ErrorAt("$.limits.frame", hint, "limits.frame is %q, but the largest request needs %d bytes", c.Limits.Frame, needed)
-	case l.MaxQueueBytes != 0 && l.MaxQueueBytes < min(c.ZooKeeper.Packet, maxLimitBytes):
-		return l, c.ErrorAt("$.limits.queue", hint, "limits.queue is %q, which is less than the largest request", c.Limits.Queue)
+	case limits.MaxFrameBytes != 0 && limits.MaxFrameBytes < needed:
+		return limits, c.ErrorAt("$.limits.frame", hint, "limits.frame is %q, but the largest request needs %d bytes", c.Limits.Frame, needed)
+	case limits.MaxQueueBytes != 0 && limits.MaxQueueBytes < min(c.ZooKeeper.Packet, maxLimitBytes):
+		return limits, c.ErrorAt("$.limits.queue", hint, "limits.queue is %q, which is less than the largest request", c.Limits.Queue)
 	case needed > tcp.DefaultMaxFrameBytes:
-		l.MaxFrameBytes, l.MaxQueueBytes = cmp.Or(l.MaxFrameBytes, needed), cmp.Or(l.MaxQueueBytes, min(4*needed, maxLimitBytes))
+		limits.MaxFrameBytes, limits.MaxQueueBytes = cmp.Or(limits.MaxFrameBytes, needed), cmp.Or(limits.MaxQueueBytes, min(4*needed, maxLimitBytes))
 	}
-	return l, nil
+	return limits, nil
 }

@@ -21,8 +21,8 @@ type property struct {
 	line int
 }
 
-// newProperty returns the setting name=value. The last two arguments say where it was written: the
-// name of a file or environment variable, and the line.
+// newProperty returns the setting name=value. source is the file or environment variable in which
+// it was written, and line is its line number in a file, or 0.
 func newProperty(name, value, source string, line int) property {
 	name = strings.TrimSpace(name)
 	return property{name: name, key: strings.TrimPrefix(name, "zookeeper."), value: strings.TrimSpace(value), source: source, line: line}

@@ -25,9 +25,9 @@ const (
 	Unknown Support = "unknown"
 )
 
-// concern names what is at stake if a setting of a zoo.cfg does not take effect: security, quorums,
-// the location of data, or nothing. Unless it is nothing, the server refuses to start if the
-// setting is unsupported, misspelt or ambiguous.
+// concern names what is at stake if a setting of a zoo.cfg does not take effect: security, quorums
+// or the location of data. If a setting with such a concern is unsupported, misspelt or ambiguous,
+// the server refuses to start.
 type concern string
 
 const (
@@ -37,7 +37,8 @@ const (
 	dataLocation concern = "where data lives"
 )
 
-// settingGroup is a row of settingsTable: some keys of a zoo.cfg that the server treats alike.
+// settingGroup holds some keys of a zoo.cfg that the server treats alike. It is one row of
+// settingsTable, the list of all known keys.
 type settingGroup struct {
 	support Support
 	concern concern
@@ -108,8 +109,9 @@ var (
 	quorumKey    = regexp.MustCompile(`(?i)^(server\.|group|weight)`)
 )
 
-// hasGuardedPrefix reports whether a key begins like a security setting or one of quorumlab's own,
-// such as "ssl" or "auth", ignoring case. Such a key is refused if it is unknown.
+// hasGuardedPrefix reports whether a zoo.cfg key begins like a security setting or one of
+// quorumlab's own, such as "ssl" or "auth", ignoring case. The server refuses to start if such a
+// key is unknown.
 func hasGuardedPrefix(key string) bool {
 	return slices.ContainsFunc(guardedPrefixes, func(prefix string) bool { return strings.HasPrefix(strings.ToLower(key), strings.ToLower(prefix)) })
 }
@@ -152,7 +154,8 @@ func isUnsafeToIgnore(p property) bool {
 }
 
 // describeUnknown returns advice for an unknown key of a zoo.cfg, which names the key that was
-// probably meant. It also reports whether ignoring the unknown key could be dangerous.
+// probably meant. guarded is true if the key may concern security, quorums or the location of data,
+// so that ignoring it would be dangerous.
 func describeUnknown(key string) (advice string, guarded bool) {
 	lower := strings.TrimPrefix(strings.ToLower(key), "zookeeper.")
 	guarded = hasGuardedPrefix(lower) || quorumKey.MatchString(lower) ||

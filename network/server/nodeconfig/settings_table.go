@@ -134,23 +134,22 @@ var settingsTable = []settingGroup{
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
 }
 
-// honoured returns a row of the table of zoo.cfg settings, for settings that take effect. The first
-// argument says what is at stake with them, such as security. The keys are separated by spaces, and
-// the note documents them.
-func honoured(about concern, keys, note string) settingGroup {
-	return settingGroup{support: Honoured, concern: about, keys: strings.Fields(keys), note: note}
+// honoured returns a group of zoo.cfg settings that take effect. atStake says what depends on them,
+// such as security. keys lists their keys, separated by spaces, and note documents them.
+func honoured(atStake concern, keys, note string) settingGroup {
+	return settingGroup{support: Honoured, concern: atStake, keys: strings.Fields(keys), note: note}
 }
 
-// harmless returns a row of the table of zoo.cfg settings, for settings that the server can safely
-// ignore. The keys are separated by spaces, and the note documents them.
+// harmless returns a group of zoo.cfg settings that the server can safely ignore. keys lists their
+// keys, separated by spaces, and note documents them.
 func harmless(keys, note string) settingGroup {
 	return settingGroup{support: Harmless, keys: strings.Fields(keys), note: note}
 }
 
-// unsupported returns a row of the table of zoo.cfg settings, for settings that the server does not
-// implement. The first argument says what is at stake with them, such as security. The keys are
-// separated by spaces, and the note advises the operator. The last arguments are the values that
-// are allowed anyway.
-func unsupported(about concern, keys, note string, accepted ...string) settingGroup {
-	return settingGroup{support: Unsupported, concern: about, keys: strings.Fields(keys), note: note, accepted: accepted}
+// unsupported returns a group of zoo.cfg settings that the server does not implement. atStake says
+// what depends on them, such as security. keys lists their keys, separated by spaces, and note
+// advises the operator. accepted lists the values that are allowed anyway, because the server
+// already behaves that way.
+func unsupported(atStake concern, keys, note string, accepted ...string) settingGroup {
+	return settingGroup{support: Unsupported, concern: atStake, keys: strings.Fields(keys), note: note, accepted: accepted}
 }

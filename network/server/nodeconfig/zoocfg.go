@@ -33,18 +33,18 @@ type ZooCfg struct {
 
 // origin returns the zoo.cfg line or JVM flag that gave its value to the setting at a YAML path,
 // and reports whether there is one. The receiver may be nil.
-func (z *ZooCfg) origin(path string) (property, bool) {
+func (z *ZooCfg) origin(yamlPath string) (property, bool) {
 	if z == nil {
 		return property{}, false
 	}
-	p, ok := z.origins[path]
+	p, ok := z.origins[yamlPath]
 	return p, ok
 }
 
 // zooCfgKey returns the key in a zoo.cfg that corresponds to a path of the YAML configuration, such
 // as http.login.
-func zooCfgKey(path string) string {
-	switch path {
+func zooCfgKey(yamlPath string) string {
+	switch yamlPath {
 	case "dataLog":
 		return "dataLogDir"
 	case "listen.admin":
@@ -60,7 +60,7 @@ func zooCfgKey(path string) string {
 	case "http.disableRestore":
 		return "admin.restore.enabled"
 	}
-	return "quorumlab." + path
+	return "quorumlab." + yamlPath
 }
 
 // zooCfgLine matches a line that a zoo.cfg has and a YAML configuration never does.
@@ -217,12 +217,12 @@ func (r *zooCfgParser) reject(key, hint, format string, args ...any) {
 	r.problems = append(r.problems, p.problem(hint, format, args...))
 }
 
-// text returns the value of a zoo.cfg key, or "" if it is not set. The other arguments are the
-// paths of the equivalent settings in a YAML configuration. Later errors about those settings will
-// point to this key.
-func (r *zooCfgParser) text(key string, paths ...string) string {
+// text returns the value of a zoo.cfg key, or "" if it is not set. yamlPaths name the equivalent
+// settings of a YAML configuration; text records them so that later errors about those settings
+// point to key.
+func (r *zooCfgParser) text(key string, yamlPaths ...string) string {
 	p, set := r.properties[key]
-	for _, path := range paths {
+	for _, path := range yamlPaths {
 		if set {
 			r.config.ZooCfg.origins["$."+path] = p
 		}
@@ -243,8 +243,8 @@ func (r *zooCfgParser) boolean(key string, byDefault bool) bool {
 	return strings.EqualFold(p.value, "true")
 }
 
-// number returns the integer value of a zoo.cfg key, or the given default if it is not set. It
-// records a configuration error if the value is below the given minimum.
+// number returns the integer value of a zoo.cfg key, or byDefault if the key is not set. It records
+// a configuration error if the value is not an integer or is below minimum.
 func (r *zooCfgParser) number(key string, byDefault, minimum int) int {
 	text := r.text(key)
 	if text == "" {
@@ -258,11 +258,10 @@ func (r *zooCfgParser) number(key string, byDefault, minimum int) int {
 	return int(number)
 }
 
-// port returns the value of a zoo.cfg key that holds a TCP port, or "" if it is not set. The second
-// argument is the path of the equivalent YAML setting, so that later errors about that setting
-// point to this key.
-func (r *zooCfgParser) port(key, path string) string {
-	text := r.text(key, path)
+// port returns the value of a zoo.cfg key that holds a TCP port, or "" if it is not set. yamlPath
+// names the equivalent YAML setting, so that later errors about that setting point to key.
+func (r *zooCfgParser) port(key, yamlPath string) string {
+	text := r.text(key, yamlPath)
 	if _, err := strconv.ParseUint(text, 10, 16); text != "" && err != nil {
 		r.reject(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
 	}
@@ -270,10 +269,10 @@ func (r *zooCfgParser) port(key, path string) string {
 }
 
 // clientPort returns the value of a zoo.cfg key that holds a port for clients. It returns "" if the
-// key is not set or is 0, which in ZooKeeper closes the port. The second argument is the path of
-// the equivalent YAML setting, so that later errors about that setting point to this key.
-func (r *zooCfgParser) clientPort(key, path string) string {
-	if port := r.port(key, path); strings.Trim(port, "0") != "" {
+// key is not set or is 0, which in ZooKeeper disables the port. yamlPath names the equivalent YAML
+// setting, so that later errors about that setting point to key.
+func (r *zooCfgParser) clientPort(key, yamlPath string) string {
+	if port := r.port(key, yamlPath); strings.Trim(port, "0") != "" {
 		return port
 	}
 	return ""
@@ -285,8 +284,7 @@ func (r *zooCfgParser) list(key string) []string {
 	return append([]string(nil), items...)
 }
 
-// withPrefix finds the zoo.cfg keys that begin with the given prefix, and returns the rest of each,
-// sorted.
+// withPrefix returns the zoo.cfg keys that begin with prefix, sorted and with prefix removed.
 func (r *zooCfgParser) withPrefix(prefix string) []string {
 	var names []string
 	for key := range r.properties {

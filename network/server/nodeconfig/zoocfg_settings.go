@@ -131,10 +131,11 @@ func (r *zooCfgParser) readServers() {
 	}
 }
 
-// readMyID returns this server's ID from ZooKeeper's file myid. The argument holds the server.N
-// lines of the zoo.cfg. If the ID cannot be determined, readMyID records an error and returns 0.
-func (r *zooCfgParser) readMyID(lines map[protocols.NodeID]serverLine) protocols.NodeID {
-	if zero, ok := lines[0]; ok {
+// readMyID returns this server's ID from ZooKeeper's file myid. The ID must be a key of
+// serverLines, the parsed server.N lines of the zoo.cfg. If the ID is missing or invalid, readMyID
+// records an error and returns 0.
+func (r *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) protocols.NodeID {
+	if zero, ok := serverLines[0]; ok {
 		r.reject(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
 		return 0
 	}
@@ -146,7 +147,7 @@ func (r *zooCfgParser) readMyID(lines map[protocols.NodeID]serverLine) protocols
 	}
 	text := strings.TrimSpace(string(content))
 	id, err := strconv.ParseUint(text, 10, 16)
-	if _, listed := lines[protocols.NodeID(id)]; err != nil || !listed {
+	if _, listed := serverLines[protocols.NodeID(id)]; err != nil || !listed {
 		r.reject("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
 		return 0
 	}
@@ -231,20 +232,20 @@ func (r *zooCfgParser) readClientTLS() {
 	}
 }
 
-// readStore returns the file name of a TLS key store or trust store. The argument is the common
-// prefix of the store's keys in a zoo.cfg, such as ssl.keyStore. It returns "" if the store is not
-// configured. It also returns "", and records an error, if the store is not in PEM format.
-func (r *zooCfgParser) readStore(store string) string {
-	file, format := r.text(store+".location"), r.text(store+".type")
-	if store == "ssl.keyStore" {
-		r.text(store+".location", "zookeeper.tls")
+// readStore returns the file name of the TLS key store or trust store whose zoo.cfg keys begin with
+// keyPrefix, such as ssl.keyStore. It returns "" if the store is not configured. It also returns
+// "", and records an error, if the store is not in PEM format.
+func (r *zooCfgParser) readStore(keyPrefix string) string {
+	file, format := r.text(keyPrefix+".location"), r.text(keyPrefix+".type")
+	if keyPrefix == "ssl.keyStore" {
+		r.text(keyPrefix+".location", "zookeeper.tls")
 	}
 	if strings.EqualFold(cmp.Or(format, strings.TrimPrefix(filepath.Ext(file), ".")), "pem") {
 		return file
 	}
-	for _, key := range []string{store + ".location", store + ".type"} {
+	for _, key := range []string{keyPrefix + ".location", keyPrefix + ".type"} {
 		if r.text(key) != "" {
-			r.reject(key, usePEM+" If the file is PEM, set "+store+".type=PEM.", "%v is not supported, because the store is not PEM", r.properties[key])
+			r.reject(key, usePEM+" If the file is PEM, set "+keyPrefix+".type=PEM.", "%v is not supported, because the store is not PEM", r.properties[key])
 		}
 	}
 	return ""

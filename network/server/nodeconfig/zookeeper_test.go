@@ -97,7 +97,7 @@ func TestZooKeepersConfigurationIsWrong(t *testing.T) {
 }
 
 // TestZooKeepersDynamicConfiguration: after a change of the members ZooKeeper keeps the servers in a
-// file of its own. Clients are told of them as that has them.
+// file of its own. Clients get the server list from that file.
 func TestZooKeepersDynamicConfiguration(t *testing.T) {
 	servers := filepath.Join(t.TempDir(), "zoo.cfg.dynamic")
 	if err := os.WriteFile(servers, []byte("server.1=a:2888:3888:participant;0.0.0.0:2181\nserver.2=b:2888:3888\nversion=100000000\n"), 0o600); err != nil {

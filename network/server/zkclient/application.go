@@ -83,12 +83,12 @@ const maxResponseBytes = 16 * jute.DefaultMaxPacketBytes
 // sessionTimer is the timer with which a zookeeper.Session schedules its pings and reconnections.
 var sessionTimer = protocols.Timer{Name: "session"}
 
-// NewSession returns the client's side of a ZooKeeper session that requests the given timeout. The
-// first argument is the number of servers, which the session knows by IDs counted from 1. It starts
-// with a random server, which spreads many clients over the cluster.
-func NewSession(servers int, timeout time.Duration) zookeeper.Session {
+// NewSession returns the client's side of a ZooKeeper session that requests timeout as its session
+// timeout. The session knows the servers by the IDs 1 to serverCount. It starts with a random
+// server, which spreads many clients over the cluster.
+func NewSession(serverCount int, timeout time.Duration) zookeeper.Session {
 	session := zookeeper.Session{Self: protocols.NodeID(rand.Uint32()), Timeout: int32(timeout.Milliseconds())}
-	for i := range servers {
+	for i := range serverCount {
 		session.Servers = append(session.Servers, protocols.NodeID(i+1))
 	}
 	return session
@@ -137,8 +137,8 @@ func (a *Application) Run(ctx context.Context) {
 }
 
 // Do calls f between two events of the client program, so that f may use the program's state. It
-// then sends the messages and sets the timers that f has added to its second argument. It does
-// nothing once the Application has stopped.
+// then sends the messages and sets the timers that f has added to out. Do does nothing once the
+// Application has stopped.
 func (a *Application) Do(f func(now time.Duration, out *protocols.Effects)) {
 	a.withLock(func() { a.apply(f) })
 }
@@ -218,7 +218,7 @@ func (a *Application) step(event protocols.Event) {
 }
 
 // apply calls f with the client program's current time, and then sends the messages and sets the
-// timers that f has added to its second argument.
+// timers that f has added to out.
 func (a *Application) apply(f func(now time.Duration, out *protocols.Effects)) {
 	a.effects = a.effects[:0]
 	f(a.Clock(), &a.effects)
@@ -319,8 +319,9 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 }
 
 // decode returns the message in a packet from the server. The first packet of a connection is the
-// response to the session handshake. The client's session matches that response to its request by a
-// secret that the wire format lacks, so decode copies the given secret into it.
+// response to the session handshake. For that packet, decode records socket as ready for requests,
+// and copies secret into the response. The client's session matches the response to its request by
+// that secret, which the wire format lacks.
 func (c *connection) decode(socket net.Conn, packet []byte, secret string) (protocols.Message, error) {
 	if c.socket == nil {
 		c.socket = socket

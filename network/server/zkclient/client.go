@@ -87,9 +87,9 @@ func (c *Client) Call(ctx context.Context, operation tree.Operation) (tree.Resul
 	return result, err
 }
 
-// call executes a ZooKeeper operation, and sends it again if the connection breaks. If the last
-// argument is true, the operation also sets a watch. The result lostAttempt is true if an attempt
-// went unanswered, and so may have been executed too.
+// call executes a ZooKeeper operation, and sends it again if the connection breaks. If watch is
+// true, the operation also sets a watch. lostAttempt is true if an attempt went unanswered, and so
+// may have been executed too.
 func (c *Client) call(ctx context.Context, operation tree.Operation, watch bool) (result tree.Result, lostAttempt bool, err error) {
 	for ctx.Err() == nil {
 		response, sent := make(chan tree.Result, 1), false

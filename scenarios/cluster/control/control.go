@@ -26,12 +26,11 @@ type Cluster struct {
 	SupportsReconfigure bool
 }
 
-// Open returns a handle on the cluster that is kept in the given folder. The last argument is the
-// catalog of known protocols, in which the cluster's protocol is looked up. The error matches
-// fs.ErrNotExist if the folder has no cluster.
-func Open(dir string, known catalog.Catalog) (Cluster, error) {
+// Open returns a handle on the cluster that is kept in the folder dir. It looks up the cluster's
+// protocol in knownProtocols. The error matches fs.ErrNotExist if dir has no cluster.
+func Open(dir string, knownProtocols catalog.Catalog) (Cluster, error) {
 	layout, err := supervisor.ReadLayout(dir)
-	protocol, _ := known.Lookup(layout.Protocol) // An unknown protocol counts as one without reconfiguration.
+	protocol, _ := knownProtocols.Lookup(layout.Protocol) // An unknown protocol counts as one without reconfiguration.
 	return Cluster{Dir: dir, Layout: layout, SupportsReconfigure: protocol.SupportsReconfigure}, err
 }
 
@@ -86,8 +85,8 @@ func inconclusive(err error) error { return &OperationError{Err: err, Inconclusi
 // pollInterval is the pause between two checks of a condition that is being waited for.
 const pollInterval = 20 * time.Millisecond
 
-// retry calls the given function until it returns nil. If ctx is canceled first, it returns the
-// function's last error.
+// retry calls attempt until it returns nil. If ctx is canceled first, retry returns the last error,
+// wrapped in an OperationError.
 func retry(ctx context.Context, attempt func() error) error {
 	err := attempt()
 	for err != nil && tcp.Sleep(ctx, pollInterval) {

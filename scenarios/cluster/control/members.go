@@ -68,9 +68,9 @@ func (c Cluster) statusWithLeader(ctx context.Context) (Status, error) {
 	return status, failed(errors.New("there is no leader"))
 }
 
-// AddNode starts one more node, and makes it a voting member once it is ready. Before that, it has
-// the other nodes reload their lists of peers one by one, the leader last. It calls the given
-// function with the error of each existing node that fails along the way.
+// AddNode starts one more node, and makes it a voting member once it is ready. In between, it has
+// the existing nodes reload their lists of peers one by one, the leader last. If one of them fails
+// to reload or to serve again, AddNode passes the error to warn and continues.
 func (c Cluster) AddNode(ctx context.Context, warn func(error)) error {
 	lock, err := c.lockMembers()
 	if err != nil {
@@ -132,41 +132,41 @@ func (c Cluster) RemoveNode(ctx context.Context, id protocols.NodeID) error {
 	return failed(c.Send(ctx, supervisor.Request{Remove: id}))
 }
 
-// TransferLeadership makes the given node the leader. For a local cluster it also waits until the node
-// reports that it leads.
-func (c Cluster) TransferLeadership(ctx context.Context, to protocols.NodeID) error {
+// TransferLeadership makes node successor the leader. For a local cluster it also waits until that
+// node reports that it leads.
+func (c Cluster) TransferLeadership(ctx context.Context, successor protocols.NodeID) error {
 	if c.IsRemote() {
-		return c.transferRemoteLeadership(ctx, to)
+		return c.transferRemoteLeadership(ctx, successor)
 	}
 	status, err := c.statusWithLeader(ctx)
 	if err != nil {
 		return err
 	}
 	members, leader := status.MembersAndLeader()
-	if int(to) > len(status.Nodes) {
-		return fmt.Errorf("there is no node %d; there are 1 to %d", to, len(status.Nodes))
-	} else if !slices.Contains(members, to) {
-		return fmt.Errorf("node %d has no vote, so it cannot lead; the voters are %s", to, FormatNodes(members))
+	if int(successor) > len(status.Nodes) {
+		return fmt.Errorf("there is no node %d; there are 1 to %d", successor, len(status.Nodes))
+	} else if !slices.Contains(members, successor) {
+		return fmt.Errorf("node %d has no vote, so it cannot lead; the voters are %s", successor, FormatNodes(members))
 	}
-	err = adminapi.TransferLeadership(ctx, leader.Admin, to)
+	err = adminapi.TransferLeadership(ctx, leader.Admin, successor)
 	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && !apiError.IsOutcomeUnknown() {
 		return failed(err)
 	}
 	return retry(ctx, func() error { // The transfer may have happened although its response was lost.
 		status, err := c.Status(ctx)
-		if _, leader := status.MembersAndLeader(); err == nil && (leader == nil || leader.ID != to) {
-			err = fmt.Errorf("node %d is not the leader yet", to)
+		if _, leader := status.MembersAndLeader(); err == nil && (leader == nil || leader.ID != successor) {
+			err = fmt.Errorf("node %d is not the leader yet", successor)
 		}
 		return err
 	})
 }
 
-// transferRemoteLeadership makes the given node the leader of a cluster that is known only by its
+// transferRemoteLeadership makes node successor the leader of a cluster that is known only by its
 // admin addresses. It sends the request to one address after another, until it reaches the current
 // leader.
-func (c Cluster) transferRemoteLeadership(ctx context.Context, to protocols.NodeID) (err error) {
+func (c Cluster) transferRemoteLeadership(ctx context.Context, successor protocols.NodeID) (err error) {
 	for _, address := range c.AdminAddresses() {
-		err = adminapi.TransferLeadership(ctx, address, to)
+		err = adminapi.TransferLeadership(ctx, address, successor)
 		if apiError, ok := errors.AsType[*adminapi.Error](err); err == nil || ok && apiError.Kind != protocols.NotLeader && apiError.Kind != adminapi.Stopped {
 			break
 		}

@@ -23,10 +23,10 @@ const (
 	majorityTimeout = 10 * time.Second
 )
 
-// Start starts the supervisor, the background process that runs the nodes of the cluster in the
-// given folder, and waits until the cluster is ready. The command line consists of the supervisor's
-// program path and arguments. If a minority of the nodes exits, Start passes their errors to the
-// given function, and still succeeds.
+// Start starts the supervisor, the background process that runs the nodes of the cluster in dir,
+// and waits until the cluster is ready. commandLine holds the supervisor's program path and
+// arguments. If a minority of the nodes exits, Start passes their errors to warn, and still
+// succeeds.
 func Start(ctx context.Context, dir string, commandLine []string, warn func(error)) error {
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {
@@ -48,10 +48,10 @@ func Start(ctx context.Context, dir string, commandLine []string, warn func(erro
 	return failed(Cluster{Dir: dir}.awaitReady(ctx, exited, warn))
 }
 
-// awaitReady waits until every node of a starting cluster is ready or has exited. It gives up if
-// half of the nodes exit, or if too few can vote. It also gives up if the given channel reports
-// that the process which supervises the nodes has exited. If only a minority of the nodes exits,
-// their error is passed to the given function.
+// awaitReady waits until every node of a starting cluster is ready or has exited. It fails if at
+// least half of the nodes exit, if too few can vote, or if supervisorExited reports the end of the
+// process that runs the nodes. If only a minority of the nodes exits, it passes their errors to
+// warn.
 func (c Cluster) awaitReady(ctx context.Context, supervisorExited <-chan error, warn func(error)) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()

@@ -31,8 +31,8 @@ type Options struct {
 	// Processes holds the process IDs of the servers under test, if they run on this machine. Their
 	// processor time and memory are measured.
 	Processes []int
-	// Do sends one request and waits for its answer. It is told which of the concurrent clients it
-	// acts as, and the request's number, counted from 0 across all clients.
+	// Do sends one request and waits for its answer. client is the index of the concurrent client
+	// that sends it, and n is the request's number, counted from 0 across all clients.
 	Do func(ctx context.Context, client int, n uint64) error
 }
 
@@ -62,10 +62,10 @@ type Result struct {
 	Resident int64
 }
 
-// PerRequest divides the given processor time by the number of requests that succeeded or failed
-// during the measurement.
-func (r *Result) PerRequest(processor time.Duration) time.Duration {
-	return processor / time.Duration(max(r.Done+r.Failed, 1))
+// PerRequest divides cpuTime by the number of requests that succeeded or failed during the
+// measurement.
+func (r *Result) PerRequest(cpuTime time.Duration) time.Duration {
+	return cpuTime / time.Duration(max(r.Done+r.Failed, 1))
 }
 
 // PerSecond returns the number of successful requests per second.
@@ -86,8 +86,11 @@ func (r *Result) Percentile(percent float64) time.Duration {
 // run is the state of one load test while it is in progress.
 type run struct {
 	Options
+	// begin is when the load starts, measured is when the warmup ends, and end is when the load
+	// stops.
 	begin, measured, end time.Time
-	next                 atomic.Uint64
+	// next is the number of the next request, counted from 0 across all clients.
+	next atomic.Uint64
 
 	mu    sync.Mutex
 	total Result
@@ -155,19 +158,19 @@ func (r *run) runClient(ctx context.Context, client int) {
 	}
 }
 
-// record adds one request to the measurements of the load test. The arguments are when it was due
-// to be sent, when it ended, and its error.
-func (r *run) record(due, ended time.Time, err error) {
+// record adds one request to the measurements of the load test. The request was to be sent at
+// dueAt, and ended at endedAt with the error err.
+func (r *run) record(dueAt, endedAt time.Time, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil {
 		r.total.Failed++
 		r.total.FirstError = cmp.Or(r.total.FirstError, err)
 	} else {
-		r.total.Latencies = append(r.total.Latencies, ended.Sub(due))
+		r.total.Latencies = append(r.total.Latencies, endedAt.Sub(dueAt))
 	}
-	if ended.After(r.lastEnd) {
-		r.lastEnd = ended
+	if endedAt.After(r.lastEnd) {
+		r.lastEnd = endedAt
 	}
 }
 

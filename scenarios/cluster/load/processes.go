@@ -20,12 +20,12 @@ func CPUTime(pids ...int) (used time.Duration) {
 
 // MaxResident returns the resident memory of the largest of the processes, in bytes, or 0 if that
 // is unknown.
-func MaxResident(pids ...int) (most int64) {
+func MaxResident(pids ...int) (maxBytes int64) {
 	for _, pid := range pids {
 		if process, err := procfs.NewProc(pid); err == nil {
 			status, _ := process.NewStatus()
-			most = max(most, int64(status.VmRSS))
+			maxBytes = max(maxBytes, int64(status.VmRSS))
 		}
 	}
-	return most
+	return maxBytes
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // TestMeshTreatsFramesAsPackets: what is lost, doubled, late or cut is a frame, and the
-// connection stays, with its handshake and its signs of life.
+// connection stays, with its handshake and its keepalives.
 func TestMeshTreatsFramesAsPackets(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -31,7 +31,7 @@ func TestMeshTreatsFramesAsPackets(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer receiver.Close()
-	receiver.SetDeadline(time.Now().Add(patience))
+	receiver.SetDeadline(time.Now().Add(waitTimeout))
 	send := func(words ...string) {
 		for _, word := range words {
 			if _, err := conn.Write(network.AppendFrame(nil, []byte(word))); err != nil {
@@ -47,7 +47,7 @@ func TestMeshTreatsFramesAsPackets(t *testing.T) {
 			}
 		}
 	}
-	const sign = "" // of life
+	const sign = "" // An empty frame is a keepalive.
 	send("handshake", "cut", sign)
 	gets("handshake", sign)
 	m.Heal(there)

@@ -61,12 +61,13 @@ type connection struct {
 	from, to net.Conn
 }
 
-// New returns a fault-injecting proxy between the nodes that listen at the given addresses
-// (host:port). It opens a loopback listener for each ordered pair of nodes. If the proxy is to
-// imitate datagram links, the nodes must send the length-prefixed frames of package network. Stream
-// links may carry any bytes.
-func New(links protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, error) {
-	m := &Mesh{kind: links, targets: map[protocols.NodeID]string{}, links: map[network.Pair]*link{}, connections: map[*connection]struct{}{}}
+// New returns a fault-injecting proxy between nodes. targets holds the address (host:port) at which
+// each node listens. New opens a loopback listener for each ordered pair of nodes.
+//
+// If kind is protocols.Datagram, the nodes must send the length-prefixed frames of package network.
+// Stream links may carry any bytes.
+func New(kind protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, error) {
+	m := &Mesh{kind: kind, targets: map[protocols.NodeID]string{}, links: map[network.Pair]*link{}, connections: map[*connection]struct{}{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	for id, address := range targets {
 		if err := m.Add(id, address); err != nil {
@@ -137,14 +138,14 @@ func (m *Mesh) Corrupt(pairs ...network.Pair) {
 	m.forEachLink(pairs, func(w *link) { w.corruptNext = true })
 }
 
-// forEachLink calls the given function, with m.mu held, for each of the given one-way links between
-// nodes, or for all links if none is given.
-func (m *Mesh) forEachLink(pairs []network.Pair, change func(*link)) {
+// forEachLink calls visit, with m.mu held, for the one-way link of each of pairs, or for all links
+// if pairs is empty.
+func (m *Mesh) forEachLink(pairs []network.Pair, visit func(*link)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for pair, w := range m.links {
 		if len(pairs) == 0 || slices.Contains(pairs, pair) {
-			change(w)
+			visit(w)
 		}
 	}
 }
@@ -178,8 +179,8 @@ func (m *Mesh) Close() {
 	m.goroutines.Wait()
 }
 
-// acceptLoop accepts the connections that the node pair.From dials to reach pair.To. It forwards
-// each to the given address, at which pair.To really listens.
+// acceptLoop accepts the connections that node pair.From dials to reach node pair.To. It forwards
+// each to target, the address at which pair.To really listens.
 func (m *Mesh) acceptLoop(pair network.Pair, listener net.Listener, target string) {
 	context.AfterFunc(m.ctx, func() { listener.Close() })
 	for {
@@ -191,8 +192,8 @@ func (m *Mesh) acceptLoop(pair network.Pair, listener net.Listener, target strin
 	}
 }
 
-// forward proxies one accepted connection between two nodes. It dials the given address of the
-// receiving node, and copies data in both directions until one end closes.
+// forward proxies a connection that was accepted from node pair.From. It dials target, the real
+// address of node pair.To, and copies data in both directions until one end closes.
 func (m *Mesh) forward(pair network.Pair, from net.Conn, target string) {
 	dialer := net.Dialer{Timeout: 5 * time.Second}
 	to, err := dialer.DialContext(m.ctx, "tcp", target)
@@ -287,8 +288,8 @@ type unseededSource struct{}
 // Uint64 returns a random number.
 func (unseededSource) Uint64() uint64 { return rand.Uint64() }
 
-// awaitDelivery holds back data on a one-way link until the given time, and then for as long as the
-// link is cut. It reports false if ctx is canceled meanwhile.
+// awaitDelivery holds back data on the one-way link direction until the time due, and then for as
+// long as the link is cut. It reports false if ctx is canceled meanwhile.
 func (m *Mesh) awaitDelivery(ctx context.Context, direction network.Pair, due time.Time) bool {
 	if delay := time.Until(due); delay > 0 {
 		tcp.Sleep(ctx, delay)

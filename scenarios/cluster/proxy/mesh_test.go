@@ -12,7 +12,7 @@ import (
 	"quorumlab/scenarios/cluster/proxy"
 )
 
-const patience = 20 * time.Second
+const waitTimeout = 20 * time.Second
 
 // echoes starts listeners that send back what they get, and a mesh between them.
 func echoes(t *testing.T, nodes int) *proxy.Mesh {
@@ -52,7 +52,7 @@ func dial(t *testing.T, m *proxy.Mesh, from, to protocols.NodeID) net.Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	conn.SetDeadline(time.Now().Add(patience))
+	conn.SetDeadline(time.Now().Add(waitTimeout))
 	t.Cleanup(func() { conn.Close() })
 	return conn
 }
@@ -70,7 +70,7 @@ func echo(t *testing.T, conn net.Conn, within time.Duration) (string, error) {
 func TestMeshCarriesAndCuts(t *testing.T) {
 	m := echoes(t, 3)
 	conn := dial(t, m, 1, 2)
-	if said, err := echo(t, conn, patience); said != "hello\n" || err != nil {
+	if said, err := echo(t, conn, waitTimeout); said != "hello\n" || err != nil {
 		t.Fatalf("%q, %v", said, err)
 	}
 	// Either direction holds up an echo; what is held comes after all.
@@ -79,11 +79,11 @@ func TestMeshCarriesAndCuts(t *testing.T) {
 		if said, err := echo(t, conn, 50*time.Millisecond); err == nil {
 			t.Fatalf("%v is cut, and yet %q comes back", cut, said)
 		}
-		if other, err := echo(t, dial(t, m, 1, 3), patience); err != nil {
-			t.Fatalf("another pair is struck: %q, %v", other, err)
+		if other, err := echo(t, dial(t, m, 1, 3), waitTimeout); err != nil {
+			t.Fatalf("another pair is affected: %q, %v", other, err)
 		}
 		m.Heal(cut)
-		conn.SetDeadline(time.Now().Add(patience))
+		conn.SetDeadline(time.Now().Add(waitTimeout))
 		if said, err := bufio.NewReader(conn).ReadString('\n'); said != "hello\n" || err != nil {
 			t.Fatalf("healed: %q, %v", said, err)
 		}
@@ -94,32 +94,32 @@ func TestMeshBreaksSlowsAndCorrupts(t *testing.T) {
 	m := echoes(t, 2)
 	there, back := dial(t, m, 1, 2), dial(t, m, 2, 1)
 	for _, conn := range []net.Conn{there, back} {
-		if _, err := echo(t, conn, patience); err != nil {
+		if _, err := echo(t, conn, waitTimeout); err != nil {
 			t.Fatal(err)
 		}
 	}
 	m.Set(network.Conditions{Delay: network.ConstantDelay(30 * time.Millisecond)}, network.Pair{From: 1, To: 2})
 	begin := time.Now()
-	if _, err := echo(t, there, patience); err != nil || time.Since(begin) < 30*time.Millisecond {
+	if _, err := echo(t, there, waitTimeout); err != nil || time.Since(begin) < 30*time.Millisecond {
 		t.Errorf("slow: %v after %v", err, time.Since(begin))
 	}
 	m.Set(network.Conditions{})
 	m.Corrupt(network.Pair{From: 2, To: 1})
-	if said, err := echo(t, there, patience); err != nil || said == "hello\n" || len(said) != len("hello\n") {
+	if said, err := echo(t, there, waitTimeout); err != nil || said == "hello\n" || len(said) != len("hello\n") {
 		t.Errorf("corrupted: %q, %v", said, err)
 	}
-	if said, err := echo(t, there, patience); err != nil || said != "hello\n" {
+	if said, err := echo(t, there, waitTimeout); err != nil || said != "hello\n" {
 		t.Errorf("corrupted once more: %q, %v", said, err)
 	}
 	if broken := m.Break(2, 1); broken != 2 {
 		t.Errorf("%d connections broke", broken)
 	}
 	for _, conn := range []net.Conn{there, back} {
-		if said, err := echo(t, conn, patience); err == nil {
+		if said, err := echo(t, conn, waitTimeout); err == nil {
 			t.Errorf("broken, it says %q", said)
 		}
 	}
-	if _, err := echo(t, dial(t, m, 1, 2), patience); err != nil {
+	if _, err := echo(t, dial(t, m, 1, 2), waitTimeout); err != nil {
 		t.Error(err)
 	}
 	if m.Address(1, 1) != "" || m.Address(1, 9) != "" {
@@ -191,7 +191,7 @@ func TestMeshBlocksLargePackets(t *testing.T) {
 	m := echoes(t, 2)
 	m.Set(network.Conditions{MTU: 1500}, network.Pair{From: 1, To: 2})
 	conn := dial(t, m, 1, 2)
-	if _, err := echo(t, conn, patience); err != nil {
+	if _, err := echo(t, conn, waitTimeout); err != nil {
 		t.Fatalf("a small packet is lost: %v", err)
 	}
 	if _, err := conn.Write(make([]byte, 2000)); err != nil {
@@ -200,11 +200,11 @@ func TestMeshBlocksLargePackets(t *testing.T) {
 	if said, err := echo(t, conn, 100*time.Millisecond); err == nil || said != "" {
 		t.Fatalf("%d bytes came back from behind a large packet", len(said))
 	}
-	if _, err := echo(t, dial(t, m, 1, 2), patience); err != nil {
+	if _, err := echo(t, dial(t, m, 1, 2), waitTimeout); err != nil {
 		t.Fatalf("a new connection does not work: %v", err)
 	}
 	m.Set(network.Conditions{})
-	conn.SetDeadline(time.Now().Add(patience))
+	conn.SetDeadline(time.Now().Add(waitTimeout))
 	if said, err := bufio.NewReader(conn).ReadString('\n'); len(said) != 2000+len("hello\n") {
 		t.Fatalf("without the MTU, %d bytes came back: %v", len(said), err)
 	}

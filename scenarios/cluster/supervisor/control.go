@@ -150,10 +150,9 @@ func Send(ctx context.Context, dir string, request Request) (Response, error) {
 	return report, err
 }
 
-// post sends a JSON request to the process that supervises a cluster's nodes, at the given address.
-// The token is the secret that authorizes the request. The response is decoded into the last
-// argument.
-func post(ctx context.Context, address, token string, body []byte, report *Response) error {
+// post sends the JSON request body to the process that supervises a cluster's nodes, at address,
+// and decodes its response into result. token is the secret that authorizes the request.
+func post(ctx context.Context, address, token string, body []byte, result *Response) error {
 	httpRequest, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -168,5 +167,5 @@ func post(ctx context.Context, address, token string, body []byte, report *Respo
 	if line, _, _ := strings.Cut(string(text), "\n"); response.StatusCode != http.StatusOK {
 		return errors.New(cmp.Or(line, response.Status))
 	}
-	return cmp.Or(err, json.Unmarshal(text, report))
+	return cmp.Or(err, json.Unmarshal(text, result))
 }

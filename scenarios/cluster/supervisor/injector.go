@@ -101,9 +101,9 @@ func (i *Injector) AfterStep() {
 // the error of a full or failing disk, and kills the process if a crash is due before this fsync.
 func (i *Injector) BeforeSync() error {
 	i.mu.Lock()
-	force := i.syncDelay
+	delay := i.syncDelay
 	i.mu.Unlock()
-	time.Sleep(force)
+	time.Sleep(delay)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.crashIfDue(true, 1)
@@ -127,12 +127,12 @@ func (i *Injector) AfterSync() {
 	i.crashIfDue(false, 0)
 }
 
-// crashIfDue kills the process with SIGKILL if an injected crash is due now. Such a crash is
-// scheduled for just before or just after a later fsync, and counts down the fsyncs until then. The
-// first argument is true if the caller is just before an fsync, and false if just after. The second
-// is the value that the countdown must have reached.
-func (i *Injector) crashIfDue(before bool, remaining uint64) {
-	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == before && f.Count == remaining }) {
+// crashIfDue kills the process with SIGKILL if an injected crash is due now. Each such crash is
+// scheduled for just before or just after a later fsync, and its Count is the number of fsyncs that
+// have yet to complete. A crash is due if its Before equals beforeFsync and its Count equals
+// remaining.
+func (i *Injector) crashIfDue(beforeFsync bool, remaining uint64) {
+	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == beforeFsync && f.Count == remaining }) {
 		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)
 		select {}
 	}

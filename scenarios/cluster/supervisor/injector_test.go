@@ -12,7 +12,7 @@ import (
 	"quorumlab/sim"
 )
 
-// TestInjector: what a supervisor writes into a node's standard input strikes there.
+// TestInjector: a node applies the faults that are written to its standard input.
 func TestInjector(t *testing.T) {
 	i := supervisor.NewInjector()
 	injectFault := func(faults ...sim.Fault) {

@@ -112,10 +112,10 @@ func (l Layout) AdminAddresses() []string {
 }
 
 // CheckReady returns nil if all nodes are ready to serve, and otherwise the reason why one is not.
-// It ignores nodes that were removed from the cluster, and the nodes given as arguments.
-func (l Layout) CheckReady(ctx context.Context, except ...protocols.NodeID) error {
+// It skips the nodes in ignored, and nodes that were removed from the cluster.
+func (l Layout) CheckReady(ctx context.Context, ignored ...protocols.NodeID) error {
 	for _, node := range l.Nodes {
-		if node.Removed || slices.Contains(except, node.ID) {
+		if node.Removed || slices.Contains(ignored, node.ID) {
 			continue
 		}
 		if err := adminapi.CheckReady(ctx, node.Admin); err != nil {
@@ -133,7 +133,7 @@ type portReservations []net.Listener
 
 // reserve keeps other clusters on this machine from taking the ports of the given nodes. It reports
 // false, and reserves nothing, unless all those ports are free.
-func (c *portReservations) reserve(nodes []NodeLayout) bool {
+func (r *portReservations) reserve(nodes []NodeLayout) bool {
 	var reserved portReservations
 	for _, node := range nodes {
 		for _, address := range []string{node.reservationAddress(), node.Clients, node.Peers, node.Admin} {
@@ -149,13 +149,13 @@ func (c *portReservations) reserve(nodes []NodeLayout) bool {
 			}
 		}
 	}
-	*c = append(*c, reserved...)
+	*r = append(*r, reserved...)
 	return true
 }
 
 // close lets other clusters on this machine use this cluster's ports again.
-func (c portReservations) close() {
-	for _, listener := range c {
+func (r portReservations) close() {
+	for _, listener := range r {
 		listener.Close()
 	}
 }
@@ -218,10 +218,10 @@ func (s *Supervisor) loadOrCreateLayout() error {
 	return s.updateLayout(func(l *Layout) { *l = Layout{Schema: 1, Cluster: "local", Protocol: o.Protocol, Nodes: nodes} })
 }
 
-// firstPort is the default client port of node 1; that of node K is K-1 higher. A node's peer port
-// is 100 above its client port, and its admin port 200. An idle listener 300 above marks these
-// ports as taken. If they are taken already, a cluster uses higher ones, but stays below the
-// ephemeral range, where an outgoing connection could take the port of a node that is down.
+// firstPort is the default client port of node 1; node K uses firstPort+K-1. With the client port
+// P, a node's peer port is P+100 and its admin port is P+200, and an idle listener at P+300
+// reserves all three. If the default ports are taken, a cluster uses higher ones below the
+// ephemeral range.
 const firstPort = 4101
 
 // HasDefaultPort reports whether an address has the default client port of a cluster's first node,
@@ -230,18 +230,18 @@ func HasDefaultPort(address string) bool {
 	return strings.HasSuffix(address, ":"+strconv.Itoa(firstPort))
 }
 
-// allocateAddresses finds and reserves free addresses for the given number of nodes, whose IDs are
-// consecutive from the given one. It prefers the default ports, or those next to node 1's, because
-// people can remember them.
-func (s *Supervisor) allocateAddresses(first protocols.NodeID, count int) ([]NodeLayout, error) {
+// allocateAddresses finds and reserves free addresses for count nodes, with consecutive IDs from
+// firstID. It prefers the default ports, or those next to node 1's, because people can remember
+// them.
+func (s *Supervisor) allocateAddresses(firstID protocols.NodeID, count int) ([]NodeLayout, error) {
 	base := firstPort
-	if first > 1 {
+	if firstID > 1 {
 		_, base = s.Layout().Nodes[0].clientHostPort()
 	}
 	for range 100 {
 		nodes := make([]NodeLayout, count)
 		for i := range nodes {
-			id := first + protocols.NodeID(i)
+			id := firstID + protocols.NodeID(i)
 			host, port := "127.0.0.1", base+int(id)-1
 			if s.namespaces != nil {
 				host, port = hostOf(id), base

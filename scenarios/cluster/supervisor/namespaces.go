@@ -20,7 +20,8 @@ type namespaces struct {
 	// prefix is the name of the bridge, and begins the name of each namespace. It has at most 8
 	// characters.
 	prefix string
-	nodes  protocols.NodeID
+	// nodes is the number of nodes, which is also the highest node ID.
+	nodes protocols.NodeID
 }
 
 // CheckNamespaces returns nil if this process can create network namespaces and bridges, and
@@ -96,25 +97,24 @@ func (n *namespaces) injectLinkFault(f sim.Fault) (err error) {
 	return err
 }
 
-// delayOutgoing delays all packets that leave the named network namespace by the given duration. If
-// the kernel lacks netem, it limits the bandwidth instead, so that packets queue for up to that
-// delay.
-func delayOutgoing(sender string, by time.Duration) error {
+// delayOutgoing delays all packets that leave a network namespace. If the kernel lacks netem, it
+// limits the bandwidth instead, so that packets queue for up to delay.
+func delayOutgoing(namespace string, delay time.Duration) error {
 	const queue = "netns exec %s tc qdisc replace dev eth0 root "
-	if by < time.Millisecond { // The machine's own latency is close enough.
-		runIP("netns exec %s tc qdisc delete dev eth0 root", sender)
-	} else if runIP(queue+"netem delay %v", sender, by) != nil && runIP(queue+"tbf rate 1mbit burst 2000 latency %v", sender, by) != nil {
+	if delay < time.Millisecond { // The machine's own latency is close enough.
+		runIP("netns exec %s tc qdisc delete dev eth0 root", namespace)
+	} else if runIP(queue+"netem delay %v", namespace, delay) != nil && runIP(queue+"tbf rate 1mbit burst 2000 latency %v", namespace, delay) != nil {
 		return fmt.Errorf("%w: the kernel has no queue that delays", ErrImpossible)
 	}
 	return nil
 }
 
-// resetConnections closes all TCP connections from the named network namespace to the given host,
-// as a firewall's reset would. It uses the tool ss(8), which reports no error if the kernel cannot
-// do that, so it compares the connections before and after.
-func resetConnections(sender, receiver string) error {
+// resetConnections closes all TCP connections from a network namespace to host, as a firewall's
+// reset would. The tool that it uses, ss(8), reports no error if the kernel cannot close them, so
+// resetConnections compares the connections before and after.
+func resetConnections(namespace, host string) error {
 	ss := func(how string) ([]byte, error) {
-		return exec.Command("ip", "netns", "exec", sender, "ss", "--no-header", "--tcp", how, "state", "established", "dst", receiver).Output()
+		return exec.Command("ip", "netns", "exec", namespace, "ss", "--no-header", "--tcp", how, "state", "established", "dst", host).Output()
 	}
 	open, _ := ss("--numeric")
 	ended, err := ss("--kill")

@@ -160,12 +160,12 @@ func (s *Supervisor) addNode() error {
 	return s.startNodes(added)
 }
 
-// startNodes connects the given nodes to the proxy that carries the traffic between nodes, and
-// rewrites the configuration files of all nodes. It then starts the given nodes, except any that
-// were removed from the cluster. A node whose folder cannot be used counts as exited rather than as
-// an error, because its disk may not be mounted and the others can serve without it.
-func (s *Supervisor) startNodes(nodes []NodeLayout) (err error) {
-	for _, node := range nodes {
+// startNodes connects newNodes to the proxy that carries the traffic between nodes, rewrites the
+// configuration files of all nodes, and starts those of newNodes that are not marked as removed. A
+// node that cannot be started is recorded as exited, without an error: its disk may not be mounted,
+// and the others can serve without it.
+func (s *Supervisor) startNodes(newNodes []NodeLayout) (err error) {
+	for _, node := range newNodes {
 		if s.mesh != nil {
 			err = errors.Join(err, s.mesh.Add(node.ID, node.Peers))
 		}
@@ -175,7 +175,7 @@ func (s *Supervisor) startNodes(nodes []NodeLayout) (err error) {
 	}
 	for _, node := range s.Layout().Nodes {
 		failed := s.writeConfig(node)
-		if failed == nil && slices.Contains(nodes, node) && !node.Removed {
+		if failed == nil && slices.Contains(newNodes, node) && !node.Removed {
 			failed = s.restart(node.ID)
 		}
 		s.mu.Lock()

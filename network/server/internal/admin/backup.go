@@ -59,8 +59,8 @@ func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer)
 }
 
 // copyState returns a copy of the node's state machine, and the header for a backup of that copy.
-// If the last argument is true, the backup is one taken without a quorum, and the copy also
-// includes the uncommitted entries of the node's log.
+// If local is true, the backup is taken without a quorum, and the copy also includes the
+// uncommitted entries of the node's log.
 func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeader, machine protocols.StateMachine, err error) {
 	var materialize func() (adminapi.BackupHeader, protocols.StateMachine)
 	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
@@ -70,9 +70,10 @@ func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeade
 	return header, machine, nil
 }
 
-// captureState takes a cheap snapshot of a node, which must not be handling an event. The function
-// that it returns builds a state machine from that snapshot, outside the event loop. If the last
-// argument is true, that function also applies the readable uncommitted entries of the node's log.
+// captureState takes a cheap snapshot of node, which must not be handling an event. The returned
+// function, which may run outside the event loop, builds a backup header and a state machine from
+// the snapshot. If local is true, that state machine also includes the readable uncommitted entries
+// of the node's log.
 func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi.BackupHeader, protocols.StateMachine) {
 	header := adminapi.BackupHeader{
 		Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(),
@@ -137,9 +138,9 @@ func (s *Service) serveRestore(r *request) (any, error) {
 	return result, err
 }
 
-// restoreKeys writes the keys of the backup in the request's body, with one transaction for each
-// checksummed part of the backup. The last argument holds the keys that the cluster already has
-// from an earlier attempt. They are skipped, and must be the first keys of the backup.
+// restoreKeys writes the keys of the backup in r's body to the cluster, with one transaction for
+// each checksummed part of the backup. existing holds the keys that the cluster already has from an
+// earlier attempt. Those keys are skipped, and must be the first keys of the backup.
 func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi.RestoreResult, err error) {
 	const foreignKeys = "the cluster has keys that are not from this backup"
 	nextExisting, stop := iter.Pull2(existing.Values.All())
@@ -176,9 +177,9 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 	return result, err
 }
 
-// restoreTree writes the znodes of the backup in the request's body, with one log entry for each
-// checksummed part of the backup. The last argument says which parts an earlier attempt has
-// written, and those are skipped. The cluster accepts no clients until it has all parts.
+// restoreTree writes the znodes of the backup in r's body to the cluster, with one log entry for
+// each checksummed part of the backup. It skips the parts that an earlier attempt wrote, according
+// to progress. The cluster accepts no clients until it has all parts.
 func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result adminapi.RestoreResult, err error) {
 	var load tree.Load
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
@@ -212,7 +213,7 @@ func notEmptyError(message string) error {
 }
 
 // wrongStoreError returns the error for restoring a backup of key-value pairs into a cluster that
-// stores znodes, or the reverse. The arguments name the kind of data in each.
+// stores znodes, or the reverse. inBackup and inCluster are each "keys" or "znodes".
 func wrongStoreError(inBackup, inCluster string) error {
 	return adminapi.NewError(adminapi.BadRequest, "the backup has "+inBackup+", and this cluster keeps "+inCluster,
 		"`cluster up --protocol` decides what a new cluster keeps")

@@ -41,9 +41,9 @@ func (s *Service) serveCommand(r *request) (any, error) {
 // ctx is canceled. The implementations differ in when they retry.
 type submitFunc func(ctx context.Context, command protocols.Command) tcp.Response
 
-// execute passes a state machine command to the node by means of the given function, and waits for
-// at most the HTTP request's timeout. It returns the result, or the error to send to the client. It
-// records the latency in the Prometheus metrics, under the given name of the operation.
+// execute passes command to the consensus node by calling submit, and waits for at most the timeout
+// of the HTTP request r. It returns the result, or the error to send to the client. operation is
+// the label under which a successful command's latency is recorded for Prometheus.
 func (s *Service) execute(r *request, operation string, submit submitFunc, command protocols.Command) (protocols.Result, error) {
 	ctx, cancel, err := r.withTimeout()
 	if err != nil {
@@ -156,8 +156,8 @@ func (s *Service) submitAcrossEpochs(ctx context.Context, client protocols.Clien
 	}
 }
 
-// localClientsPerNode is the number of client IDs that a node has for HTTP requests, and so the number of
-// writes that it can have in flight.
+// localClientsPerNode is how many client IDs each node reserves for the writes that it receives
+// over HTTP. An ID carries one write at a time, so this is also the limit on such writes in flight.
 const localClientsPerNode = 128
 
 // localClient is a client ID under which a node submits the writes that arrive over HTTP.

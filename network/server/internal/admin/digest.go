@@ -40,8 +40,8 @@ func (s *Service) serveMark(r *request) (any, error) {
 func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
 
 // markCommand returns the state machine command for a mark, a log entry at which every node hashes
-// its data. The argument is the new mark's name. It may be followed by " NAME=SHA256", which gives
-// the name of an earlier mark and the leader's hash at that mark.
+// its data. text is the new mark's name, optionally followed by " NAME=SHA256": the name of an
+// earlier mark, and the leader's hash at that mark.
 func (s *Service) markCommand(text string) protocols.Command {
 	if s.config.Store == TreeStore {
 		return tree.Mark{Name: text}
@@ -86,15 +86,15 @@ func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	}
 }
 
-// startDigest starts a goroutine that hashes a snapshot of the node's keys or znodes, for comparing
-// replicas. The first argument is the text of the log entry that requested the hash: a name,
-// optionally followed by the leader's previous hash, which is compared with this node's. The
-// revision says how recent the snapshot is.
-func (s *Service) startDigest(text string, revision uint64, entries iter.Seq2[string, string]) {
-	mark, leaderDigest, _ := strings.Cut(text, " ")
+// startDigest starts a goroutine that hashes entries, a snapshot of the node's keys or znodes at
+// revision, so that replicas can be compared. markText is the text of the log entry that requested
+// the hash: a name, optionally followed by the leader's previous hash. The goroutine also compares
+// the leader's previous hash with this node's.
+func (s *Service) startDigest(markText string, revision uint64, entries iter.Seq2[string, string]) {
+	mark, leaderDigest, _ := strings.Cut(markText, " ")
 	digest := &pendingDigest{Digest: adminapi.Digest{Mark: mark, Revision: revision}, done: make(chan struct{})}
 	previous := s.digests.Load()[0]
-	s.lastMark = text
+	s.lastMark = markText
 	s.digests.Store(&[2]*pendingDigest{digest, previous})
 	go func() {
 		defer close(digest.done)
@@ -110,9 +110,9 @@ func (s *Service) startDigest(text string, revision uint64, entries iter.Seq2[st
 	}()
 }
 
-// compareWithLeader logs and counts a mismatch if the hash of the leader's data differs from this
-// node's hash at the same log entry. The leader's hash is given in the form NAME=SHA256, where NAME
-// identifies the entry.
+// compareWithLeader logs and counts a mismatch if own, the hash of this node's data at some log
+// entry, differs from the leader's hash at the same entry. leaderDigest has the form NAME=SHA256,
+// where NAME identifies the entry.
 func (s *Service) compareWithLeader(own *pendingDigest, leaderDigest string) {
 	mark, sum, _ := strings.Cut(leaderDigest, "=")
 	if own == nil || own.Mark != mark {
@@ -136,8 +136,8 @@ func (s *Service) catchUp(r *request) error {
 	return err
 }
 
-// serveDigest serves GET /digest: it returns the hash of the node's data at the log entry that the
-// query names. Only the last two hashes are kept.
+// serveDigest serves GET /digest?mark=NAME: it returns the hash of the node's data at the log entry
+// NAME, which POST /mark appended. Only the last two hashes are kept.
 func (s *Service) serveDigest(r *request) (any, error) {
 	if err := s.catchUp(r); err != nil { // Afterwards the node has applied the mark.
 		return nil, err

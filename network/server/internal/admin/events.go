@@ -62,9 +62,9 @@ func (s *Service) reportMembers(note protocols.Note) {
 // without it.
 const restoreMarkPrefix = "restore-"
 
-// reportRestore logs when the restore of a backup starts, fails or completes. It finds out by
-// looking at the node's state machine after an event. The last argument is true if that event
-// replaced the state machine by a snapshot.
+// reportRestore logs when the restore of a backup starts, fails or completes. It is called with the
+// node's state machine after each event. fromSnapshot is true if the event replaced the state
+// machine by a snapshot.
 func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool) {
 	switch m := state.(type) {
 	case *kv.Journal:
@@ -92,19 +92,19 @@ func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool)
 	}
 }
 
-// reportRestored logs and counts the completed restore of the identified backup, unless it has done
+// reportRestored logs and counts the completed restore of the backup backupID, unless it has done
 // so before. If fromSnapshot is true, the node learned of the restore from a snapshot. The restore
-// may then be years old, so it is logged but not counted.
-func (s *Service) reportRestored(backup string, fromSnapshot bool, details ...any) {
-	if backup == s.reported.Restore {
+// may then be years old, so it is logged but not counted. logAttrs are further slog attributes.
+func (s *Service) reportRestored(backupID string, fromSnapshot bool, logAttrs ...any) {
+	if backupID == s.reported.Restore {
 		return
 	}
 	if fromSnapshot {
-		s.config.Log.Info("the snapshot includes an earlier restore", "backup", backup)
+		s.config.Log.Info("the snapshot includes an earlier restore", "backup", backupID)
 	} else {
 		s.metrics.restores.increment()
-		s.config.Log.With("backup", backup).Info("a restore is complete", details...)
+		s.config.Log.With("backup", backupID).Info("a restore is complete", logAttrs...)
 	}
-	s.reported.Restore = backup
+	s.reported.Restore = backupID
 	s.saveReported()
 }

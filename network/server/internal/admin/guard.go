@@ -49,8 +49,8 @@ type Access struct {
 	LoginHint string
 	// HostHint tells an operator how to allow another name in the Host header of admin requests.
 	HostHint string
-	// Audit, if not nil, records an admin request in the audit log. Its last argument is "invoked",
-	// "success" or "failure".
+	// Audit, if not nil, records an admin request in the audit log. result is "invoked", "success"
+	// or "failure".
 	Audit func(user, address, operation, result string)
 }
 
@@ -61,9 +61,9 @@ const (
 	OperationRestore = "restore"
 )
 
-// GuardAdmin wraps the HTTP handler of the admin API with access control. Health and metrics are
-// served without a login, whatever the Host header. A request for any other path must satisfy the
-// given rules, and is recorded in the audit log.
+// GuardAdmin wraps next, the HTTP handler of the admin API, with access control. Health and metrics
+// are served without a login, whatever the Host header, and so is /v1/status if Config.Login is
+// empty. Any other request must satisfy the rules in access, and is recorded in the audit log.
 func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		login, path := loginOf(r), r.URL.Path
@@ -103,9 +103,9 @@ type authorizedKey struct{}
 // The handler of a path that needs no login uses it to decide how much to show.
 func IsAuthorized(r *http.Request) bool { return r.Context().Value(authorizedKey{}) != nil }
 
-// serveAudited serves an admin request, and records its outcome in the server's log and the audit
-// log. If the last argument is not nil, the request is answered with that error instead of being
-// served.
+// serveAudited serves an admin request with next, and records its outcome in the server's log and
+// the audit log. If rejection is not nil, serveAudited responds with that error instead of calling
+// next.
 func (s *Service) serveAudited(w http.ResponseWriter, r *http.Request, next http.Handler, access Access, user string, rejection *adminapi.Error) {
 	user, operation := user[:min(len(user), maxAuditTextBytes)], operationOf(r)
 	audit := func(result string) {

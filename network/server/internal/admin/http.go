@@ -45,9 +45,9 @@ const (
 	largeSlotTimeout = 10 * time.Second
 )
 
-// acquireLargeSlot limits how many large HTTP requests and responses are handled at once. If the
-// given size in bytes is large or unknown (-1), it waits for a semaphore, which is released when
-// the response has been written.
+// acquireLargeSlot limits how many large HTTP requests and responses are handled at once. If size,
+// in bytes, is large or unknown (-1), it acquires a semaphore, which is released when the response
+// to r has been written. It returns a "busy" error if the wait is too long.
 func (s *Service) acquireLargeSlot(r *request, size int64) error {
 	if r.holdsLargeSlot || size >= 0 && size < minLargeBytes {
 		return nil
@@ -193,7 +193,7 @@ func (r *request) withTimeout() (context.Context, context.CancelFunc, error) {
 }
 
 // plainTextHandler returns an HTTP handler that calls f and responds "ok". If f fails, the response
-// is the error's text, with the given HTTP status.
+// is the error's text, with the HTTP status errorStatus.
 func plainTextHandler(f func(context.Context) error, errorStatus int) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := f(r.Context()); err != nil {

@@ -30,9 +30,9 @@ type metrics struct {
 	pendingPersists []pendingPersist
 }
 
-// pendingPersist records when the node requested a disk write, for measuring its latency. The field
-// mark is the write's sequence number.
+// pendingPersist records when the node requested a disk write, for measuring its latency.
 type pendingPersist struct {
+	// mark is the write's sequence number (protocols.Persist.Mark).
 	mark  uint64
 	start time.Time
 }
@@ -59,15 +59,15 @@ func (f *family) series(label ...string) string {
 	return fmt.Sprintf(`%s{node="%d",%s=%q}`, f.name, f.node, label[0], label[1])
 }
 
-// increment adds one to a counter of this Prometheus metric family. The arguments, if any, select
-// the counter by a label's name and value.
+// increment adds one to a counter of this Prometheus metric family. label is empty, or holds the
+// name and the value of a label that selects the counter.
 func (f *family) increment(label ...string) { f.set.GetOrCreateCounter(f.series(label...)).Inc() }
 
 // latencyBuckets are the upper bounds of the histograms' buckets, in seconds, from 50 µs to 13 s.
 var latencyBuckets = prometheus.ExponentialBuckets(50e-6, 2, 19)
 
-// histogram returns a histogram of this Prometheus metric family. The arguments, if any, select it
-// by a label's name and value.
+// histogram returns a histogram of this Prometheus metric family. label is empty, or holds the name
+// and the value of a label that selects the histogram.
 func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
 	return f.set.GetOrCreatePrometheusHistogramExt(f.series(label...), latencyBuckets)
 }
@@ -99,8 +99,8 @@ func newMetrics(node protocols.NodeID) *metrics {
 	return m
 }
 
-// observePersisted records the latency of each pending disk write up to the given sequence number.
-// Those writes have just become durable.
+// observePersisted records the latency of the disk writes that have just become durable: the
+// pending writes whose sequence number is at most mark.
 func (m *metrics) observePersisted(mark uint64) {
 	for now := time.Now(); len(m.pendingPersists) > 0 && m.pendingPersists[0].mark <= mark; m.pendingPersists = m.pendingPersists[1:] {
 		m.persistHistogram.Update(now.Sub(m.pendingPersists[0].start).Seconds())

@@ -55,10 +55,10 @@ type Config struct {
 	// Login is the NAME:PASSWORD that requests must carry, or "" if none is configured.
 	Login string
 	// Gauges, if not nil, supplies further gauges for /metrics, under ZooKeeper's names. It calls
-	// its argument once for each gauge.
+	// report once for each gauge.
 	Gauges func(report func(name string, value float64))
-	// Counters, if not nil, supplies further Prometheus counters for /metrics. It calls its
-	// argument once for each counter, optionally with a label's name and value.
+	// Counters, if not nil, supplies further Prometheus counters for /metrics. It calls report once
+	// for each counter, optionally with a label's name and value.
 	Counters func(report func(name, help string, value float64, label ...string))
 	// Disk, if not nil, knows how long the current fsync has been outstanding.
 	Disk *wal.Monitor
@@ -226,8 +226,8 @@ func (s *Service) AdminHandler() http.Handler {
 	return mux
 }
 
-// ifSupported returns the given endpoint if the first argument is true. Otherwise it returns one
-// that answers that the protocol does not support the named feature.
+// ifSupported returns serve if supported is true. Otherwise it returns an endpoint that responds
+// with an error saying that the protocol lacks the named feature.
 func (s *Service) ifSupported(supported bool, feature string, serve endpoint) endpoint {
 	if supported {
 		return serve

@@ -44,7 +44,7 @@ func newTestNode(t *testing.T, protocol string, parameters map[string]string) *t
 	}
 	config := admin.Config{ID: 1, Cluster: "test", Protocol: protocol, Store: admin.JournalStore, SupportsReconfigure: true}
 	kept := protocols.StateMachine(kv.NewJournal())
-	if p.NewMachine != nil { // it serves another one, to clients at another door
+	if p.NewMachine != nil { // it serves another one, to clients at another port
 		kept, config.Store = p.NewMachine(nil), admin.TreeStore
 	}
 	node, err := p.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Machine: kept, Tick: 10 * time.Millisecond, Parameters: filled})
@@ -59,7 +59,7 @@ func newTestNode(t *testing.T, protocol string, parameters map[string]string) *t
 	h.server = httptest.NewServer(h.service.ClientHandler())
 	h.admin = httptest.NewServer(h.service.AdminHandler())
 	if status, _ := h.request("GET", "/v1/status", "", nil); status != http.StatusServiceUnavailable {
-		t.Errorf("before the node is there the door says %d", status)
+		t.Errorf("before the node is there the service responds with %d", status)
 	}
 	h.driver, err = tcp.Start(tcp.Config{
 		Cluster: "test", Self: 1, Links: p.Links, Node: node, Codec: codec, Disk: wal.New(t.TempDir(), wal.Options{Codec: codec}),
@@ -236,7 +236,7 @@ func TestGuard(t *testing.T) {
 	closed := admin.New(admin.Config{ID: 1, Hosts: []string{"node1.example.com"}, Login: "ops:secret"})
 	closed.SetDriver(h.driver)
 	for i, test := range []struct {
-		door               *admin.Service
+		service            *admin.Service
 		host, origin, name string
 		password           string
 		want               int
@@ -254,7 +254,7 @@ func TestGuard(t *testing.T) {
 		{closed, "node1.example.com", "", "ops", "secrets", 401},
 		{closed, "node1.example.com", "http://evil.example", "ops", "secret", 403},
 	} {
-		for _, handler := range []http.Handler{test.door.ClientHandler(), test.door.AdminHandler()} {
+		for _, handler := range []http.Handler{test.service.ClientHandler(), test.service.AdminHandler()} {
 			r := httptest.NewRequest("GET", "/v1/status", nil)
 			if r.Host = test.host; test.origin != "" {
 				r.Header.Set("Origin", test.origin)
@@ -263,7 +263,7 @@ func TestGuard(t *testing.T) {
 				r.SetBasicAuth(test.name, test.password)
 			}
 			w := httptest.NewRecorder()
-			if test.door.GuardClients(handler).ServeHTTP(w, r); w.Code != test.want {
+			if test.service.GuardClients(handler).ServeHTTP(w, r); w.Code != test.want {
 				t.Errorf("%d: %d %s, want %d", i, w.Code, w.Body, test.want)
 			}
 		}

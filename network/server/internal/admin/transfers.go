@@ -22,7 +22,9 @@ const resendWindow = 5 * time.Second
 // transfers logs and counts the snapshots that a node sends and receives. It recognizes them by the
 // chunks in the node's messages, so it works for every protocol. Only the event loop may use it.
 type transfers struct {
-	log                                *slog.Logger
+	log *slog.Logger
+	// These counters hold how many snapshot transfers have started, completed and been aborted, and
+	// how many bytes they have moved.
 	started, completed, aborted, bytes *family
 	// latest holds the current or last snapshot transfer for each peer and direction.
 	latest map[transferRoute]*transfer
@@ -38,10 +40,10 @@ type transferRoute struct {
 type transfer struct {
 	// series identifies the snapshot that is being transferred.
 	series uint64
-	// chunks is how many chunks of the snapshot have been transferred in order, and total is how
-	// many it has. The field bytes is the size of those transferred.
+	// chunks is how many chunks of the snapshot have been transferred in order, out of total.
 	chunks, total uint32
-	bytes         int
+	// bytes is the encoded size of the chunks that have been transferred.
+	bytes int
 	// began is the time of the first chunk, and updated that of the latest.
 	began, updated time.Time
 }

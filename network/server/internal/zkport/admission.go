@@ -17,8 +17,9 @@ import (
 // (awaitRoom). TCP then slows down the client.
 
 const (
-	// maxQueuedRequests is how many requests of a connection may wait for the node before reading
-	// from the socket pauses. It is also the most that are queued in one batch.
+	// maxQueuedRequests is how many requests of a client may wait for the node before the server
+	// stops reading from the client's socket. It also limits how many requests are read in one
+	// batch.
 	maxQueuedRequests = 128
 	// maxSmallRequestBytes is the size above which a client's request counts as large. Large
 	// requests have a lower priority, and their memory is limited separately.
@@ -30,9 +31,9 @@ const (
 	// minReadSlots is the lower bound on how many large requests may be read from sockets before
 	// the node is ready for them.
 	minReadSlots = 4
-	// readSlotTimeout is how long a connection may keep its permit to read a large request while
-	// the client is slow to send that request, or to read earlier responses. Only a few such
-	// permits exist.
+	// readSlotTimeout is how long a slow client may keep one of the few permits to read a large
+	// request from a socket. It applies while the client is still sending that request, or has
+	// unread responses.
 	readSlotTimeout = time.Second
 )
 
@@ -61,9 +62,8 @@ type waiter struct {
 // isExhausted reports whether the counted bytes have reached the limit.
 func (b *budget) isExhausted() bool { return b.used.Load() >= b.limit }
 
-// add adds the given number of bytes to the memory in use, or releases them if the number is
-// negative. When the total falls below the limit, it resumes all client connections that wait for
-// memory.
+// add adds bytes, which may be negative, to the memory in use. When the total falls below the
+// limit, it resumes all client connections that wait for memory.
 func (b *budget) add(bytes int) {
 	if used := b.used.Add(int64(bytes)); used >= b.limit || used-int64(bytes) < b.limit {
 		return
@@ -77,8 +77,8 @@ func (b *budget) add(bytes int) {
 	b.waiters, b.isWaiting = nil, nil
 }
 
-// admit reports whether the memory in use is below the limit. If not, it registers the client
-// connection to be resumed when it is. The caller holds c.mu.
+// admit reports whether the memory in use is below the limit. If it is not, admit queues the client
+// connection c, to be resumed once memory has been freed. The caller holds c.mu.
 func (b *budget) admit(c *connection) bool {
 	if !b.isExhausted() {
 		return true
@@ -120,8 +120,8 @@ func requestBytes(packet []byte, call *zookeeper.Request) int {
 // isLarge reports whether the request exceeds maxSmallRequestBytes.
 func (r *pendingRequest) isLarge() bool { return r.bytes > maxSmallRequestBytes }
 
-// hasUnboundedAnswer reports whether the request may be expensive however small it is: it may take
-// much time or memory, or be answered by many messages.
+// hasUnboundedAnswer reports whether the request may be expensive even if it is small. That is true
+// of listings, such as getChildren, and of setWatches, which can trigger many watch events.
 func (r *pendingRequest) hasUnboundedAnswer() bool {
 	return r.op.IsListing() || r.op == zookeeper.SetWatches || r.op == zookeeper.SetWatches2
 }
@@ -210,8 +210,8 @@ func (c *connection) mayExecute(r *pendingRequest, priority tcp.Priority) bool {
 	return p.output.admit(c)
 }
 
-// countInFlight adds a request to the counts of requests in flight if the last argument is 1, and
-// removes it if that is -1.
+// countInFlight updates the number and the size of the client requests in flight. sign is 1 to add
+// r, and -1 to remove it.
 func (p *Port) countInFlight(r *pendingRequest, sign int) {
 	p.inFlight.Add(int64(sign))
 	if r.isLarge() {

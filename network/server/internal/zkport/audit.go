@@ -105,9 +105,9 @@ func (a *auditBuffer) addOperation(o *tree.Operation, r *tree.Result) {
 }
 
 // aclText returns an ACL as ZooKeeper's tools write it.
-func aclText(all []tree.ACL) string {
-	texts := make([]string, len(all))
-	for i, acl := range all {
+func aclText(entries []tree.ACL) string {
+	texts := make([]string, len(entries))
+	for i, acl := range entries {
 		texts[i] = acl.Identity.Scheme + ":" + acl.Identity.ID + ":"
 		for _, letter := range "cdrwa" {
 			if acl.Permissions&(1<<strings.IndexRune("rwcda", letter)) != 0 { // This is the order of the permission bits.
@@ -142,9 +142,8 @@ func (p *Port) auditServer(operation, result string) {
 	p.writeAudit(a)
 }
 
-// audit records a client's requests in the audit log. The first argument holds outgoing messages,
-// whose requests are logged with their results. The second holds requests that will never be
-// answered.
+// audit records a client's requests in the audit log. It logs the request behind each response in
+// out with its result, and each request in unanswered as "invoked".
 func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	if c.port.config.Audit == nil {
 		return
@@ -165,10 +164,10 @@ func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	c.port.writeAudit(a)
 }
 
-// addAuditUsers adds the user names of the given authenticated identities to the names by which the
-// audit log identifies the client. The caller holds c.mu.
-func (c *connection) addAuditUsers(who []tree.Identity) {
-	for _, identity := range who {
+// addAuditUsers adds the user name of each of identities to c.users, the names by which the audit
+// log identifies the client. The caller holds c.mu.
+func (c *connection) addAuditUsers(identities []tree.Identity) {
+	for _, identity := range identities {
 		if name := identity.User(); name != "" && !slices.Contains(c.users, name) {
 			c.users = append(c.users, name)
 		}

@@ -59,7 +59,7 @@ func TestAudit(t *testing.T) {
 			got[i] = who.ReplaceAllString(got[i], "$1 ")
 		}
 		if strings.Join(got, "\n") != strings.Join(c.wants, "\n") {
-			t.Errorf("operation %d is told as\n%q, want\n%q", c.o.Op, got, c.wants)
+			t.Errorf("operation %d is logged as\n%q, want\n%q", c.o.Op, got, c.wants)
 		}
 	}
 }

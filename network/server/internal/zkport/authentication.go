@@ -12,7 +12,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// digestOf returns user:digest for user:password, as an ACL names the user.
+// digestOf converts login, "user:password", to "user:hash", the ID by which ZooKeeper's digest
+// scheme names the user in an ACL.
 func digestOf(login string) string {
 	user, _, _ := strings.Cut(login, ":")
 	sum := sha1.Sum([]byte(login))
@@ -22,14 +23,15 @@ func digestOf(login string) string {
 // isSameDigest compares two digests in a time that does not depend on where they differ.
 func isSameDigest(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// IsSuperuser reports whether the given user:password is that of ZooKeeper's superuser, as
-// configured in Config.SuperDigest.
+// IsSuperuser reports whether login, "user:password", is that of ZooKeeper's superuser
+// (Config.SuperDigest).
 func (p *Port) IsSuperuser(login string) bool {
 	return isSameDigest(digestOf(login), p.config.SuperDigest)
 }
 
-// OwnsRoot reports whether the ACL of the root znode gives all permissions to the digest of
-// user:password. An entry for world:anyone does not count, because it proves nothing.
+// OwnsRoot reports whether the ACL of the root znode grants all permissions to login,
+// "user:password", by ZooKeeper's digest scheme. An entry for world:anyone does not count, because
+// it proves nothing about the user.
 func (p *Port) OwnsRoot(login string) bool {
 	var acl []tree.ACL
 	p.inspect(func(s inspectableServer) {
@@ -49,8 +51,8 @@ var errAwaitsRestore = newDropError(reasonAwaitsRestore, "the server accepts no 
 
 // recordLogin marks the client as logged in if one of the identities that it has proved belongs to
 // a required authentication scheme. Only the connection's reading goroutine calls it.
-func (c *connection) recordLogin(proved []tree.Identity) {
-	c.loggedIn = c.loggedIn || slices.ContainsFunc(proved, func(who tree.Identity) bool { return slices.Contains(c.port.config.RequireAuth, who.Scheme) })
+func (c *connection) recordLogin(identities []tree.Identity) {
+	c.loggedIn = c.loggedIn || slices.ContainsFunc(identities, func(who tree.Identity) bool { return slices.Contains(c.port.config.RequireAuth, who.Scheme) })
 }
 
 // lacksLogin reports whether a request must be refused because the server requires a login and the
@@ -60,17 +62,17 @@ func (c *connection) lacksLogin(op tree.Op) bool {
 	return len(c.port.config.RequireAuth) > 0 && !c.loggedIn && op != tree.Authenticate
 }
 
-// refuseWithoutLogin refuses a request, given as the last argument, because the client has not
-// logged in. The other arguments are the requests that were read before it in the same batch: their
-// messages, their bookkeeping and their total size. It queues those for the node, followed by a
-// ping in the place of the refused request, so that the refusal is answered in order.
+// refuseWithoutLogin rejects the request refused, because the client has not logged in.
+// earlierCalls, earlier and earlierBytes describe the requests that preceded it in the same batch:
+// their messages, their bookkeeping and their total size. These requests are queued for the node,
+// followed by a ping that stands in for refused, so that the responses stay in order.
 //
-// It reads nothing more, and returns when the refusal has been sent and the connection closed. As
-// in ZooKeeper, the session lasts until its timeout, so that its owner can reconnect and log in.
-func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []pendingRequest, bytes int, refused pendingRequest) error {
+// refuseWithoutLogin returns when the refusal has been sent and the connection closed. As in
+// ZooKeeper, the session lasts until its timeout, so that its owner can reconnect and log in.
+func (c *connection) refuseWithoutLogin(earlierCalls []protocols.Message, earlier []pendingRequest, earlierBytes int, refused pendingRequest) error {
 	refused.code = tree.AuthRequired
 	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}
-	c.deliver(append(calls, ping), append(earlier, refused), bytes+refused.bytes)
+	c.deliver(append(earlierCalls, ping), append(earlier, refused), earlierBytes+refused.bytes)
 	<-c.closed
 	return nil
 }

@@ -29,7 +29,7 @@ func (s *fixture) unbuffered(timeout time.Duration) *client {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { conn.Close() })
-	conn.SetDeadline(time.Now().Add(patience))
+	conn.SetDeadline(time.Now().Add(waitTimeout))
 	c := &client{s.t, conn, bufio.NewReader(conn)}
 	c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: int32(timeout.Milliseconds())}))
 	c.read()
@@ -62,7 +62,7 @@ func (s *fixture) wantDrops(want map[string]float64) {
 // awaitHeldBack waits until so many requests were held back.
 func (s *fixture) awaitHeldBack(count float64) {
 	s.t.Helper()
-	for limit, got := time.Now().Add(patience), 0.0; got < count; runtime.Gosched() {
+	for limit, got := time.Now().Add(waitTimeout), 0.0; got < count; runtime.Gosched() {
 		if time.Now().After(limit) {
 			s.t.Fatalf("%v requests were held back, want %v", got, count)
 		}
@@ -78,7 +78,7 @@ func receive[T any](t testing.TB, from <-chan T) (value T) {
 	t.Helper()
 	select {
 	case value = <-from:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatalf("no %T arrived", value)
 	}
 	return value

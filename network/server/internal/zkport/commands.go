@@ -77,12 +77,12 @@ func settingsToJSON(lines string) jsonObject {
 }
 
 // serverStats returns the response to the AdminServer command server_stats.
-func (q portStatus) serverStats() jsonObject {
-	f := q.stats.snapshot()
-	return jsonObject{"version": version, "read_only": q.Role == "read-only", "node_count": q.Nodes, "server_stats": jsonObject{
-		"packets_sent": f.sent, "packets_received": f.received, "server_state": q.Role, "last_processed_zxid": q.Zxid,
+func (s portStatus) serverStats() jsonObject {
+	f := s.stats.snapshot()
+	return jsonObject{"version": version, "read_only": s.Role == "read-only", "node_count": s.Nodes, "server_stats": jsonObject{
+		"packets_sent": f.sent, "packets_received": f.received, "server_state": s.Role, "last_processed_zxid": s.Zxid,
 		"min_latency": f.shortest.Milliseconds(), "avg_latency": f.average(), "max_latency": f.longest.Milliseconds(),
-		"outstanding_requests": q.outstanding(), "num_alive_client_connections": len(q.connections()),
+		"outstanding_requests": s.outstanding(), "num_alive_client_connections": len(s.connections()),
 	}}
 }
 
@@ -113,8 +113,7 @@ func IsPublicCommand(path string) bool {
 }
 
 // Commands returns a handler that answers GET /commands/NAME as ZooKeeper's AdminServer does, in
-// JSON. The command "stats" lists the client connections only if the given function says that the
-// request is authorized.
+// JSON. A response lists the client connections only if isAuthorized accepts the request.
 func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := strings.TrimPrefix(r.URL.Path, "/commands/")

@@ -44,11 +44,14 @@ type connection struct {
 	// driver is the event loop that runs the node. It is nil until the client has requested a
 	// session.
 	driver *tcp.Driver
-	link   *tcp.Link
+	// link carries the client's requests to the node's event loop. It is nil until the client has
+	// requested a session.
+	link *tcp.Link
 	// omitsReadOnly is true for an old client whose handshake lacks the read-only flag, and whose
 	// response must lack it, too.
 	omitsReadOnly bool
 
+	// once makes sure that the connection is closed only once.
 	once sync.Once
 	// closed is closed when the connection has been closed, for whatever reason.
 	closed chan struct{}
@@ -86,8 +89,8 @@ type connection struct {
 	out []outgoingMessage
 	// unsentBytes is the approximate size of the messages that are queued for the client.
 	unsentBytes int
-	// ownBytes is the part of unsentBytes that is held in memory for this client alone. The data of
-	// a znode does not count, because it belongs to the tree.
+	// ownBytes is the part of unsentBytes that is held in memory for this client alone. It excludes
+	// znode data, which responses share with the server's tree of znodes.
 	ownBytes int
 	// released is true once the connection is closed and no longer counts against the limits that
 	// all clients share.
@@ -95,7 +98,8 @@ type connection struct {
 	// closeReason is set once a message has been queued that ends the connection, and says why it
 	// ends. Until then it is "".
 	closeReason zookeeper.Reason
-	session     int64
+	// session is the ID of the client's ZooKeeper session, or 0 before the handshake is answered.
+	session int64
 	// users holds the names by which the audit log identifies the client.
 	users []string
 	// timeout is the session's timeout in milliseconds.
@@ -384,25 +388,25 @@ var (
 	errConnectionClosed = net.ErrClosed
 )
 
-// deliver queues a client's requests for the node. Each request has an element in both slices: the
-// message for the node, and the record that is kept until it is answered. The last argument is
-// their total size.
-func (c *connection) deliver(messages []protocols.Message, requests []pendingRequest, bytes int) {
+// deliver queues a batch of the client's requests for the node. For each request, messages holds
+// what the node gets, and requests holds the record that is kept until the response. totalBytes is
+// the size of the batch.
+func (c *connection) deliver(messages []protocols.Message, requests []pendingRequest, totalBytes int) {
 	c.mu.Lock()
 	c.pending = append(c.pending, requests...)
-	c.queuedBytes += bytes
+	c.queuedBytes += totalBytes
 	c.stats.received += uint64(len(requests))
 	c.mu.Unlock()
 	c.port.stats.count(len(requests), nil, time.Time{})
 	c.link.Deliver(messages)
 }
 
-// await blocks until the given condition holds or the connection is closed. It evaluates the
-// condition with c.mu held, each time that c.progress is signaled.
-func (c *connection) await(until func() bool) {
+// await blocks until done returns true or the connection is closed. It calls done with c.mu held,
+// at first and each time that c.progress is signaled.
+func (c *connection) await(done func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !until() && !c.isClosed() {
+	for !done() && !c.isClosed() {
 		c.progress.Wait()
 	}
 }

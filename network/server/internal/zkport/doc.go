@@ -32,8 +32,8 @@
 //   - Sessions. The port keeps the session of a client whose requests wait, and answers its
 //     heartbeats as far as it has read them (housekeeping.go).
 //   - Clients that stop reading. One that accepts no bytes for its session timeout is dropped. That
-//     happens after Limits.SilenceTimeout if other clients wait for the memory of answers. A client that reads
-//     is dropped only if watch events, which cannot wait, take four times Limits.MaxQueueBytes.
+//     happens after Limits.StallTimeout if other clients wait for the memory of answers. A client that reads
+//     is dropped only if watch events, which cannot wait, take four times Limits.Queue.
 //   - Connections. Those that have sent nothing count too, and are the first to make room.
 //
 // Every client that the server drops or refuses is counted by reason, and logged at a bounded rate

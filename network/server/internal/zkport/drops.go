@@ -115,9 +115,9 @@ func (d *dropCounters) total() (total int64) {
 	return total
 }
 
-// reportClose logs and counts the closing of a client's connection, which ended with the given
-// error. If the replicated node had asked to close it, the node's reason is reported instead,
-// because the error is then only a consequence.
+// reportClose logs why a client's connection was closed, and counts it if the server dropped the
+// client. The reason is cause, unless a message that ends the connection was already queued. In
+// that case cause is only a consequence, and c.closeReason is reported.
 func (c *connection) reportClose(cause error) {
 	c.mu.Lock()
 	session, bye := c.session, c.closeReason
@@ -152,8 +152,8 @@ func (p *Port) Observe(step tcp.Step) {
 	}
 }
 
-// Counters calls the given function once for each Prometheus counter of the server's client port,
-// optionally with a label's name and value.
+// Counters calls report once for each Prometheus counter about ZooKeeper's clients: the expired
+// sessions, and the dropped connections by reason. label is empty, or a label's name and value.
 func (p *Port) Counters(report func(name, help string, value float64, label ...string)) {
 	report("quorumlab_sessions_expired_total", "Sessions that expired while this server was the leader.", float64(p.expiries.count.Load()))
 	drops := p.drops.all()

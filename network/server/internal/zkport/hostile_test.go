@@ -116,7 +116,7 @@ func FuzzPort(f *testing.F) {
 // session returns a client of this process, as soon as the service gives it a session.
 func (s *fixture) session() *client {
 	s.t.Helper()
-	for limit := time.Now().Add(patience); time.Now().Before(limit); {
+	for limit := time.Now().Add(waitTimeout); time.Now().Before(limit); {
 		conn, err := s.port.Dial()
 		if err != nil {
 			s.t.Fatal(err)

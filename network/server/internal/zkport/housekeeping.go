@@ -50,10 +50,12 @@ func (p *Port) runHousekeeping() {
 	}
 }
 
-// checkBacklog reports whether the client's pings are stuck behind requests that the server is
-// holding back. If so, it tells the node to keep the session alive, unless the client has stopped
-// reading. It also takes away the connection's permit to read a large request, of which only a few
-// exist, if the connection has held it too long.
+// checkBacklog reports whether the client's requests, and so its pings, have waited long for the
+// server although the client still reads its responses. If so, it tells the node to keep the
+// session alive.
+//
+// It also takes back the connection's permit to read a large request after readSlotTimeout, because
+// only a few such permits exist.
 func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()

@@ -122,17 +122,19 @@ type Port struct {
 	// output counts the memory of all queued responses and watch events, including large responses
 	// that several clients share.
 	output budget
+	// bodies holds the large responses that are being written, with equal ones stored only once.
 	bodies sharedBodies
 	// encodingBuffer holds the one buffer in which large responses are encoded, so only one is
 	// encoded at a time. Hundreds of goroutines that encoded at once would leave no processor for
 	// the node's event loop.
 	encodingBuffer chan []byte
 
-	// These three fields let concurrent monitoring requests share one computation. The field
-	// statuses is for the node's status, listings is for its sessions and watches, and wordAnswers
-	// is for the answer to each of ZooKeeper's four-letter words.
-	statuses    coalescer[zookeeper.Status]
-	listings    coalescer[zookeeper.Dump]
+	// statuses lets concurrent monitoring requests share one reading of the node's status.
+	statuses coalescer[zookeeper.Status]
+	// listings lets concurrent monitoring requests share one dump of the node's sessions and
+	// watches.
+	listings coalescer[zookeeper.Dump]
+	// wordAnswers lets concurrent requests for the same four-letter word share one response.
 	wordAnswers map[string]*coalescer[[]byte]
 
 	mu    sync.Mutex
@@ -190,8 +192,8 @@ const (
 	Unified                  // Each client chooses.
 )
 
-// Serve accepts ZooKeeper clients at the given listener until it is closed, and then returns nil.
-// The last argument says whether they use TLS.
+// Serve accepts ZooKeeper clients until listener is closed, and then returns nil. transport says
+// whether the clients use TLS.
 func (p *Port) Serve(listener net.Listener, transport Transport) error {
 	for pause := time.Duration(0); ; {
 		conn, err := listener.Accept()
@@ -235,9 +237,9 @@ var (
 	errAddressLimit    = newDropError(reasonAddressLimit, "the limit is maxClientCnxns")
 )
 
-// register adds a new connection to the port's counts. If the port is full, it removes the oldest
-// connection that has not requested a session, and returns that one for the caller to close. So
-// idle connections cannot lock out clients.
+// register counts the new client connection c against the limits on open connections. If the server
+// is full, register evicts the oldest connection that has not requested a session, so that idle
+// connections cannot lock out clients. It returns the evicted connection for the caller to close.
 func (p *Port) register(c *connection) (displaced *connection, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -301,12 +303,12 @@ func (p *Port) connections() []*connection {
 	return slices.Collect(maps.Keys(p.conns))
 }
 
-// forEachConnection calls the given function for each open client connection, the oldest first,
-// with that connection's mutex held.
-func (p *Port) forEachConnection(do func(*connection)) {
+// forEachConnection calls visit for each open client connection, the oldest first, with that
+// connection's mutex held.
+func (p *Port) forEachConnection(visit func(*connection)) {
 	for _, c := range slices.SortedFunc(slices.Values(p.connections()), func(a, b *connection) int { return a.acceptedAt.Compare(b.acceptedAt) }) {
 		c.mu.Lock()
-		do(c)
+		visit(c)
 		c.mu.Unlock()
 	}
 }

@@ -23,8 +23,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// patience is how long a test waits for what must happen.
-const patience = 20 * time.Second
+// waitTimeout is how long a test waits for what must happen.
+const waitTimeout = 20 * time.Second
 
 // fakeNode is a server whose one node "/a" has some data, and that tells what it got. A write,
 // and what the client asks behind it, it answers only when it is told to.
@@ -155,7 +155,7 @@ func start(t testing.TB, config zkport.Config, node tcp.Config) *fixture {
 		if err := <-served; err != nil {
 			t.Error(err)
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		s.port.Close(ctx)
 		s.driver.Close()
@@ -166,7 +166,7 @@ func start(t testing.TB, config zkport.Config, node tcp.Config) *fixture {
 // gets waits until the node has got a call.
 func (s *fixture) gets(xid int32) {
 	s.t.Helper()
-	for limit := time.After(patience); ; {
+	for limit := time.After(waitTimeout); ; {
 		select {
 		case got := <-s.node.asked:
 			if got == xid {
@@ -181,7 +181,7 @@ func (s *fixture) gets(xid int32) {
 // finishWrites has the node answer the writes so far.
 func (s *fixture) finishWrites() {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if a := s.driver.Request(ctx, 1, 1, "go on"); a.Err != nil {
 		s.t.Fatal(a.Err)
@@ -202,7 +202,7 @@ func (s *fixture) dial() *client {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { conn.Close() })
-	conn.SetDeadline(time.Now().Add(patience))
+	conn.SetDeadline(time.Now().Add(waitTimeout))
 	return &client{s.t, conn, bufio.NewReader(conn)}
 }
 
@@ -289,7 +289,7 @@ func TestDialogue(t *testing.T) {
 	}
 }
 
-// A session that is over is told, and the connection closed.
+// The client of an expired session is notified, and its connection is closed.
 func TestSessionIsOver(t *testing.T) {
 	s := newFixture(t, zkport.Config{})
 	c, welcome := s.connect(service.ConnectRequest{Session: 13})

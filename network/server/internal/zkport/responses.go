@@ -66,9 +66,8 @@ func (c *connection) enqueue(r outgoingMessage) int {
 // writeTimePerByte is roughly the processor time that encoding and writing an answer take.
 const writeTimePerByte = time.Nanosecond
 
-// chargeMemory adds the given number of bytes to the memory that is counted for this client's
-// queued responses, and to the total for all clients. A negative number releases them. The caller
-// holds c.mu.
+// chargeMemory adds bytes, which may be negative, to the memory that is counted for this client's
+// queued responses, and to the total for all clients. The caller holds c.mu.
 func (c *connection) chargeMemory(bytes int) {
 	c.ownBytes += bytes
 	c.port.output.add(bytes)
@@ -114,18 +113,18 @@ func (c *connection) Flush() {
 // znode's path. All watchers of a change share one watch event.
 const eventBytes = 100
 
-// messageSizes returns the approximate size of a message to a client, in bytes, and how much memory
-// queuing that message takes. The second number excludes a znode's data, which the message shares
-// with the server's tree.
-func messageSizes(message protocols.Message) (all, own int) {
+// messageSizes returns the approximate size in bytes of a message to a client, as total, and the
+// memory that queuing the message takes, as own. own excludes a znode's data, which the message
+// shares with the server's tree of znodes.
+func messageSizes(message protocols.Message) (total, own int) {
 	switch m := message.(type) {
 	case zookeeper.Response:
-		all = 600 + m.Result.Size()
-		return all, all - len(m.Result.Data)
+		total = 600 + m.Result.Size()
+		return total, total - len(m.Result.Data)
 	case zookeeper.WatchEvent:
-		all = len(m.Change.Path)
+		total = len(m.Change.Path)
 	}
-	return eventBytes + all, eventBytes + all
+	return eventBytes + total, eventBytes + total
 }
 
 const (
@@ -231,23 +230,23 @@ func (w *writer) flush() error {
 // writeResponse encodes a response to the client. A small one is only added to the writer's buffer.
 // A large one is written to the socket at once, except perhaps for its last bytes, which stay in
 // that buffer.
-func (w *writer) writeResponse(a *zookeeper.Response) error {
-	switch size := a.Result.Size(); {
+func (w *writer) writeResponse(response *zookeeper.Response) error {
+	switch size := response.Result.Size(); {
 	case size <= flushBytes:
-		w.packets = jute.AppendResponse(slices.Grow(w.packets, size), a)
+		w.packets = jute.AppendResponse(slices.Grow(w.packets, size), response)
 		return nil
-	case a.Result.Op == tree.GetData:
-		return w.writeData(a)
+	case response.Result.Op == tree.GetData:
+		return w.writeData(response)
 	default:
-		return w.writeShared(a, size)
+		return w.writeShared(response, size)
 	}
 }
 
 // writeData writes a response with a znode's data in pieces, directly from the tree's memory.
-func (w *writer) writeData(a *zookeeper.Response) error {
-	head, tail := jute.SplitDataResponse(a)
+func (w *writer) writeData(response *zookeeper.Response) error {
+	head, tail := jute.SplitDataResponse(response)
 	w.packets = append(w.packets, head...)
-	data := a.Result.Data
+	data := response.Result.Data
 	for ; len(data) > flushBytes; data = data[flushBytes:] {
 		w.packets = append(w.packets, data[:flushBytes]...)
 		if err := w.flush(); err != nil {
@@ -258,10 +257,10 @@ func (w *writer) writeData(a *zookeeper.Response) error {
 	return nil
 }
 
-// writeShared writes a large response from a buffer that it shares with equal responses to other
-// clients. The last argument is the size of the response's Result in bytes. It clears the response,
-// so that its memory can be freed.
-func (w *writer) writeShared(a *zookeeper.Response, size int) error {
+// writeShared writes a large response from a buffer that is shared with equal responses to other
+// clients. resultBytes is response.Result.Size(). writeShared zeroes *response, so that its memory
+// can be freed.
+func (w *writer) writeShared(response *zookeeper.Response, resultBytes int) error {
 	p := w.port
 	var buffer []byte
 	select {
@@ -269,7 +268,7 @@ func (w *writer) writeShared(a *zookeeper.Response, size int) error {
 	case <-w.closed:
 		return errConnectionClosed
 	}
-	buffer = jute.AppendResponse(slices.Grow(buffer[:0], size), a)
+	buffer = jute.AppendResponse(slices.Grow(buffer[:0], resultBytes), response)
 	w.packets = append(w.packets, buffer[:jute.ResponseHeaderBytes]...)
 	body := p.bodies.acquire(buffer[jute.ResponseHeaderBytes:])
 	defer p.bodies.release(body)
@@ -278,8 +277,8 @@ func (w *writer) writeShared(a *zookeeper.Response, size int) error {
 	}
 	p.encodingBuffer <- buffer
 
-	released := size - len(a.Result.Data)
-	*a = zookeeper.Response{}
+	released := resultBytes - len(response.Result.Data)
+	*response = zookeeper.Response{}
 	w.batchBytes -= released
 	w.mu.Lock()
 	w.chargeMemory(-released)

@@ -18,13 +18,13 @@ import (
 )
 
 // promptDisk keeps everything at once.
-type promptDisk struct{ told func(uint64, error) }
+type promptDisk struct{ report func(uint64, error) }
 
-func (d *promptDisk) Recover(told func(uint64, error)) (protocols.Disk, error) {
-	d.told = told
+func (d *promptDisk) Recover(report func(uint64, error)) (protocols.Disk, error) {
+	d.report = report
 	return protocols.Disk{}, nil
 }
-func (d *promptDisk) Persist(p protocols.Persist) { d.told(p.Mark, nil) }
+func (d *promptDisk) Persist(p protocols.Persist) { d.report(p.Mark, nil) }
 func (*promptDisk) Close() error                  { return nil }
 
 // newService is a stage with the real service on one node.
@@ -55,7 +55,7 @@ func newService(t *testing.T, config zkport.Config) *fixture {
 // awaitService waits until the service has begun.
 func (s *fixture) awaitService() {
 	s.t.Helper()
-	for limit := time.Now().Add(patience); s.word("isro") != "rw"; {
+	for limit := time.Now().Add(waitTimeout); s.word("isro") != "rw"; {
 		if time.Now().After(limit) {
 			s.t.Fatal("the service does not begin")
 		}
@@ -97,7 +97,7 @@ func TestService(t *testing.T) {
 	other.ask(tree.Operation{Op: tree.CreateContainer, Path: "/c", ACL: tree.OpenACL(), Flags: tree.Container})
 	other.ask(tree.Operation{Op: tree.Create, Path: "/c/a", ACL: tree.OpenACL()})
 	other.ask(tree.Operation{Op: tree.Delete, Path: "/c/a", Version: -1})
-	for limit := time.Now().Add(patience); other.ask(tree.Operation{Op: tree.Exists, Path: "/c"}).Code != tree.NoNode; {
+	for limit := time.Now().Add(waitTimeout); other.ask(tree.Operation{Op: tree.Exists, Path: "/c"}).Code != tree.NoNode; {
 		if time.Now().After(limit) {
 			t.Fatal("an empty container stays")
 		}

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// The clients of a herd request the same thing. They share the memory of a large answer, and the work
-// of a report on the server.
+// Many clients often request the same thing at once. They then share the memory of a large
+// response, and the work of computing a status report.
 
 // sharedBodies holds the large responses that are being written to clients. Equal responses are
 // stored only once, to save memory.
@@ -21,7 +21,8 @@ type sharedBodies struct {
 	byHash map[uint64]*sharedBody
 }
 
-// sharedBody is a large answer without the header that differs between clients.
+// sharedBody is the encoding of a large response, without the header that differs between clients.
+// All connections that are sending an equal response share it.
 type sharedBody struct {
 	bytes []byte
 	hash  uint64
@@ -77,8 +78,8 @@ type computation[T any] struct {
 	value T
 }
 
-// get returns a freshly computed value. Concurrent callers share one computation, so the value may
-// come from another caller's function instead of the given one.
+// get returns the result of a computation that began after get was called. Concurrent callers share
+// one computation, so get may return another caller's result without calling compute.
 func (c *coalescer[T]) get(compute func() T) T {
 	c.mu.Lock()
 	if shared := c.next; shared != nil {

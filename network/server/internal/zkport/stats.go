@@ -13,12 +13,15 @@ import (
 // requestStats holds the statistics of one connection, or of all connections. A latency is the time
 // from reading a request until its response is written.
 type requestStats struct {
-	received, sent      uint64
-	shortest, longest   time.Duration
+	received, sent    uint64
+	shortest, longest time.Duration
+	// all sums the latencies of all requests. reads and updates exclude pings.
 	all, reads, updates latencySum
-	lastZxid            int64
-	lastLatency         time.Duration
-	lastAnswer          time.Time
+	// lastZxid, lastLatency and lastAnswer are the zxid, the latency and the time of the latest
+	// response.
+	lastZxid    int64
+	lastLatency time.Duration
+	lastAnswer  time.Time
 }
 
 // latencySum accumulates the latencies of one kind of request.
@@ -30,46 +33,47 @@ type latencySum struct {
 // add counts one request with the given latency.
 func (l *latencySum) add(latency time.Duration) { l.count, l.sum = l.count+1, l.sum+latency }
 
-// add counts the given outgoing messages, and the latencies of the requests that they answer. The
-// last argument is the time at which they are written.
-func (f *requestStats) add(out []outgoingMessage, now time.Time) {
-	f.sent += uint64(len(out))
+// add counts the messages in out, which are written to a client at time now, and the latencies of
+// the requests that they answer.
+func (s *requestStats) add(out []outgoingMessage, now time.Time) {
+	s.sent += uint64(len(out))
 	for i := range out {
 		answer, ok := out[i].message.(zookeeper.Response)
 		if !ok {
 			continue
 		}
 		latency := now.Sub(out[i].request.receivedAt)
-		if f.all.count == 0 || latency < f.shortest {
-			f.shortest = latency
+		if s.all.count == 0 || latency < s.shortest {
+			s.shortest = latency
 		}
-		f.longest, f.lastZxid, f.lastLatency, f.lastAnswer = max(f.longest, latency), answer.Zxid, latency, now
-		f.all.add(latency)
+		s.longest, s.lastZxid, s.lastLatency, s.lastAnswer = max(s.longest, latency), answer.Zxid, latency, now
+		s.all.add(latency)
 		switch op := out[i].request.op; {
 		case op == zookeeper.Ping:
 		case op == tree.Reconfigure || zookeeper.IsWrite(op):
-			f.updates.add(latency)
+			s.updates.add(latency)
 		default:
-			f.reads.add(latency)
+			s.reads.add(latency)
 		}
 	}
 }
 
 // average returns the mean latency in milliseconds.
-func (f *requestStats) average() float64 {
-	return float64(f.all.sum.Microseconds()/int64(max(1, f.all.count))) / 1000
+func (s *requestStats) average() float64 {
+	return float64(s.all.sum.Microseconds()/int64(max(1, s.all.count))) / 1000
 }
 
 // portStats holds the statistics of all connections of a port.
 type portStats struct {
 	startTime time.Time
+	// throttled counts the requests that a limit has delayed.
 	throttled atomic.Int64
 	mu        sync.Mutex
 	requests  requestStats
 }
 
-// count adds the given number of received requests, and the given outgoing messages, to the
-// statistics. The last argument is the time at which those messages are written.
+// count adds to the statistics a number of received requests, and the messages in out, which are
+// written to a client at time now.
 func (s *portStats) count(received int, out []outgoingMessage, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,8 +100,8 @@ func (p *Port) resetConnectionStats() {
 	p.forEachConnection(func(c *connection) { c.stats = requestStats{} })
 }
 
-// Gauges calls the given function once for each gauge of the server, under the name that ZooKeeper
-// exports to Prometheus. Latencies are in milliseconds.
+// Gauges calls report once for each gauge of the server, under the name that ZooKeeper exports to
+// Prometheus. Latencies are in milliseconds.
 func (p *Port) Gauges(report func(name string, value float64)) {
 	p.monitor(report)
 	f := p.stats.snapshot()
@@ -107,8 +111,8 @@ func (p *Port) Gauges(report func(name string, value float64)) {
 	report("updatelatency_sum", float64(f.updates.sum.Microseconds())/1000)
 }
 
-// monitor calls the given function once for each metric that ZooKeeper's four-letter word mntr
-// shows. The names lack their prefix zk_.
+// monitor calls report once for each metric that ZooKeeper's four-letter word mntr shows, with the
+// metric's name minus "zk_".
 func (p *Port) monitor(report func(name string, value float64)) {
 	f, s := p.stats.snapshot(), p.status()
 	files, _ := os.ReadDir("/proc/self/fd") // Without /proc the count is 0.

@@ -27,8 +27,9 @@ const version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
 // notServing is the response to most four-letter words while the node serves no requests.
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
-// portStatus holds what ZooKeeper's monitoring commands report: the state of the client port, and a
-// snapshot of the node's status. Its Role is "" while the node serves no requests.
+// portStatus holds what ZooKeeper's monitoring commands report: the server's client connections and
+// statistics (Port), and a snapshot of the node's status. Status.Role is "" while the node serves
+// no requests.
 type portStatus struct {
 	*Port
 	zookeeper.Status
@@ -171,15 +172,15 @@ func (p *Port) dump() zookeeper.Dump {
 }
 
 // statsLines returns the lines of statistics that the four-letter words srvr and stat share.
-func (q portStatus) statsLines() string {
-	f := q.stats.snapshot()
+func (s portStatus) statsLines() string {
+	f := s.stats.snapshot()
 	return fmt.Sprintf("Latency min/avg/max: %d/%.1f/%d\nReceived: %d\nSent: %d\nConnections: %d\nOutstanding: %d\nZxid: 0x%x\nMode: %s\nNode count: %d\n",
 		f.shortest.Milliseconds(), f.average(), f.longest.Milliseconds(), f.received, f.sent,
-		len(q.connections()), q.outstanding(), q.Zxid, q.Role, q.Nodes)
+		len(s.connections()), s.outstanding(), s.Zxid, s.Role, s.Nodes)
 }
 
 // connectionLines returns a line of text for each client connection, followed by an empty line. If
-// the argument is true, the lines have the short format of ZooKeeper's four-letter word "stat", and
+// brief is true, the lines have the short format of ZooKeeper's four-letter word "stat", and
 // otherwise that of "cons".
 func (p *Port) connectionLines(brief bool) string {
 	var to strings.Builder
@@ -215,12 +216,12 @@ var operationNames = map[tree.Op]string{
 	zookeeper.SetWatches: "SETW", zookeeper.SetWatches2: "SETW",
 }
 
-// groupLines formats a map in the order of its keys. Each key is printed with the given format
-// string, and is followed by one indented line for each of its values.
-func groupLines[G cmp.Ordered, M any](groups map[G][]M, head string) string {
+// groupLines formats groups in the order of its keys. Each key is printed with the format string
+// keyFormat, followed by one indented line for each of its values.
+func groupLines[G cmp.Ordered, M any](groups map[G][]M, keyFormat string) string {
 	var to strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		fmt.Fprintf(&to, head, name)
+		fmt.Fprintf(&to, keyFormat, name)
 		for _, one := range groups[name] {
 			fmt.Fprintf(&to, "\t%v\n", one)
 		}

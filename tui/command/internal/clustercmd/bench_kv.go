@@ -183,14 +183,13 @@ func (b *kvBench) measure(ctx context.Context) error {
 // benchRoot is the parent znode of all keys that `bench kv` writes.
 const benchRoot = "/bench"
 
-// sendRequest sends one benchmark request for the key with the given number. It is a read if the
-// last argument is true, and otherwise a write. If the key is not known to exist, it creates the
-// key instead.
-func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, number int, reads bool) error {
-	o := tree.Operation{Op: tree.SetData, Path: benchRoot + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
-	if !b.exists[number].Load() {
+// sendRequest sends one benchmark request for the key numbered keyIndex: a read if isRead is true,
+// and otherwise a write. If the key is not known to exist, it creates the key instead.
+func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, keyIndex int, isRead bool) error {
+	o := tree.Operation{Op: tree.SetData, Path: benchRoot + "/" + strconv.Itoa(keyIndex), Data: b.value, Version: -1}
+	if !b.exists[keyIndex].Load() {
 		o.Op, o.ACL = tree.Create, tree.OpenACL()
-	} else if reads {
+	} else if isRead {
 		o.Op = tree.GetData
 	}
 	result, err := client.Call(ctx, o)
@@ -198,12 +197,12 @@ func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, numb
 	case err != nil:
 		return err
 	case result.Code == tree.NodeExists:
-		b.exists[number].Store(true)
-		return b.sendRequest(ctx, client, number, reads)
+		b.exists[keyIndex].Store(true)
+		return b.sendRequest(ctx, client, keyIndex, isRead)
 	case result.Code != tree.OK:
 		return fmt.Errorf("%s: ZooKeeper's error %d", o.Path, result.Code)
 	case o.Op == tree.Create:
-		b.exists[number].Store(true)
+		b.exists[keyIndex].Store(true)
 	}
 	return nil
 }

@@ -152,9 +152,9 @@ func withAdminFlag(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// thenPrintStatus makes cmd call the given function, with a time limit, on the cluster that its
-// flags select. The command fails if the cluster is down. If the function succeeds and the cluster
-// is on this machine, the command then prints the cluster's status.
+// thenPrintStatus makes cmd call action, with a time limit, on the cluster that cmd's flags select,
+// and returns cmd. The command fails if the cluster is down. If action succeeds and the cluster is
+// on this machine, the command then prints the cluster's status.
 func (l *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		actionCtx, cancel := context.WithTimeout(ctx, control.StartTimeout)
@@ -201,8 +201,8 @@ func newClusterDown(l *app) *cobra.Command {
 	})
 }
 
-// openCluster returns a handle for the local cluster in the given folder, which is the value of
-// --dir. If that is "", it selects the cluster that was started last.
+// openCluster returns a handle for the local cluster in the folder dirFlag, the value of --dir. If
+// dirFlag is "", it selects the cluster that was started last.
 func (l *app) openCluster(dirFlag string) (control.Cluster, error) {
 	const startHint = "quorumlab cluster up --dir /tmp/q starts one"
 	last, _ := os.ReadFile(lastClusterFile())
@@ -236,12 +236,13 @@ func checkUp(ctx context.Context, c control.Cluster) error {
 	return err
 }
 
-// A clusterAction is the function that carries out a subcommand. It gets the cluster that the
-// command-line flags select, and the remaining arguments.
+// A clusterAction carries out a subcommand of `cluster`. c is the cluster that the command-line
+// flags select, and args holds the positional arguments.
 type clusterAction func(ctx context.Context, c control.Cluster, args []string) error
 
-// onCluster gives cmd the flag --dir, which selects a local cluster, and makes cmd call the given
-// function on that cluster. The cluster may be down.
+// onCluster gives cmd the flag --dir, makes cmd call action on the selected cluster, and returns
+// cmd. The cluster may be down. If cmd also has the flag --admin, that flag selects a remote
+// cluster instead.
 func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	var dir string
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -261,8 +262,8 @@ func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command
 	return cmd
 }
 
-// onRunningCluster gives cmd the flag --dir, which selects a local cluster, and makes cmd call the
-// given function on that cluster. The command fails if the cluster is down.
+// onRunningCluster gives cmd the flag --dir, makes cmd call action on the selected cluster, and
+// returns cmd. The command fails if that cluster is local and down.
 func (l *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return l.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if err := checkUp(ctx, c); err != nil {

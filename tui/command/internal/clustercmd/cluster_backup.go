@@ -109,13 +109,12 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 // sending the header of a backup.
 const headerTimeout = 2 * time.Second
 
-// printReplicaPositions prints how recent each node's data is, as an epoch and a revision. From
-// these an operator chooses the node to back up when there is no quorum. The last argument holds
-// the nodes' admin addresses.
-func (l *app) printReplicaPositions(ctx context.Context, admins []string) {
+// printReplicaPositions prints how recent the data of the node at each of adminAddresses is, as an
+// epoch and a revision. From these an operator chooses the node to back up when there is no quorum.
+func (l *app) printReplicaPositions(ctx context.Context, adminAddresses []string) {
 	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
-	headers, errs := adminapi.GetLocalBackupHeaders(ctx, admins)
+	headers, errs := adminapi.GetLocalBackupHeaders(ctx, adminAddresses)
 	for i, header := range headers {
 		switch {
 		case errs[i] != nil:

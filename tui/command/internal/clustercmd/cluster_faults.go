@@ -17,10 +17,10 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newFaultCommand returns a subcommand of `cluster` that injects the given kind of fault into one
-// node, and is named after that kind. The second argument is its one-line help.
-func (l *app) newFaultCommand(kind sim.FaultKind, short string, aliases ...string) *cobra.Command {
-	cmd := l.newNodeCommand(string(kind), short, "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+// newFaultCommand returns a subcommand of `cluster` that injects one kind of fault into one node,
+// and is named after that kind. shortHelp is its one-line description.
+func (l *app) newFaultCommand(kind sim.FaultKind, shortHelp string, aliases ...string) *cobra.Command {
+	cmd := l.newNodeCommand(string(kind), shortHelp, "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 		return c.Send(ctx, supervisor.Request{Fault: &sim.Fault{Kind: kind, Node: id}})
 	})
 	cmd.Aliases = aliases
@@ -33,23 +33,22 @@ const restartHelp = "Restart starts a node again. To replace its disk, stop the 
 	"agreed to that. The same goes for an older copy of nK/data. Replace one disk at a time: wait until\n" +
 	"`cluster status` shows no node as recovering."
 
-// newNodeCommand returns a subcommand of `cluster` whose only argument is a node's ID. The
-// subcommand calls the given function with that ID, and then prints the cluster's status. The three
-// strings are its name, its one-line help and its full help.
-func (l *app) newNodeCommand(name, short, long string, do func(context.Context, control.Cluster, protocols.NodeID) error) *cobra.Command {
+// newNodeCommand returns the subcommand `cluster NAME NODE`. The subcommand calls action with the
+// node's ID, and then prints the cluster's status.
+func (l *app) newNodeCommand(name, shortHelp, longHelp string, action func(context.Context, control.Cluster, protocols.NodeID) error) *cobra.Command {
 	var id protocols.NodeID
 	return l.thenPrintStatus(&cobra.Command{
-		Use: name + " NODE", Short: short, Long: long, Args: cli.OneArg("the number of a node"), Example: "  quorumlab cluster " + name + " 1",
+		Use: name + " NODE", Short: shortHelp, Long: longHelp, Args: cli.OneArg("the number of a node"), Example: "  quorumlab cluster " + name + " 1",
 		PreRunE: func(_ *cobra.Command, args []string) (err error) { // Bad arguments are reported even without a cluster.
 			id, err = parseNodeID(args[0])
 			return err
 		},
-	}, func(ctx context.Context, c control.Cluster, _ []string) error { return do(ctx, c, id) })
+	}, func(ctx context.Context, c control.Cluster, _ []string) error { return action(ctx, c, id) })
 }
 
 // sendsRequest makes cmd send a request to the background process that runs a local cluster's
-// nodes, and then print the cluster's status. The given function builds the request from the
-// command's arguments.
+// nodes, and then print the cluster's status. parse builds the request from the command's
+// arguments. sendsRequest returns cmd.
 func (l *app) sendsRequest(cmd *cobra.Command, parse func(args []string) (supervisor.Request, error)) *cobra.Command {
 	var request supervisor.Request
 	cmd.PreRunE = func(_ *cobra.Command, args []string) (err error) { // Bad arguments are reported even without a cluster.
@@ -69,15 +68,15 @@ func parseNodeID(text string) (protocols.NodeID, error) {
 }
 
 // parseNodeIDs parses a comma-separated list of node IDs. It is an error if an ID is repeated, or
-// is among the IDs passed after the text.
-func parseNodeIDs(text string, others ...protocols.NodeID) ([]protocols.NodeID, error) {
+// is in alreadyNamed.
+func parseNodeIDs(text string, alreadyNamed ...protocols.NodeID) ([]protocols.NodeID, error) {
 	var nodes []protocols.NodeID
 	for word := range strings.SplitSeq(text, ",") {
 		id, err := parseNodeID(strings.TrimSpace(word))
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(nodes, id) || slices.Contains(others, id) {
+		if slices.Contains(nodes, id) || slices.Contains(alreadyNamed, id) {
 			return nil, cli.UsageError("name each node once", "node %d is named twice", id)
 		}
 		nodes = append(nodes, id)
@@ -115,11 +114,11 @@ func newClusterPartition(l *app) *cobra.Command {
 	})
 }
 
-// cutRequest returns a request to cut the given one-way links of a local cluster. It is for the
-// background process that runs the nodes. The second argument lists the nodes that the user
-// mentioned, and the request is rejected if one of them does not exist.
-func cutRequest(pairs []network.Pair, named []protocols.NodeID) supervisor.Request {
-	return supervisor.Request{Fault: &sim.Fault{Kind: sim.CutLinks, Pairs: pairs}, Named: named}
+// cutRequest returns a request to cut the one-way links in pairs, for the background process that
+// runs a local cluster's nodes. namedNodes lists the nodes that the user mentioned; the request is
+// rejected if one of them does not exist.
+func cutRequest(pairs []network.Pair, namedNodes []protocols.NodeID) supervisor.Request {
+	return supervisor.Request{Fault: &sim.Fault{Kind: sim.CutLinks, Pairs: pairs}, Named: namedNodes}
 }
 
 // newClusterCut returns the command `cluster cut`, which blocks the messages from one node to

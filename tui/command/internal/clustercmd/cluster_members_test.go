@@ -100,15 +100,15 @@ func TestRefusedTwin(t *testing.T) {
 	c.mustRun("cluster", "stop", "1")
 	c.mustRun("cluster", "restart", "1") // as a follower it needs no connection to node 2
 	c.awaitReady()
-	twin, data := t.TempDir(), filepath.Join(c.dir, "n2", "data")
+	duplicateDir, data := t.TempDir(), filepath.Join(c.dir, "n2", "data")
 	text, err := os.ReadFile(filepath.Join(c.dir, "n2", "node.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	text = regexp.MustCompile(`(?m)^data:.*`).ReplaceAllLiteral(text, []byte("data: "+filepath.Join(twin, "data")))
+	text = regexp.MustCompile(`(?m)^data:.*`).ReplaceAllLiteral(text, []byte("data: "+filepath.Join(duplicateDir, "data")))
 	text = regexp.MustCompile(`(?m)^(  (?:peers|clients|admin): ).*`).ReplaceAll(text, []byte("${1}127.0.0.1:0"))
-	config := filepath.Join(twin, "node.yaml")
-	if err := errors.Join(os.CopyFS(filepath.Join(twin, "data"), os.DirFS(data)), os.WriteFile(config, text, 0o600)); err != nil {
+	config := filepath.Join(duplicateDir, "node.yaml")
+	if err := errors.Join(os.CopyFS(filepath.Join(duplicateDir, "data"), os.DirFS(data)), os.WriteFile(config, text, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	serveUntil(t, config, "another process is connected as node 2")

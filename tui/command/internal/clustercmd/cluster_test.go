@@ -128,9 +128,9 @@ func TestClusterLosesNothing(t *testing.T) {
 
 			c.mustRun("cluster", "down")
 			// Another cluster may have its addresses now.
-			for _, verb := range []string{"cluster crash 1", "cluster members 1", "cluster lead 2", "cluster compare", "cluster backup " + c.dir + "/b", "kv get a"} {
-				if code, _, errText := c.run(strings.Fields(verb)...); code != cli.ExitInconclusive || !strings.Contains(errText, "the cluster is down") {
-					t.Errorf("%s: code %d, %s", verb, code, errText)
+			for _, commandLine := range []string{"cluster crash 1", "cluster members 1", "cluster lead 2", "cluster compare", "cluster backup " + c.dir + "/b", "kv get a"} {
+				if code, _, errText := c.run(strings.Fields(commandLine)...); code != cli.ExitInconclusive || !strings.Contains(errText, "the cluster is down") {
+					t.Errorf("%s: code %d, %s", commandLine, code, errText)
 				}
 			}
 			c.mustRun(append([]string{"cluster", "up", "--dir", c.dir}, arguments...)...)
@@ -167,7 +167,7 @@ func TestClusterUpIsIdempotent(t *testing.T) {
 	}
 	c.mustRun("kv", "put", "b", "--file", bytes)
 	if got := c.mustRun("kv", "get", "b", "--json"); !strings.Contains(got, `"base64": "AP8K"`) {
-		t.Errorf("of bytes is told %s", got)
+		t.Errorf("the output for binary data is %s", got)
 	}
 	c.mustRun("cluster", "stop", "1")
 	if status := c.status().Nodes[0]; status.State != "exited" || status.ExitStatus != "exit status 0" {
@@ -388,7 +388,7 @@ func TestServeWithOtherData(t *testing.T) {
 				func() error { return errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(copied))) },
 			} {
 				c.mustRun("cluster", "restart", "2")
-				c.awaitReady() // the others know of this life now
+				c.awaitReady() // the others know of this incarnation now
 				value := fmt.Sprint(i + 2)
 				c.put("k", value)
 				c.mustRun("cluster", "stop", "2")

@@ -43,7 +43,7 @@ func newClusterUp(l *app) *cobra.Command {
 
 // clusterUp starts a local cluster in the folder flags.Dir unless it is running already, and waits
 // until it is ready. If that folder already holds a cluster, --nodes and --protocol default to that
-// cluster's settings. The last argument reports whether the user gave a flag.
+// cluster's settings. isFlagSet reports whether the user gave a flag on the command line.
 func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, isFlagSet func(flag string) bool) error {
 	dir := flags.Dir
 	layout, err := supervisor.ReadLayout(dir)

@@ -13,7 +13,7 @@ import (
 )
 
 // TestServiceReplays: what ZooKeeper's clients did at a real cluster is output in words, and what
-// they saw is judged, though one of the servers was killed.
+// they saw is checked, though one of the servers was killed.
 func TestServiceReplays(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "--trace")

@@ -92,11 +92,11 @@ func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
 }
 
 // addNameFlags adds two flags to cmd: --name, the name of a lock, election or job, and --session,
-// the ZooKeeper session timeout. It makes cmd validate them and its arguments, and returns cmd. The
-// last argument is the noun, such as "lock", that the help of --name uses.
-func (f *recipeFlags) addNameFlags(cmd *cobra.Command, what string) *cobra.Command {
+// the ZooKeeper session timeout. noun, such as "lock", appears in the help of --name. addNameFlags
+// also makes cmd validate these flags and its arguments, and returns cmd.
+func (f *recipeFlags) addNameFlags(cmd *cobra.Command, noun string) *cobra.Command {
 	cmd.Args = f.checkArgs
-	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+what+", such as jobs or shop/jobs")
+	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+noun+", such as jobs or shop/jobs")
 	cmd.Flags().DurationVar(&f.session, "session", sessionTimeout, "how long the servers wait for a process that has gone silent; they may impose limits of their own")
 	return cmd
 }
@@ -127,9 +127,10 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// runUnderLock runs the program in args while this process holds a ZooKeeper lock. The argument
-// kind is "lock" for a mutex, or "latch" for a leader election. If the lock is lost, it stops the
-// program and calls onLost. Unless that returns an error, it then waits for the lock again.
+// runUnderLock runs the program in args while this process holds a ZooKeeper lock. kind is "lock"
+// for a mutex, or "latch" for a leader election. If the lock is lost, runUnderLock stops the
+// program and calls onLost. If onLost returns nil, it waits for the lock and runs the program
+// again.
 func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, onLost func() error) error {
 	ctx, end := untilHangup(cmd.Context())
 	defer end()

@@ -35,18 +35,19 @@ type turn struct {
 	number uint64
 }
 
-// turns runs a ZooKeeper client that competes for a lock or a scheduled job. It yields once for
-// each turn, a period in which the client holds the lock or runs the job. It yields a context that
-// is canceled when the turn ends, and the turn's fencing token or due time.
+// turns runs client, a ZooKeeper client that competes for a lock or a scheduled job. It yields once
+// for each turn, a period in which the client holds the lock or runs the job. The values are a
+// context that is canceled when the turn ends, and the turn's number: its fencing token or due
+// time.
 //
-// The last argument must return that value for the current turn, or 0 between turns. If the first
-// turn has not begun after two seconds, the user is shown the result of waitMessage. The session is
-// closed when the loop ends.
-func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zookeeper.Session, waitMessage func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
+// turnNumber must return the number of the current turn, or 0 between turns. If the first turn has
+// not begun after two seconds, the user is shown the result of waitMessage. The session is closed
+// when the loop ends.
+func (l *app) turns(ctx context.Context, client *zkclient.Application, session *zookeeper.Session, waitMessage func() string, turnNumber func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		current, next := turn{end: func() {}}, make(chan turn, 1)
-		app.AfterStep = func() {
-			now := number()
+		client.AfterStep = func() {
+			now := turnNumber()
 			if now == current.number {
 				return
 			}
@@ -63,7 +64,7 @@ func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zoo
 		}
 		runCtx, end := context.WithCancel(context.WithoutCancel(ctx))
 		var running sync.WaitGroup
-		running.Go(func() { app.Run(runCtx) })
+		running.Go(func() { client.Run(runCtx) })
 		defer running.Wait()
 		defer end()
 		slowStart := time.After(2 * time.Second)
@@ -74,7 +75,7 @@ func (l *app) turns(ctx context.Context, app *zkclient.Application, session *zoo
 					return
 				}
 			case <-slowStart:
-				app.Do(func(time.Duration, *protocols.Effects) {
+				client.Do(func(time.Duration, *protocols.Effects) {
 					if session.Connected {
 						l.Hint("%s", waitMessage())
 					} else {
@@ -127,14 +128,15 @@ func (l *app) runCommand(ctx context.Context, args []string, grace time.Duration
 	return cli.ExitWith(status.ExitStatus())
 }
 
-// killIfOrphaned arranges for a child process, or its process group, to be killed if this process
-// dies, for example by SIGKILL. The child runs under a ZooKeeper lock, which is then about to pass
-// to someone else. Calling the returned function cancels the arrangement.
+// killIfOrphaned arranges for the child process pid to be killed if this process dies, for example
+// by SIGKILL. If wholeGroup is true, the child's process group is killed. The child must not
+// outlive this process, whose ZooKeeper lock will pass to someone else. Calling release cancels the
+// arrangement.
 //
 // A helper shell detects the death through a pipe, which closes however this process exits. Without
 // a shell, the lock's fencing token is the only protection.
-func killIfOrphaned(pid int, group bool) (release func()) {
-	if group {
+func killIfOrphaned(pid int, wholeGroup bool) (release func()) {
+	if wholeGroup {
 		pid = -pid
 	}
 	guard := exec.Command("sh", "-c", `read -r never || kill -s KILL -- "$0"`, strconv.Itoa(pid))

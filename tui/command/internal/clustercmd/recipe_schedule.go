@@ -25,10 +25,10 @@ import (
 // Unix epoch.
 type cronSchedule struct{ cron.Schedule }
 
-// Next returns the first time after the given one at which the job is due. Both are durations since
+// Next returns the first time later than t at which the job is due. Both times are durations since
 // the Unix epoch.
-func (c cronSchedule) Next(after time.Duration) time.Duration {
-	return time.Duration(c.Schedule.Next(time.Unix(0, int64(after))).UnixNano())
+func (c cronSchedule) Next(t time.Duration) time.Duration {
+	return time.Duration(c.Schedule.Next(time.Unix(0, int64(t))).UnixNano())
 }
 
 // parseSchedule parses the value of --at as a crontab schedule, and rejects a schedule that is
@@ -90,9 +90,9 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 }
 
 // runWorker makes this process one of the workers that compete to run a scheduled job, until ctx is
-// canceled. Each time it wins a run, it executes the program in args. The argument alert, if not
-// "", is a shell command that is executed when a run fails or is late.
-func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alert string, args []string) error {
+// canceled. Each time it wins a run, it executes the program in args. alertCommand, if not "", is a
+// shell command to execute when a run fails or is late.
+func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alertCommand string, args []string) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
 	servers, session, err := flags.newSession(ctx)
@@ -120,8 +120,10 @@ func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes
 		}
 		text := fmt.Sprintf("%s of %s: %s", flags.name, formatWallClock(time.Duration(note.Slot)*time.Millisecond), note.Text)
 		l.Hint("%s", text)
-		if alert != "" {
-			alerts.Go(func() { _ = l.runCommand(ctx, []string{"sh", "-c", alert}, time.Second, nil, "QUORUMLAB_ALERT="+text) })
+		if alertCommand != "" {
+			alerts.Go(func() {
+				_ = l.runCommand(ctx, []string{"sh", "-c", alertCommand}, time.Second, nil, "QUORUMLAB_ALERT="+text)
+			})
 		}
 	}
 	waitMessage := func() string {
@@ -144,11 +146,10 @@ func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes
 	return ctx.Err()
 }
 
-// updateJobRow reads the record of the named scheduled job from the cluster, and lets the given
-// function modify it. The record is zero for a new job. If the function returns true, the record is
-// written back by compare-and-set, and everything is retried after a conflict. The result is the
-// final record.
-func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func(*recipes.Row) bool) (row recipes.Row, err error) {
+// updateJobRow reads the record of the named scheduled job from the cluster, calls modify on it,
+// and returns the final record. The record is zero for a new job. If modify returns true, the
+// record is written back by compare-and-set, and everything is retried after a conflict.
+func (f *recipeFlags) updateJobRow(ctx context.Context, name string, modify func(*recipes.Row) bool) (row recipes.Row, err error) {
 	key, err := parseKey(name)
 	if err != nil {
 		return row, err
@@ -161,7 +162,7 @@ func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func
 		if row, err = recipes.ParseRow(old.Value); err != nil {
 			return row, cli.UsageError("", "/%s is not a job: %q", key, old.Value)
 		}
-		if !change(&row) {
+		if !modify(&row) {
 			return row, nil
 		}
 		cas := kv.Command{Op: kv.CAS, Key: key, Expect: old.Value, Absent: !old.Found, Value: row.Text()}
@@ -171,11 +172,11 @@ func (f *recipeFlags) updateJobRow(ctx context.Context, name string, change func
 	}
 }
 
-// updateExistingJob reads the record of the named scheduled job from the cluster, and lets the
-// given function modify it. If the function returns true, the record is written back by
-// compare-and-set. It returns a usage error if the job does not exist.
-func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, change func(*recipes.Row) bool) (recipes.Row, error) {
-	row, err := f.updateJobRow(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && change(row) })
+// updateExistingJob reads the record of the named scheduled job from the cluster, calls modify on
+// it, and returns the final record. If modify returns true, the record is written back by
+// compare-and-set. It is a usage error if the job does not exist.
+func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, modify func(*recipes.Row) bool) (recipes.Row, error) {
+	row, err := f.updateJobRow(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && modify(row) })
 	if err == nil && row.Instant == 0 {
 		err = cli.UsageError("create it with `quorumlab recipe schedule`", "there is no job %s", name)
 	}

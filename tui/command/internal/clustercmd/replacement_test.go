@@ -24,20 +24,20 @@ func TestRollingReplacement(t *testing.T) {
 	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := startCluster(t, "--protocol", protocol)
-			var doors atomic.Pointer[[]string] // that clients know of
+			var addresses atomic.Pointer[[]string] // that clients know of
 			known := func() {
 				layout, err := supervisor.ReadLayout(c.dir)
 				if err != nil {
 					t.Fatal(err)
 				}
 				all := layout.ClientAddresses()
-				doors.Store(&all)
+				addresses.Store(&all)
 			}
 			known()
 			const clients = 8
 			type session struct {
-				client *adminapi.CommandClient
-				doors  *[]string
+				client    *adminapi.CommandClient
+				addresses *[]string
 			}
 			sessions := make([]session, clients)
 			var answered, unknown atomic.Uint64
@@ -46,7 +46,7 @@ func TestRollingReplacement(t *testing.T) {
 			go func() {
 				results <- load.Run(ctx, load.Options{Clients: clients, Rate: 500, Duration: time.Minute, Do: func(_ context.Context, client int, _ uint64) error {
 					s := &sessions[client]
-					if now := doors.Load(); s.doors != now {
+					if now := addresses.Load(); s.addresses != now {
 						*s = session{adminapi.NewCommandClient(rotate(client, *now), adminapi.RetryOptions{AttemptTimeout: time.Second}), now}
 					}
 					_, err := s.client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})

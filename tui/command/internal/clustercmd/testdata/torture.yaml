@@ -1,5 +1,5 @@
 name: torture-test
-title: A bit of everything that can strike real processes
+title: A bit of every fault that real processes can have
 protocol: zab
 cluster: {nodes: 3}
 clients:
