@@ -82,8 +82,8 @@ type kvRun struct {
 // NewBenchKV returns the command `bench kv`, which measures the throughput and latency of a real
 // cluster.
 func NewBenchKV(e *cli.Env) *cobra.Command {
-	l := &app{e}
-	b := kvBench{cluster: kvFlags{app: l}}
+	a := &app{e}
+	b := kvBench{cluster: kvFlags{app: a}}
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Measure a real cluster: durable writes per second, and latency",
@@ -107,7 +107,7 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 			if err := b.measure(cmd.Context()); err != nil {
 				return err
 			}
-			l.PrintResult(b.report, func() { l.printBenchReport(&b.report) })
+			a.PrintResult(b.report, func() { a.printBenchReport(&b.report) })
 			return cmd.Context().Err()
 		},
 	}
@@ -121,7 +121,7 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 	f.Uint64Var(&b.load.Requests, "requests", 0, "stop after this number of requests (default: when the time is up)")
 	f.DurationVar(&b.load.Warmup, "warmup", 3*time.Second, "how long to run before measuring")
 	f.DurationVar(&b.load.Duration, "duration", 10*time.Second, "how long to measure")
-	return l.WithJSONFlag(cmd)
+	return a.WithJSONFlag(cmd)
 }
 
 // measure runs the benchmark against a real cluster. It connects the clients, sends the reads and
@@ -224,22 +224,22 @@ func (b *kvBench) summarize(r *load.Result) kvRun {
 }
 
 // printBenchReport prints the result of `bench kv` as text.
-func (l *app) printBenchReport(report *kvReport) {
-	fmt.Fprintf(l.Out, "%d servers, %d clients with %d requests in progress each, %d keys, values of %d bytes, %d%% reads\n", report.Servers, report.Clients,
+func (a *app) printBenchReport(report *kvReport) {
+	fmt.Fprintf(a.Out, "%d servers, %d clients with %d requests in progress each, %d keys, values of %d bytes, %d%% reads\n", report.Servers, report.Clients,
 		report.Ahead, report.Keys, report.Bytes, report.Reads)
 	run := &report.Runs[0]
 	loop := "closed loop"
 	if run.Rate > 0 {
 		loop = fmt.Sprintf("open loop at %.0f/s", run.Rate)
 	}
-	fmt.Fprintf(l.Out, "%s: %.0f requests/s, %.0f durable writes/s, for %.1f s; %d failed, %d late\n", loop, run.PerSecond,
+	fmt.Fprintf(a.Out, "%s: %.0f requests/s, %.0f durable writes/s, for %.1f s; %d failed, %d late\n", loop, run.PerSecond,
 		run.WritesPerSecond, run.Seconds, run.Failed, run.Late)
-	fmt.Fprintf(l.Out, "latency in ms: p50 %.2f, p90 %.2f, p99 %.2f, p99.9 %.2f, max %.2f\n", run.P50, run.P90, run.P99, run.P999, run.Max)
+	fmt.Fprintf(a.Out, "latency in ms: p50 %.2f, p90 %.2f, p99 %.2f, p99.9 %.2f, max %.2f\n", run.P50, run.P90, run.P99, run.P999, run.Max)
 	if run.NodesCPU > 0 {
-		fmt.Fprintf(l.Out, "processor time per request in µs: %.0f in all nodes, %.0f here\n", run.NodesCPU, run.GeneratorCPU)
+		fmt.Fprintf(a.Out, "processor time per request in µs: %.0f in all nodes, %.0f here\n", run.NodesCPU, run.GeneratorCPU)
 	}
 	if run.Resident > 0 {
-		fmt.Fprintf(l.Out, "resident memory of the largest node: %.1f MB\n", float64(run.Resident)/1e6)
+		fmt.Fprintf(a.Out, "resident memory of the largest node: %.1f MB\n", float64(run.Resident)/1e6)
 	}
 }
 

@@ -26,7 +26,7 @@ import (
 
 // newCluster returns the command `cluster`, whose subcommands run a real cluster on this machine
 // and inject faults into it.
-func newCluster(l *app) *cobra.Command {
+func newCluster(a *app) *cobra.Command {
 	return cli.Group(&cobra.Command{
 		Use:   "cluster",
 		Short: "Run a real cluster on this machine, and inject faults",
@@ -34,19 +34,19 @@ func newCluster(l *app) *cobra.Command {
 			"Traffic between nodes goes through a proxy that can block it, so partitions need no\n" +
 			"special privileges. The nodes stop with `cluster down`, or when their supervisor ends.",
 	}, " of cluster",
-		newClusterUp(l), newClusterSupervise(l), newClusterStatus(l), newClusterDown(l),
-		l.newFaultCommand(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
-		l.newNodeCommand("stop", "Shut a node down cleanly", "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+		newClusterUp(a), newClusterSupervise(a), newClusterStatus(a), newClusterDown(a),
+		a.newFaultCommand(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
+		a.newNodeCommand("stop", "Shut a node down cleanly", "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 			return c.Send(ctx, supervisor.Request{Stop: id})
 		}),
-		l.newNodeCommand("restart", "Start a node that was killed or stopped, also with a new disk", restartHelp, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+		a.newNodeCommand("restart", "Start a node that was killed or stopped, also with a new disk", restartHelp, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 			return c.RestartNode(ctx, id)
 		}),
-		l.newFaultCommand(sim.PauseNode, "Pause a node, as SIGSTOP does"),
-		l.newFaultCommand(sim.ResumeNode, "Resume a paused node"),
-		newClusterPartition(l), newClusterCut(l), newClusterHeal(l),
-		withAdminFlag(newClusterMembers(l)), newClusterAdd(l), newClusterRemove(l), withAdminFlag(newClusterLead(l)),
-		withAdminFlag(newClusterBackup(l)), withAdminFlag(newClusterRestore(l)), newClusterImport(l), newClusterCompare(l),
+		a.newFaultCommand(sim.PauseNode, "Pause a node, as SIGSTOP does"),
+		a.newFaultCommand(sim.ResumeNode, "Resume a paused node"),
+		newClusterPartition(a), newClusterCut(a), newClusterHeal(a),
+		withAdminFlag(newClusterMembers(a)), newClusterAdd(a), newClusterRemove(a), withAdminFlag(newClusterLead(a)),
+		withAdminFlag(newClusterBackup(a)), withAdminFlag(newClusterRestore(a)), newClusterImport(a), newClusterCompare(a),
 	)
 }
 
@@ -92,7 +92,7 @@ func (f *clusterFlags) arguments() []string {
 
 // supervisorOptions validates the flags of `cluster up`, and converts them to the options of the
 // process that runs the nodes.
-func (f *clusterFlags) supervisorOptions(l *app) (supervisor.Options, error) {
+func (f *clusterFlags) supervisorOptions(a *app) (supervisor.Options, error) {
 	o := f.Options
 	o.Program, o.Parameters = filepath.Join(o.Dir, cli.ProgramName), map[string]string{}
 	for _, parameter := range f.parameters {
@@ -110,7 +110,7 @@ func (f *clusterFlags) supervisorOptions(l *app) (supervisor.Options, error) {
 	}
 	// Report here what a node would refuse, before any node is started.
 	config := &nodeconfig.Config{Protocol: o.Protocol, Parameters: o.Parameters}
-	protocol, err := l.configuredProtocol(config)
+	protocol, err := a.configuredProtocol(config)
 	if err == nil {
 		_, err = server.Parameters(protocol, config)
 	}
@@ -123,16 +123,16 @@ func (f *clusterFlags) supervisorOptions(l *app) (supervisor.Options, error) {
 
 // newClusterSupervise returns the hidden command `cluster supervise`, which runs the nodes of a
 // local cluster as child processes. `cluster up` starts it in the background.
-func newClusterSupervise(l *app) *cobra.Command {
+func newClusterSupervise(a *app) *cobra.Command {
 	var flags clusterFlags
 	cmd := &cobra.Command{
 		Use: "supervise", Short: "Supervise the nodes of a cluster", Hidden: true, Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			options, err := flags.supervisorOptions(l)
+			options, err := flags.supervisorOptions(a)
 			if err != nil {
 				return err
 			}
-			options.Log = slog.New(slog.NewTextHandler(l.Err, nil))
+			options.Log = slog.New(slog.NewTextHandler(a.Err, nil))
 			s, err := supervisor.Start(options)
 			if err != nil {
 				return failure(err)
@@ -155,14 +155,14 @@ func withAdminFlag(cmd *cobra.Command) *cobra.Command {
 // thenPrintStatus makes cmd call action, with a time limit, on the cluster that cmd's flags select,
 // and returns cmd. The command fails if the cluster is down. If action succeeds and the cluster is
 // on this machine, the command then prints the cluster's status.
-func (l *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
-	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+func (a *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
+	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		actionCtx, cancel := context.WithTimeout(ctx, control.StartTimeout)
 		defer cancel()
 		if err := action(actionCtx, c, args); err != nil || c.IsRemote() {
 			return err
 		}
-		return l.printStatus(ctx, c)
+		return a.printStatus(ctx, c)
 	})
 }
 
@@ -185,17 +185,17 @@ func rememberCluster(dir string) {
 }
 
 // newClusterDown returns the command `cluster down`, which stops all nodes and keeps their data.
-func newClusterDown(l *app) *cobra.Command {
-	return l.onCluster(&cobra.Command{
+func newClusterDown(a *app) *cobra.Command {
+	return a.onCluster(&cobra.Command{
 		Use: "down", Short: "Shut a cluster down cleanly; its data stays", Args: cli.NoArgs,
 	}, func(ctx context.Context, c control.Cluster, _ []string) error {
 		err := c.Send(ctx, supervisor.Request{Down: true})
 		switch {
 		case errors.Is(err, supervisor.ErrDown):
-			l.Hint("the cluster in %s is already down", c.Dir)
+			a.Hint("the cluster in %s is already down", c.Dir)
 			return nil
 		case err == nil:
-			l.Hint("the cluster in %s is down; its data is kept", c.Dir)
+			a.Hint("the cluster in %s is down; its data is kept", c.Dir)
 		}
 		return err
 	})
@@ -203,7 +203,7 @@ func newClusterDown(l *app) *cobra.Command {
 
 // openCluster returns a handle for the local cluster in the folder dirFlag, the value of --dir. If
 // dirFlag is "", it selects the cluster that was started last.
-func (l *app) openCluster(dirFlag string) (control.Cluster, error) {
+func (a *app) openCluster(dirFlag string) (control.Cluster, error) {
 	const startHint = "quorumlab cluster up --dir /tmp/q starts one"
 	last, _ := os.ReadFile(lastClusterFile())
 	dir := cmp.Or(dirFlag, string(last))
@@ -214,7 +214,7 @@ func (l *app) openCluster(dirFlag string) (control.Cluster, error) {
 	if err != nil {
 		return control.Cluster{}, err
 	}
-	c, err := control.Open(dir, l.Catalog)
+	c, err := control.Open(dir, a.Catalog)
 	if errors.Is(err, fs.ErrNotExist) && dirFlag == "" {
 		err = cli.UsageError(startHint, "which cluster? the one last started, in %s, is gone; use --dir DIR", dir)
 	} else if errors.Is(err, fs.ErrNotExist) {
@@ -243,13 +243,13 @@ type clusterAction func(ctx context.Context, c control.Cluster, args []string) e
 // onCluster gives cmd the flag --dir, makes cmd call action on the selected cluster, and returns
 // cmd. The cluster may be down. If cmd also has the flag --admin, that flag selects a remote
 // cluster instead.
-func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
+func (a *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	var dir string
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		adminAddresses, _ := cmd.Flags().GetStringSlice("admin")
 		c := control.Remote(adminAddresses)
 		if len(adminAddresses) == 0 {
-			c, err = l.openCluster(dir)
+			c, err = a.openCluster(dir)
 		} else if dir != "" {
 			err = cli.UsageError(cli.HelpHint(cmd), "use either --admin or --dir")
 		}
@@ -264,8 +264,8 @@ func (l *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command
 
 // onRunningCluster gives cmd the flag --dir, makes cmd call action on the selected cluster, and
 // returns cmd. The command fails if that cluster is local and down.
-func (l *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
-	return l.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+func (a *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
+	return a.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if err := checkUp(ctx, c); err != nil {
 			return err
 		}
@@ -288,4 +288,4 @@ func withExitCode(err error) error {
 }
 
 // warn prints an error that does not end the command.
-func (l *app) warn(err error) { l.Hint("%v", err) }
+func (a *app) warn(err error) { a.Hint("%v", err) }

@@ -21,7 +21,7 @@ import (
 
 // newClusterBackup returns the command `cluster backup`, which writes all keys or znodes of a
 // running cluster to a file.
-func newClusterBackup(l *app) *cobra.Command {
+func newClusterBackup(a *app) *cobra.Command {
 	var local int
 	var force bool
 	cmd := &cobra.Command{
@@ -43,7 +43,7 @@ func newClusterBackup(l *app) *cobra.Command {
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
-	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if old, err := os.Stat(args[0]); err == nil && old.Mode().IsRegular() && old.Size() > 0 && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
 		}
@@ -60,19 +60,19 @@ func newClusterBackup(l *app) *cobra.Command {
 			return cli.UsageError(apiError.Hint, "%s", apiError.Message)
 		}
 		if err != nil || local != 0 {
-			l.printReplicaPositions(ctx, admins)
+			a.printReplicaPositions(ctx, admins)
 		}
 		if err != nil {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("there is no backup: %w", err)}
 		}
 		defer body.Close()
-		return l.saveBackup(body, args[0])
+		return a.saveBackup(body, args[0])
 	})
 }
 
 // saveBackup verifies a backup while it copies it to the named file, and prints a summary. The
 // error has the exit code 3 if the backup was saved but may be incomplete.
-func (l *app) saveBackup(from io.Reader, name string) error {
+func (a *app) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
 	var count int
 	if err := cli.ReplaceFile(name, func(w io.Writer) (err error) {
@@ -82,9 +82,9 @@ func (l *app) saveBackup(from io.Reader, name string) error {
 		return err
 	}
 	if nodeconfig.IsZooKeeper(header.Protocol) {
-		l.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
+		a.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
 	} else {
-		l.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
+		a.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
 	}
 	if warning := incompleteWarning(header); warning != "" {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning + "\n  hint: take it from a node with an intact disk, if there is one")}
@@ -111,27 +111,27 @@ const headerTimeout = 2 * time.Second
 
 // printReplicaPositions prints how recent the data of the node at each of adminAddresses is, as an
 // epoch and a revision. From these an operator chooses the node to back up when there is no quorum.
-func (l *app) printReplicaPositions(ctx context.Context, adminAddresses []string) {
+func (a *app) printReplicaPositions(ctx context.Context, adminAddresses []string) {
 	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
 	headers, errs := adminapi.GetLocalBackupHeaders(ctx, adminAddresses)
 	for i, header := range headers {
 		switch {
 		case errs[i] != nil:
-			l.Hint("n%d  does not answer", i+1)
+			a.Hint("n%d  does not answer", i+1)
 		case incompleteWarning(header) != "":
-			l.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.Term(header.Epoch), header.Revision)
+			a.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.Term(header.Epoch), header.Revision)
 		default:
-			l.Hint("n%d  epoch %s  revision %d", i+1, display.Term(header.Epoch), header.Revision)
+			a.Hint("n%d  epoch %s  revision %d", i+1, display.Term(header.Epoch), header.Revision)
 		}
 	}
-	l.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
+	a.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
 }
 
 // newClusterRestore returns the command `cluster restore`, which writes a backup into a new
 // cluster.
-func newClusterRestore(l *app) *cobra.Command {
-	return l.onRunningCluster(&cobra.Command{
+func newClusterRestore(a *app) *cobra.Command {
+	return a.onRunningCluster(&cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster", Args: cli.OneArg("a file"),
 		Long: "Restore writes a backup into a running cluster that has no keys, through its log, some keys at a\n" +
 			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
@@ -157,15 +157,15 @@ func newClusterRestore(l *app) *cobra.Command {
 			return cli.FileError(args[0], err)
 		}
 		if warning := incompleteWarning(header); warning != "" {
-			l.Hint("%s", warning)
+			a.Hint("%s", warning)
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file)
 		if err != nil {
 			return failure(err)
 		}
-		l.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
+		a.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
 		if nodeconfig.IsZooKeeper(header.Protocol) {
-			l.Hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
+			a.Hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
 		}
 		return nil
 	})

@@ -19,8 +19,8 @@ import (
 
 // newFaultCommand returns a subcommand of `cluster` that injects one kind of fault into one node,
 // and is named after that kind. shortHelp is its one-line description.
-func (l *app) newFaultCommand(kind sim.FaultKind, shortHelp string, aliases ...string) *cobra.Command {
-	cmd := l.newNodeCommand(string(kind), shortHelp, "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+func (a *app) newFaultCommand(kind sim.FaultKind, shortHelp string, aliases ...string) *cobra.Command {
+	cmd := a.newNodeCommand(string(kind), shortHelp, "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 		return c.Send(ctx, supervisor.Request{Fault: &sim.Fault{Kind: kind, Node: id}})
 	})
 	cmd.Aliases = aliases
@@ -35,9 +35,9 @@ const restartHelp = "Restart starts a node again. To replace its disk, stop the 
 
 // newNodeCommand returns the subcommand `cluster NAME NODE`. The subcommand calls action with the
 // node's ID, and then prints the cluster's status.
-func (l *app) newNodeCommand(name, shortHelp, longHelp string, action func(context.Context, control.Cluster, protocols.NodeID) error) *cobra.Command {
+func (a *app) newNodeCommand(name, shortHelp, longHelp string, action func(context.Context, control.Cluster, protocols.NodeID) error) *cobra.Command {
 	var id protocols.NodeID
-	return l.thenPrintStatus(&cobra.Command{
+	return a.thenPrintStatus(&cobra.Command{
 		Use: name + " NODE", Short: shortHelp, Long: longHelp, Args: cli.OneArg("the number of a node"), Example: "  quorumlab cluster " + name + " 1",
 		PreRunE: func(_ *cobra.Command, args []string) (err error) { // Bad arguments are reported even without a cluster.
 			id, err = parseNodeID(args[0])
@@ -49,13 +49,13 @@ func (l *app) newNodeCommand(name, shortHelp, longHelp string, action func(conte
 // sendsRequest makes cmd send a request to the background process that runs a local cluster's
 // nodes, and then print the cluster's status. parse builds the request from the command's
 // arguments. sendsRequest returns cmd.
-func (l *app) sendsRequest(cmd *cobra.Command, parse func(args []string) (supervisor.Request, error)) *cobra.Command {
+func (a *app) sendsRequest(cmd *cobra.Command, parse func(args []string) (supervisor.Request, error)) *cobra.Command {
 	var request supervisor.Request
 	cmd.PreRunE = func(_ *cobra.Command, args []string) (err error) { // Bad arguments are reported even without a cluster.
 		request, err = parse(args)
 		return err
 	}
-	return l.thenPrintStatus(cmd, func(ctx context.Context, c control.Cluster, _ []string) error { return c.Send(ctx, request) })
+	return a.thenPrintStatus(cmd, func(ctx context.Context, c control.Cluster, _ []string) error { return c.Send(ctx, request) })
 }
 
 // parseNodeID parses the ID of a node, which may be written as 2 or as n2.
@@ -86,8 +86,8 @@ func parseNodeIDs(text string, alreadyNamed ...protocols.NodeID) ([]protocols.No
 
 // newClusterPartition returns the command `cluster partition`, which splits the nodes into groups
 // that cannot reach one another.
-func newClusterPartition(l *app) *cobra.Command {
-	return l.sendsRequest(&cobra.Command{
+func newClusterPartition(a *app) *cobra.Command {
+	return a.sendsRequest(&cobra.Command{
 		Use: "partition A,B|C", Short: "Partition the nodes into groups that cannot reach one another",
 		Long: "Partition splits the nodes into groups: groups are separated by |, nodes of a group by\n" +
 			"commas. Nodes that are not named form a group of their own. Links cut before stay cut.\n" +
@@ -123,8 +123,8 @@ func cutRequest(pairs []network.Pair, namedNodes []protocols.NodeID) supervisor.
 
 // newClusterCut returns the command `cluster cut`, which blocks the messages from one node to
 // another.
-func newClusterCut(l *app) *cobra.Command {
-	return l.sendsRequest(&cobra.Command{
+func newClusterCut(a *app) *cobra.Command {
+	return a.sendsRequest(&cobra.Command{
 		Use: "cut A-B...", Short: "Block the messages from one node to another, in that direction only", Args: cli.MinArgs(1, "a direction such as 1-2"),
 		Example: "  quorumlab cluster cut 1-2 1-3",
 	}, func(args []string) (supervisor.Request, error) {
@@ -136,23 +136,23 @@ func newClusterCut(l *app) *cobra.Command {
 			if !ok {
 				return supervisor.Request{}, cli.UsageError(example, "%q is not a direction", arg)
 			}
-			a, errFrom := parseNodeID(from)
-			b, errTo := parseNodeID(to)
+			sender, errFrom := parseNodeID(from)
+			receiver, errTo := parseNodeID(to)
 			if err := cmp.Or(errFrom, errTo); err != nil {
 				return supervisor.Request{}, err
 			}
-			if a == b {
-				return supervisor.Request{}, cli.UsageError(example, "node %d sends nothing to itself", a)
+			if sender == receiver {
+				return supervisor.Request{}, cli.UsageError(example, "node %d sends nothing to itself", sender)
 			}
-			pairs, named = append(pairs, network.Pair{From: a, To: b}), append(named, a, b)
+			pairs, named = append(pairs, network.Pair{From: sender, To: receiver}), append(named, sender, receiver)
 		}
 		return cutRequest(pairs, named), nil
 	})
 }
 
 // newClusterHeal returns the command `cluster heal`, which ends all partitions.
-func newClusterHeal(l *app) *cobra.Command {
-	return l.sendsRequest(&cobra.Command{
+func newClusterHeal(a *app) *cobra.Command {
+	return a.sendsRequest(&cobra.Command{
 		Use: "heal", Short: "End all partitions and cuts", Args: cli.NoArgs,
 	}, func([]string) (supervisor.Request, error) {
 		return supervisor.Request{Fault: &sim.Fault{Kind: sim.HealLinks}}, nil

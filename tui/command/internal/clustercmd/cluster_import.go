@@ -19,7 +19,7 @@ import (
 
 // newClusterImport returns the command `cluster import`, which converts the data folder of an
 // Apache ZooKeeper server into a backup.
-func newClusterImport(l *app) *cobra.Command {
+func newClusterImport(a *app) *cobra.Command {
 	var logs string
 	cmd := &cobra.Command{
 		Use: "import FOLDER FILE", Short: "Convert the data of a ZooKeeper server into a backup, for restore",
@@ -47,7 +47,7 @@ func newClusterImport(l *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return l.saveImport(data, args[1])
+			return a.saveImport(data, args[1])
 		},
 	}
 	cmd.Flags().StringVar(&logs, "logs", "", "the server's dataLogDir, if it has one")
@@ -97,7 +97,7 @@ const otherServerHint = "take the folder of another server of the ensemble"
 
 // saveImport writes a ZooKeeper server's state to the named file as a backup, and reports what the
 // backup omits.
-func (l *app) saveImport(data *datadir.Data, name string) error {
+func (a *app) saveImport(data *datadir.Data, name string) error {
 	load, ephemerals, err := data.Load()
 	if err != nil {
 		return cli.UsageError(otherServerHint, "%w", err)
@@ -113,18 +113,18 @@ func (l *app) saveImport(data *datadir.Data, name string) error {
 	if err := cli.ReplaceFile(name, func(w io.Writer) error { return adminapi.WriteBackup(w, header, znodes) }); err != nil {
 		return err
 	}
-	l.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(znodes.Nodes.Count, "znode"), data.Zxid)
+	a.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(znodes.Nodes.Count, "znode"), data.Zxid)
 	for _, passed := range data.SkippedSnapshots {
-		l.Hint("%v; an older snapshot and the logs have everything", passed)
+		a.Hint("%v; an older snapshot and the logs have everything", passed)
 	}
 	for _, torn := range data.TornWrites {
-		l.Hint("%s, byte %d: %s, and is left out", torn.File, torn.Offset, torn.Reason)
+		a.Hint("%s, byte %d: %s, and is left out", torn.File, torn.Offset, torn.Reason)
 	}
 	if len(data.Sessions) > 0 || ephemerals > 0 {
-		l.Hint("not imported: %s with %s", cli.Plural(len(data.Sessions), "session"), cli.Plural(ephemerals, "ephemeral node"))
+		a.Hint("not imported: %s with %s", cli.Plural(len(data.Sessions), "session"), cli.Plural(ephemerals, "ephemeral node"))
 	}
 	if data.Configuration() != "" {
-		l.Hint("not imported: the configuration of the ensemble, in /zookeeper/config")
+		a.Hint("not imported: the configuration of the ensemble, in /zookeeper/config")
 	}
 	return nil
 }

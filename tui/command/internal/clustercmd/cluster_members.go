@@ -13,8 +13,8 @@ import (
 )
 
 // newClusterMembers returns the command `cluster members`, which shows or changes which nodes vote.
-func newClusterMembers(l *app) *cobra.Command {
-	return l.thenPrintStatus(&cobra.Command{
+func newClusterMembers(a *app) *cobra.Command {
+	return a.thenPrintStatus(&cobra.Command{
 		Use:   "members [NODES]",
 		Short: "Show or change which nodes vote",
 		Long: "Members gives votes to the named nodes, and to no others. A node that is left out keeps running but\n" +
@@ -30,7 +30,7 @@ func newClusterMembers(l *app) *cobra.Command {
 		},
 	}, func(ctx context.Context, c control.Cluster, args []string) error {
 		if len(args) == 0 && c.IsRemote() {
-			return l.printRemoteMembers(ctx, c)
+			return a.printRemoteMembers(ctx, c)
 		} else if len(args) == 0 {
 			return nil // The status that follows lists the members.
 		}
@@ -39,7 +39,7 @@ func newClusterMembers(l *app) *cobra.Command {
 			return err
 		}
 		if err = c.SetMembers(ctx, members); err == nil && c.IsRemote() {
-			fmt.Fprintln(l.Out, control.FormatNodes(members))
+			fmt.Fprintln(a.Out, control.FormatNodes(members))
 		}
 		return err
 	})
@@ -47,18 +47,18 @@ func newClusterMembers(l *app) *cobra.Command {
 
 // printRemoteMembers prints the voting members of a remote cluster, according to the first node
 // that answers.
-func (l *app) printRemoteMembers(ctx context.Context, c control.Cluster) error {
+func (a *app) printRemoteMembers(ctx context.Context, c control.Cluster) error {
 	status, err := adminapi.GetAnyStatus(ctx, c.AdminAddresses())
 	if err != nil {
 		return failure(err)
 	}
-	fmt.Fprintln(l.Out, control.FormatNodes(status.Members))
+	fmt.Fprintln(a.Out, control.FormatNodes(status.Members))
 	return nil
 }
 
 // newClusterAdd returns the command `cluster add`, which starts another node and gives it a vote.
-func newClusterAdd(l *app) *cobra.Command {
-	return l.thenPrintStatus(&cobra.Command{
+func newClusterAdd(a *app) *cobra.Command {
+	return a.thenPrintStatus(&cobra.Command{
 		Use:   "add",
 		Short: "Start another node, and give it a vote",
 		Long: "Add starts another node, tells the others where it is, and gives it a vote once it has caught up.\n" +
@@ -70,27 +70,27 @@ func newClusterAdd(l *app) *cobra.Command {
 		Example: "  quorumlab cluster add",
 		Args:    cli.NoArgs,
 	}, func(ctx context.Context, c control.Cluster, _ []string) error {
-		return c.AddNode(ctx, l.warn)
+		return c.AddNode(ctx, a.warn)
 	})
 }
 
 // newClusterRemove returns the command `cluster remove`, which takes away a node's vote and stops
 // it.
-func newClusterRemove(l *app) *cobra.Command {
+func newClusterRemove(a *app) *cobra.Command {
 	const long = "Remove takes away a node's vote and stops it. It stays down, also after `cluster down` and `cluster\n" +
 		"up`, and keeps its data. `cluster restart` brings it back without a vote."
-	return l.newNodeCommand("remove", "Take away a node's vote, and then stop it", long, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+	return a.newNodeCommand("remove", "Take away a node's vote, and then stop it", long, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 		return c.RemoveNode(ctx, id)
 	})
 }
 
 // newClusterLead returns the command `cluster lead`, which transfers the leadership to a given
 // node.
-func newClusterLead(l *app) *cobra.Command {
+func newClusterLead(a *app) *cobra.Command {
 	const long = "Lead has the leader hand over to another node, without an election: clients notice only a short\n" +
 		"pause. A node that is shut down cleanly hands over by itself. To ask a leader that `cluster up` did\n" +
 		"not start, use --admin, or PUT /leader at its admin address, with {\"leader\": 2}."
-	return l.newNodeCommand("lead", "Make another node the leader", long, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
+	return a.newNodeCommand("lead", "Make another node the leader", long, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 		return c.TransferLeadership(ctx, id)
 	})
 }

@@ -20,14 +20,14 @@ import (
 
 // newClusterStatus returns the command `cluster status`, which shows the state of each node and the
 // links that are cut.
-func newClusterStatus(l *app) *cobra.Command {
-	cmd := l.onCluster(&cobra.Command{
+func newClusterStatus(a *app) *cobra.Command {
+	cmd := a.onCluster(&cobra.Command{
 		Use: "status", Short: "Show the nodes of a cluster, and which links are cut", Args: cli.NoArgs,
 	}, func(ctx context.Context, c control.Cluster, _ []string) error {
-		l.Hint("the cluster in %s", c.Dir)
-		return l.printStatus(ctx, c)
+		a.Hint("the cluster in %s", c.Dir)
+		return a.printStatus(ctx, c)
 	})
-	return l.WithJSONFlag(cmd)
+	return a.WithJSONFlag(cmd)
 }
 
 // writeStatus writes a cluster's status as text, with one line for each node. If the protocol elects a
@@ -76,42 +76,42 @@ func writeStatus(w io.Writer, s *control.Status, electsLeader bool) {
 
 // printClusterIntro prints the addresses of the cluster in dir, and suggests some commands to try
 // on it.
-func (l *app) printClusterIntro(dir string) error {
+func (a *app) printClusterIntro(dir string) error {
 	layout, err := supervisor.ReadLayout(dir)
 	if err != nil {
 		return err
 	}
 	if first := layout.Nodes[0].Clients; !supervisor.HasDefaultPort(first) {
-		l.Hint("the default ports were taken: node 1 serves at %s, and the others follow", first)
+		a.Hint("the default ports were taken: node 1 serves at %s, and the others follow", first)
 	}
 	layout.Nodes = slices.DeleteFunc(layout.Nodes, func(n supervisor.NodeLayout) bool { return n.Removed })
-	fmt.Fprintf(l.Out, "%d nodes of %s in %s\n", len(layout.Nodes), layout.Protocol, dir)
+	fmt.Fprintf(a.Out, "%d nodes of %s in %s\n", len(layout.Nodes), layout.Protocol, dir)
 	try, scheme := "  quorumlab kv put a 1\n  quorumlab kv get a\n", ""
 	if !nodeconfig.IsZooKeeper(layout.Protocol) {
 		scheme = "http://"
 		try = fmt.Sprintf("  curl http://%s/v1/command -d '{\"op\": \"put\", \"key\": \"a\", \"value\": \"1\"}'\n", layout.Nodes[0].Clients)
 	}
 	for _, node := range layout.Nodes {
-		fmt.Fprintf(l.Out, "n%d  clients %s%s  admin http://%s\n", node.ID, scheme, node.Clients, node.Admin)
+		fmt.Fprintf(a.Out, "n%d  clients %s%s  admin http://%s\n", node.ID, scheme, node.Clients, node.Admin)
 	}
-	l.Hint("try:\n" + try + "  quorumlab cluster status\n" +
+	a.Hint("try:\n" + try + "  quorumlab cluster status\n" +
 		"  quorumlab cluster crash 1\n  quorumlab cluster restart 1\n  quorumlab cluster partition '1|2,3'\n" +
 		"  quorumlab cluster heal\n  quorumlab cluster down")
 	return nil
 }
 
 // printStatus prints the status of a local cluster, as text or as JSON.
-func (l *app) printStatus(ctx context.Context, c control.Cluster) error {
+func (a *app) printStatus(ctx context.Context, c control.Cluster) error {
 	status, err := c.Status(ctx)
 	if err == nil {
-		l.PrintResult(status, func() { writeStatus(l.Out, &status, c.SupportsReconfigure) })
+		a.PrintResult(status, func() { writeStatus(a.Out, &status, c.SupportsReconfigure) })
 	}
 	return err
 }
 
 // newClusterCompare returns the command `cluster compare`, which checks whether all nodes hold the
 // same data.
-func newClusterCompare(l *app) *cobra.Command {
+func newClusterCompare(a *app) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use: "compare", Short: "Check whether all nodes hold the same data, while they serve", Args: cli.NoArgs,
@@ -125,20 +125,20 @@ func newClusterCompare(l *app) *cobra.Command {
 		Example: "  quorumlab cluster compare || echo 'look at once' | mail operators",
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "how long nodes may take to answer")
-	return l.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, _ []string) error {
+	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, _ []string) error {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		replicas, err := c.CompareReplicas(ctx)
 		for _, r := range replicas {
 			switch {
 			case r.Err != nil && !r.IsMember:
-				fmt.Fprintf(l.Out, "n%d  is not a member, and does not answer\n", r.ID)
+				fmt.Fprintf(a.Out, "n%d  is not a member, and does not answer\n", r.ID)
 			case r.Err != nil:
-				fmt.Fprintf(l.Out, "n%d  does not answer: %v\n", r.ID, r.Err)
+				fmt.Fprintf(a.Out, "n%d  does not answer: %v\n", r.ID, r.Err)
 			case r.Differs:
-				fmt.Fprintf(l.Out, "n%d  revision %d  sha256 %s  differs\n", r.ID, r.Digest.Revision, r.Digest.SHA256)
+				fmt.Fprintf(a.Out, "n%d  revision %d  sha256 %s  differs\n", r.ID, r.Digest.Revision, r.Digest.SHA256)
 			default:
-				fmt.Fprintf(l.Out, "n%d  revision %d  sha256 %s\n", r.ID, r.Digest.Revision, r.Digest.SHA256)
+				fmt.Fprintf(a.Out, "n%d  revision %d  sha256 %s\n", r.ID, r.Digest.Revision, r.Digest.SHA256)
 			}
 		}
 		return err

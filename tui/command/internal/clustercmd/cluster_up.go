@@ -13,7 +13,7 @@ import (
 
 // newClusterUp returns the command `cluster up`, which starts a cluster on this machine and returns
 // when it serves.
-func newClusterUp(l *app) *cobra.Command {
+func newClusterUp(a *app) *cobra.Command {
 	var flags clusterFlags
 	cmd := &cobra.Command{
 		Use:   "up --dir DIR",
@@ -30,11 +30,11 @@ func newClusterUp(l *app) *cobra.Command {
 			if flags.Dir, err = filepath.Abs(flags.Dir); err != nil {
 				return err
 			}
-			if err := l.clusterUp(cmd.Context(), &flags, cmd.Flags().Changed); err != nil {
+			if err := a.clusterUp(cmd.Context(), &flags, cmd.Flags().Changed); err != nil {
 				return err
 			}
 			rememberCluster(flags.Dir)
-			return l.printClusterIntro(flags.Dir)
+			return a.printClusterIntro(flags.Dir)
 		},
 	}
 	flags.register(cmd)
@@ -44,7 +44,7 @@ func newClusterUp(l *app) *cobra.Command {
 // clusterUp starts a local cluster in the folder flags.Dir unless it is running already, and waits
 // until it is ready. If that folder already holds a cluster, --nodes and --protocol default to that
 // cluster's settings. isFlagSet reports whether the user gave a flag on the command line.
-func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, isFlagSet func(flag string) bool) error {
+func (a *app) clusterUp(ctx context.Context, flags *clusterFlags, isFlagSet func(flag string) bool) error {
 	dir := flags.Dir
 	layout, err := supervisor.ReadLayout(dir)
 	if err == nil && !isFlagSet("nodes") {
@@ -58,15 +58,15 @@ func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, isFlagSet func
 			return cli.UsageError("use another folder, or take that cluster down and delete its data",
 				"%s has a cluster of %d nodes of %s, and it is up", dir, len(layout.Nodes), layout.Protocol)
 		}
-		l.Hint("the cluster in %s is already up", dir)
+		a.Hint("the cluster in %s is already up", dir)
 		return nil
 	}
-	if _, err := flags.supervisorOptions(l); err != nil { // This fails before any file is created.
+	if _, err := flags.supervisorOptions(a); err != nil { // This fails before any file is created.
 		return err
 	}
 	program, err := supervisor.InstallProgram(dir)
 	if err != nil {
 		return cli.UsageError("name a folder that can be written to; it need not exist", "%v", err)
 	}
-	return withExitCode(control.Start(ctx, dir, append([]string{program, "cluster", "supervise"}, flags.arguments()...), l.warn))
+	return withExitCode(control.Start(ctx, dir, append([]string{program, "cluster", "supervise"}, flags.arguments()...), a.warn))
 }

@@ -12,6 +12,6 @@ type app struct{ *cli.Env }
 
 // Commands returns the commands that run and use real clusters: serve, cluster, kv and recipe.
 func Commands(e *cli.Env) []*cobra.Command {
-	l := &app{e}
-	return []*cobra.Command{newServe(l), newCluster(l), newKV(l), newRecipe(l)}
+	a := &app{e}
+	return []*cobra.Command{newServe(a), newCluster(a), newKV(a), newRecipe(a)}
 }

@@ -38,8 +38,8 @@ type kvFlags struct {
 
 // newKV returns the command `kv`, whose subcommands read, write and watch the keys of a real
 // cluster.
-func newKV(l *app) *cobra.Command {
-	flags := &kvFlags{app: l}
+func newKV(a *app) *cobra.Command {
+	flags := &kvFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Read, write and watch the keys of a real cluster",
@@ -53,9 +53,9 @@ func newKV(l *app) *cobra.Command {
 	}
 	f := flags.register(cmd)
 	f.DurationVar(&flags.timeout, "timeout", 15*time.Second, "how long to keep trying")
-	f.BoolVar(&l.JSON, "json", false, "print one JSON object")
+	f.BoolVar(&a.JSON, "json", false, "print one JSON object")
 	return cli.Group(cmd, " of kv",
-		newKVPut(l, flags), newKVGet(l, flags), newKVDelete(l, flags), newKVCAS(l, flags), newKVWatch(l, flags), newKVTxn(l, flags), newKVLock(l, flags))
+		newKVPut(a, flags), newKVGet(a, flags), newKVDelete(a, flags), newKVCAS(a, flags), newKVWatch(a, flags), newKVTxn(a, flags), newKVLock(a, flags))
 }
 
 // register adds the flags --dir and --servers to cmd and its subcommands, and returns the flag set
@@ -121,7 +121,7 @@ func newKVOutput(key string, r kv.Result) kvOutput {
 }
 
 // newKVPut returns the command `kv put`, which writes a key's value.
-func newKVPut(l *app, flags *kvFlags) *cobra.Command {
+func newKVPut(a *app, flags *kvFlags) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "put KEY VALUE", Short: "Write a value", Args: cli.MinArgs(1, "a key and a value"),
@@ -129,7 +129,7 @@ func newKVPut(l *app, flags *kvFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			value := args[len(args)-1]
 			if file != "" {
-				content, err := l.readValueFile(file)
+				content, err := a.readValueFile(file)
 				if err != nil {
 					return err
 				}
@@ -138,7 +138,7 @@ func newKVPut(l *app, flags *kvFlags) *cobra.Command {
 			if len(args) != 2 {
 				return cli.UsageError(cli.HelpHint(cmd), "put needs a key, and a value or --file")
 			}
-			return l.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Put, Key: args[0], Value: value})
+			return a.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Put, Key: args[0], Value: value})
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "", "write the contents of a `file`, of any kind; - is the standard input")
@@ -148,9 +148,9 @@ func newKVPut(l *app, flags *kvFlags) *cobra.Command {
 // readValueFile reads a value from the named file, or from the standard input if the name is "-".
 // It reads one byte more than maxValueBytes at most, which is enough to detect a value that is too
 // large.
-func (l *app) readValueFile(name string) ([]byte, error) {
+func (a *app) readValueFile(name string) ([]byte, error) {
 	if name == "-" {
-		return io.ReadAll(io.LimitReader(l.In, maxValueBytes+1))
+		return io.ReadAll(io.LimitReader(a.In, maxValueBytes+1))
 	}
 	file, err := os.Open(name)
 	if err != nil {
@@ -167,7 +167,7 @@ func (l *app) readValueFile(name string) ([]byte, error) {
 // runKVCommand executes one key-value operation on a real cluster. It prints the key's value after
 // a read, or after a conditional write whose condition did not hold. The error has the exit code 1
 // if the key has no value or the condition did not hold.
-func (l *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (err error) {
+func (a *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (err error) {
 	if c.Key, err = parseKey(c.Key); err != nil {
 		return err
 	}
@@ -186,42 +186,42 @@ func (l *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (e
 	if !reads {
 		answer.Done = &done
 	}
-	l.PrintResult(answer, func() {
+	a.PrintResult(answer, func() {
 		switch {
 		case done:
 		case result.Found:
-			fmt.Fprintln(l.Out, result.Value)
+			fmt.Fprintln(a.Out, result.Value)
 		default:
-			l.Hint("the key has no value")
+			a.Hint("the key has no value")
 		}
 	})
 	return cli.ViolatedUnless(done || reads && result.Found)
 }
 
 // newKVGet returns the command `kv get`, which prints a key's value.
-func newKVGet(l *app, flags *kvFlags) *cobra.Command {
+func newKVGet(a *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "get KEY", Short: "Read a value", Args: cli.OneArg("a key"),
 		Example: "  quorumlab kv get a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Get, Key: args[0]})
+			return a.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Get, Key: args[0]})
 		},
 	}
 }
 
 // newKVDelete returns the command `kv delete`, which deletes a key.
-func newKVDelete(l *app, flags *kvFlags) *cobra.Command {
+func newKVDelete(a *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete KEY", Short: "Delete a key", Args: cli.OneArg("a key"),
 		Example: "  quorumlab kv delete a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Delete, Key: args[0]})
+			return a.runKVCommand(cmd.Context(), flags, kv.Command{Op: kv.Delete, Key: args[0]})
 		},
 	}
 }
 
 // newKVCAS returns the command `kv cas`, which writes a value if the key has the expected one.
-func newKVCAS(l *app, flags *kvFlags) *cobra.Command {
+func newKVCAS(a *app, flags *kvFlags) *cobra.Command {
 	var absent bool
 	cmd := &cobra.Command{
 		Use: "cas KEY EXPECT VALUE", Short: "Write a value if the key has the expected one", Args: cli.MinArgs(2, "a key, the expected value and a new one"),
@@ -239,7 +239,7 @@ func newKVCAS(l *app, flags *kvFlags) *cobra.Command {
 			default:
 				c.Expect = args[1]
 			}
-			return l.runKVCommand(cmd.Context(), flags, c)
+			return a.runKVCommand(cmd.Context(), flags, c)
 		},
 	}
 	cmd.Flags().BoolVar(&absent, "absent", false, "write only if there is no such key")
@@ -247,7 +247,7 @@ func newKVCAS(l *app, flags *kvFlags) *cobra.Command {
 }
 
 // newKVWatch returns the command `kv watch`, which prints the changes of a key as they happen.
-func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
+func newKVWatch(a *app, flags *kvFlags) *cobra.Command {
 	var count int
 	cmd := &cobra.Command{
 		Use: "watch KEY", Short: "Show the changes of a key as they happen", Args: cli.OneArg("a key"),
@@ -262,12 +262,12 @@ func newKVWatch(l *app, flags *kvFlags) *cobra.Command {
 				if now.Exists {
 					answer.Version, text = &now.Version, fmt.Sprint(text, ", version ", now.Version)
 				}
-				if l.JSON { // Each change is one line.
-					encoder := json.NewEncoder(l.Out)
+				if a.JSON { // Each change is one line.
+					encoder := json.NewEncoder(a.Out)
 					encoder.SetEscapeHTML(false)
 					encoder.Encode(answer)
 				} else {
-					fmt.Fprintln(l.Out, text)
+					fmt.Fprintln(a.Out, text)
 				}
 				count--
 				return count != 0
@@ -415,15 +415,15 @@ func kvError(ctx context.Context, servers []string, err error) error {
 
 // newKVLock returns the hidden command `kv lock`, which repeatedly takes a lock and prints what
 // happens. The fault-injection command `torture` runs it as a client process.
-func newKVLock(l *app, flags *kvFlags) *cobra.Command {
+func newKVLock(a *app, flags *kvFlags) *cobra.Command {
 	var hold, rest time.Duration
 	cmd := &cobra.Command{
 		Use: "lock", Short: "Take turns with a lock until the standard input ends, and print what happens", Hidden: true, Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := untilReturns(cmd.Context(), func() { io.Copy(io.Discard, l.In) })
+			ctx := untilReturns(cmd.Context(), func() { io.Copy(io.Discard, a.In) })
 			servers, err := flags.addresses(ctx)
 			if err == nil {
-				cluster.RunLockApplication(ctx, servers, hold, rest, l.Out)
+				cluster.RunLockApplication(ctx, servers, hold, rest, a.Out)
 			}
 			return err
 		},

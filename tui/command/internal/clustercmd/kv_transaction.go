@@ -22,7 +22,7 @@ type txnOutput struct {
 }
 
 // newKVTxn returns the command `kv txn`, which executes several key-value commands atomically.
-func newKVTxn(l *app, flags *kvFlags) *cobra.Command {
+func newKVTxn(a *app, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "txn COMMAND...", Short: "Execute several commands atomically", Args: cli.MinArgs(1, "a command"),
 		Long: "Txn executes all its commands as one, or none of them if a condition does not hold. Each command is\n" +
@@ -45,15 +45,15 @@ func newKVTxn(l *app, flags *kvFlags) *cobra.Command {
 			case done.Error != "":
 				return cli.UsageError("", "%s", done.Error)
 			case !done.Aborted:
-				l.PrintResult(txnOutput{Schema: 1}, func() {})
+				a.PrintResult(txnOutput{Schema: 1}, func() {})
 				return nil
 			}
 			failedAt := len(done.Results) - 1
 			key, now := t.Commands[failedAt].Key, done.Results[failedAt]
-			l.PrintResult(txnOutput{1, true, args[failedAt], newKVOutput(key, now)}, func() {
-				fmt.Fprintf(l.Out, "%s: the condition does not hold: %s\n", args[failedAt], describeValue(key, now))
+			a.PrintResult(txnOutput{1, true, args[failedAt], newKVOutput(key, now)}, func() {
+				fmt.Fprintf(a.Out, "%s: the condition does not hold: %s\n", args[failedAt], describeValue(key, now))
 			})
-			l.Hint("nothing was changed")
+			a.Hint("nothing was changed")
 			return cli.ViolatedUnless(false)
 		},
 	}

@@ -27,8 +27,8 @@ type recipeFlags struct {
 
 // newRecipe returns the command `recipe`, whose subcommands run a program under a ZooKeeper lock,
 // as the elected leader, on a schedule, or at each change of a key.
-func newRecipe(l *app) *cobra.Command {
-	flags := &recipeFlags{kvFlags: kvFlags{app: l, timeout: 15 * time.Second}}
+func newRecipe(a *app) *cobra.Command {
+	flags := &recipeFlags{kvFlags: kvFlags{app: a, timeout: 15 * time.Second}}
 	cmd := &cobra.Command{
 		Use:   "recipe",
 		Short: "Run commands under a lock, as the leader, on a schedule or at each change",
@@ -38,8 +38,8 @@ func newRecipe(l *app) *cobra.Command {
 			"up`.",
 	}
 	flags.register(cmd)
-	return cli.Group(cmd, " of recipe", newRecipeLock(l, flags), newRecipeWrite(l), newRecipeElect(l, flags), newRecipeWatch(l, flags),
-		newRecipeSchedule(l, flags), newRecipeHistory(l, flags),
+	return cli.Group(cmd, " of recipe", newRecipeLock(a, flags), newRecipeWrite(a), newRecipeElect(a, flags), newRecipeWatch(a, flags),
+		newRecipeSchedule(a, flags), newRecipeHistory(a, flags),
 		newJobCommand(flags, "pause", "Pause a job on all machines"),
 		newJobCommand(flags, "resume", "Resume a paused job"),
 		newJobCommand(flags, "trigger", "Run a job again: for the last time at which it failed, or otherwise for the most recent one"))
@@ -55,7 +55,7 @@ const lostLockHelp = "If the lock or the leadership is lost, for example because
 
 // newRecipeLock returns the command `recipe lock`, which runs a program while it holds a ZooKeeper
 // lock.
-func newRecipeLock(l *app, flags *recipeFlags) *cobra.Command {
+func newRecipeLock(a *app, flags *recipeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lock --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command while no other process holds the same lock",
 		Long: "Lock waits for a lock, runs a command, and releases the lock. The exit code is the command's, or 1 if the lock was lost.\n" +
@@ -63,7 +63,7 @@ func newRecipeLock(l *app, flags *recipeFlags) *cobra.Command {
 			"kazoo's Lock waits for it only with extra_lock_patterns=[\"-lock-\"].",
 		Example: "  quorumlab recipe lock --name jobs -- make deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.runUnderLock(cmd, flags, "lock", args, func() error {
+			return a.runUnderLock(cmd, flags, "lock", args, func() error {
 				return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0])}
 			})
 		},
@@ -73,7 +73,7 @@ func newRecipeLock(l *app, flags *recipeFlags) *cobra.Command {
 
 // newRecipeElect returns the command `recipe elect`, which runs a program whenever this process is
 // the elected leader.
-func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
+func newRecipeElect(a *app, flags *recipeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "elect --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command whenever this process is the leader",
 		Long: "Elect makes one of many processes the leader, which runs the command. When the command ends the\n" +
@@ -82,8 +82,8 @@ func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
 			lostLockHelp + "The leader is the same as that of Apache Curator's LeaderLatch at the path /NAME.",
 		Example: "  quorumlab recipe elect --name scheduler -- ./scheduler --port 80",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.runUnderLock(cmd, flags, "latch", args, func() error {
-				l.Hint("%s is no longer the leader, and stands for election again", args[0])
+			return a.runUnderLock(cmd, flags, "latch", args, func() error {
+				a.Hint("%s is no longer the leader, and stands for election again", args[0])
 				return nil
 			})
 		},
@@ -131,7 +131,7 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 // for a mutex, or "latch" for a leader election. If the lock is lost, runUnderLock stops the
 // program and calls onLost. If onLost returns nil, it waits for the lock and runs the program
 // again.
-func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, onLost func() error) error {
+func (a *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, onLost func() error) error {
 	ctx, end := untilHangup(cmd.Context())
 	defer end()
 	servers, session, err := flags.newSession(ctx)
@@ -142,14 +142,14 @@ func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, 
 	app := zkclient.NewApplication(lock, servers)
 	waitMessage := func() string { return lock.Path + " is held by another process; waiting" }
 	var granted atomic.Int32 // This is the session timeout in milliseconds; servers may grant less than --session.
-	for turn, token := range l.turns(ctx, app, &lock.Session, waitMessage, func() uint64 {
+	for turn, token := range a.turns(ctx, app, &lock.Session, waitMessage, func() uint64 {
 		if !lock.HasLock {
 			return 0
 		}
 		granted.Store(lock.Session.Timeout)
 		return lock.Token
 	}) {
-		err := l.runCommand(turn, args, time.Duration(granted.Load())*time.Millisecond/3, l.In, fmt.Sprint("QUORUMLAB_TOKEN=", token))
+		err := a.runCommand(turn, args, time.Duration(granted.Load())*time.Millisecond/3, a.In, fmt.Sprint("QUORUMLAB_TOKEN=", token))
 		if turn.Err() == nil || ctx.Err() != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ func (l *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, 
 
 // newRecipeWatch returns the command `recipe watch`, which runs a program with each new value of a
 // key.
-func newRecipeWatch(l *app, flags *recipeFlags) *cobra.Command {
+func newRecipeWatch(a *app, flags *recipeFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "watch KEY -- COMMAND [ARGUMENT]...", Short: "Run a command with each new value of a key",
 		Long: "Watch runs a command with the value that a key has, and then with each new one, on its standard\n" +
@@ -181,10 +181,10 @@ func newRecipeWatch(l *app, flags *recipeFlags) *cobra.Command {
 			var failed error
 			err := flags.watch(ctx, args[0], func(key string, now zkclient.Znode) bool {
 				if !now.Exists {
-					l.Hint("/%s has no value; waiting for one", key)
+					a.Hint("/%s has no value; waiting for one", key)
 					return true
 				}
-				failed = l.runCommand(ctx, args[1:], sessionTimeout, strings.NewReader(now.Data))
+				failed = a.runCommand(ctx, args[1:], sessionTimeout, strings.NewReader(now.Data))
 				return failed == nil
 			})
 			return cmp.Or(failed, err)

@@ -43,7 +43,7 @@ type turn struct {
 // turnNumber must return the number of the current turn, or 0 between turns. If the first turn has
 // not begun after two seconds, the user is shown the result of waitMessage. The session is closed
 // when the loop ends.
-func (l *app) turns(ctx context.Context, client *zkclient.Application, session *zookeeper.Session, waitMessage func() string, turnNumber func() uint64) iter.Seq2[context.Context, uint64] {
+func (a *app) turns(ctx context.Context, client *zkclient.Application, session *zookeeper.Session, waitMessage func() string, turnNumber func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		current, next := turn{end: func() {}}, make(chan turn, 1)
 		client.AfterStep = func() {
@@ -77,9 +77,9 @@ func (l *app) turns(ctx context.Context, client *zkclient.Application, session *
 			case <-slowStart:
 				client.Do(func(time.Duration, *protocols.Effects) {
 					if session.Connected {
-						l.Hint("%s", waitMessage())
+						a.Hint("%s", waitMessage())
 					} else {
-						l.Hint("no server answers yet; still trying")
+						a.Hint("no server answers yet; still trying")
 					}
 				})
 			case <-ctx.Done():
@@ -92,11 +92,11 @@ func (l *app) turns(ctx context.Context, client *zkclient.Application, session *
 // runCommand runs the command in args to completion, with additional environment variables. When
 // ctx is canceled, the command gets SIGTERM, and SIGKILL once the grace period is over. The error
 // carries the command's exit code.
-func (l *app) runCommand(ctx context.Context, args []string, grace time.Duration, in io.Reader, environment ...string) error {
+func (a *app) runCommand(ctx context.Context, args []string, grace time.Duration, in io.Reader, environment ...string) error {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), environment...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, l.Out, l.Err
-	if to, ok := l.Out.(*cli.ErrorTrackingWriter); ok {
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, a.Out, a.Err
+	if to, ok := a.Out.(*cli.ErrorTrackingWriter); ok {
 		cmd.Stdout = to.W // The command must see the terminal itself, if there is one.
 	}
 	// Its children get its signals too, unless it runs at a terminal: there it must be in

@@ -55,7 +55,7 @@ func formatWallClock(t time.Duration) string { return time.Unix(0, int64(t)).For
 
 // newRecipeSchedule returns the command `recipe schedule`, which runs a program on a crontab
 // schedule, on one machine of many.
-func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
+func newRecipeSchedule(a *app, flags *recipeFlags) *cobra.Command {
 	var at, alert string
 	var late time.Duration
 	cmd := &cobra.Command{
@@ -79,7 +79,7 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 			worker := &recipes.Worker{
 				Shards: []recipes.Shard{{Key: flags.name}}, Schedule: cronSchedule{times}, SkipMissed: true, AlertAfter: late, Tick: min(time.Second, flags.session/10), TTL: flags.session,
 			}
-			return l.runWorker(cmd.Context(), flags, worker, alert, args)
+			return a.runWorker(cmd.Context(), flags, worker, alert, args)
 		},
 	}
 	flags.addNameFlags(cmd, "job")
@@ -92,7 +92,7 @@ func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
 // runWorker makes this process one of the workers that compete to run a scheduled job, until ctx is
 // canceled. Each time it wins a run, it executes the program in args. alertCommand, if not "", is a
 // shell command to execute when a run fails or is late.
-func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alertCommand string, args []string) error {
+func (a *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alertCommand string, args []string) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
 	servers, session, err := flags.newSession(ctx)
@@ -119,19 +119,19 @@ func (l *app) runWorker(ctx context.Context, flags *recipeFlags, worker *recipes
 			return
 		}
 		text := fmt.Sprintf("%s of %s: %s", flags.name, formatWallClock(time.Duration(note.Slot)*time.Millisecond), note.Text)
-		l.Hint("%s", text)
+		a.Hint("%s", text)
 		if alertCommand != "" {
 			alerts.Go(func() {
-				_ = l.runCommand(ctx, []string{"sh", "-c", alertCommand}, time.Second, nil, "QUORUMLAB_ALERT="+text)
+				_ = a.runCommand(ctx, []string{"sh", "-c", alertCommand}, time.Second, nil, "QUORUMLAB_ALERT="+text)
 			})
 		}
 	}
 	waitMessage := func() string {
 		return fmt.Sprintf("%s is due at %s", flags.name, formatWallClock(worker.Schedule.Next(wallClock())))
 	}
-	for turn, due := range l.turns(ctx, app, &client.Session, waitMessage, func() uint64 { return uint64(worker.Running) }) {
+	for turn, due := range a.turns(ctx, app, &client.Session, waitMessage, func() uint64 { return uint64(worker.Running) }) {
 		instant := time.Duration(due)
-		err := l.runCommand(turn, args, flags.session/4, nil, "QUORUMLAB_DUE="+time.Unix(0, int64(instant)).Format(time.RFC3339))
+		err := a.runCommand(turn, args, flags.session/4, nil, "QUORUMLAB_DUE="+time.Unix(0, int64(instant)).Format(time.RFC3339))
 		if turn.Err() != nil { // Another machine repeats the run.
 			continue
 		}
@@ -215,7 +215,7 @@ type jobRun struct {
 
 // newRecipeHistory returns the command `recipe history`, which shows the last runs of a scheduled
 // job.
-func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
+func newRecipeHistory(a *app, flags *recipeFlags) *cobra.Command {
 	var within time.Duration
 	cmd := &cobra.Command{
 		Use: "history NAME", Short: "Show the last runs of a job", Args: cli.OneArg("a job"),
@@ -234,20 +234,20 @@ func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
 				failed = run.Failure != ""
 				recent = recent || !failed && wallClock()-run.EndedAt <= within
 			}
-			l.PrintResult(h, func() {
+			a.PrintResult(h, func() {
 				for _, run := range h.Runs {
-					fmt.Fprintf(l.Out, "%s  ended %s  %s  %s\n", run.Due.Format(time.DateTime), run.Ended.Format(time.DateTime), run.Worker, cmp.Or(run.Failure, "done"))
+					fmt.Fprintf(a.Out, "%s  ended %s  %s  %s\n", run.Due.Format(time.DateTime), run.Ended.Format(time.DateTime), run.Worker, cmp.Or(run.Failure, "done"))
 				}
 				if h.Worker != "" {
-					fmt.Fprintf(l.Out, "%s  %s is running it\n", formatWallClock(row.Running), h.Worker)
+					fmt.Fprintf(a.Out, "%s  %s is running it\n", formatWallClock(row.Running), h.Worker)
 				}
 				if h.Paused {
-					fmt.Fprintln(l.Out, "paused")
+					fmt.Fprintln(a.Out, "paused")
 				}
 			})
 			return cli.ViolatedUnless(recent && !failed)
 		},
 	}
 	cmd.Flags().DurationVar(&within, "within", 0, "how old the last success may be (default: any age)")
-	return l.WithJSONFlag(cmd)
+	return a.WithJSONFlag(cmd)
 }

@@ -15,7 +15,7 @@ import (
 
 // newRecipeWrite returns the command `recipe write`, which replaces a file unless a lock holder
 // with a higher fencing token has written it.
-func newRecipeWrite(l *app) *cobra.Command {
+func newRecipeWrite(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "write FILE", Short: "Replace a file, unless a later holder of the lock has already done so", Args: cli.OneArg("a file"),
 		Long: "Write replaces a file with the standard input, for a command that runs under `recipe lock` or\n" +
@@ -28,7 +28,7 @@ func newRecipeWrite(l *app) *cobra.Command {
 			if err != nil {
 				return cli.UsageError("run it with `quorumlab recipe lock`", "QUORUMLAB_TOKEN is %q, and must be a number", os.Getenv("QUORUMLAB_TOKEN"))
 			}
-			content, err := io.ReadAll(l.In)
+			content, err := io.ReadAll(a.In)
 			if err != nil {
 				return err
 			}

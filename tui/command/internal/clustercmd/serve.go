@@ -31,7 +31,7 @@ type serveFlags struct {
 }
 
 // newServe returns the command `serve`, which runs one real node.
-func newServe(l *app) *cobra.Command {
+func newServe(a *app) *cobra.Command {
 	var flags serveFlags
 	cmd := &cobra.Command{
 		Use:   "serve --config FILE",
@@ -60,13 +60,13 @@ func newServe(l *app) *cobra.Command {
 		Args:    cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if flags.printSettings {
-				_, err := io.WriteString(l.Out, nodeconfig.SettingsReference())
+				_, err := io.WriteString(a.Out, nodeconfig.SettingsReference())
 				return err
 			}
 			if flags.configFile == "" {
 				return cli.UsageError(cli.HelpHint(cmd), "serve needs --config FILE")
 			}
-			err := l.serve(cmd.Context(), flags)
+			err := a.serve(cmd.Context(), flags)
 			if flags.followStdin && (errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC)) {
 				return &cli.ExitError{Code: supervisor.ExitDiskError, Err: err}
 			}
@@ -89,56 +89,56 @@ func newServe(l *app) *cobra.Command {
 
 // serve reads a node's configuration file and runs that node. If the flags ask for it, it only
 // checks the configuration.
-func (l *app) serve(ctx context.Context, flags serveFlags) error {
+func (a *app) serve(ctx context.Context, flags serveFlags) error {
 	config, err := nodeconfig.Read(flags.configFile)
 	if _, hasPosition := errors.AsType[*nodeconfig.Problem](err); hasPosition {
 		return err
 	} else if err != nil {
 		return cli.FileError(flags.configFile, err)
 	}
-	protocol, err := l.configuredProtocol(config)
+	protocol, err := a.configuredProtocol(config)
 	if err != nil {
 		return err
 	}
 	if flags.checkOnly {
-		if err = server.Check(l.Out, protocol, config); err == nil {
-			l.Hint("The configuration is valid. No port was opened, and the log was not read.")
+		if err = server.Check(a.Out, protocol, config); err == nil {
+			a.Hint("The configuration is valid. No port was opened, and the log was not read.")
 		}
 		return err
 	}
-	options := []server.Option{server.WithLogOutput(l.Err)}
+	options := []server.Option{server.WithLogOutput(a.Err)}
 	if flags.mutant != "" {
-		mutant, err := l.Catalog.Mutant(flags.mutant)
+		mutant, err := a.Catalog.Mutant(flags.mutant)
 		if err != nil {
 			return err
 		}
 		options = append(options, server.WithMutant(mutant))
 	}
 	if flags.traceFile != "" {
-		options = append(options, l.traceOption(config, flags))
+		options = append(options, a.traceOption(config, flags))
 	}
 	if flags.followStdin {
 		injector := supervisor.NewInjector()
-		ctx = untilReturns(ctx, func() { injector.Follow(l.In) })
+		ctx = untilReturns(ctx, func() { injector.Follow(a.In) })
 		options = append(options, server.WithFaultInjector(injector))
 	}
 	return server.Run(ctx, protocol, config, options...)
 }
 
 // configuredProtocol returns the protocol that a configuration names.
-func (l *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol, error) {
-	protocol, err := l.Catalog.Lookup(config.Protocol)
+func (a *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol, error) {
+	protocol, err := a.Catalog.Lookup(config.Protocol)
 	if err != nil {
-		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, l.ServableProtocols()), "there is no protocol %q", config.Protocol)
+		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, a.ServableProtocols()), "there is no protocol %q", config.Protocol)
 	}
 	return protocol, err
 }
 
 // traceOption returns the server option that records every event of the node, across its restarts,
 // in the file of --trace.
-func (l *app) traceOption(config *nodeconfig.Config, flags serveFlags) server.Option {
+func (a *app) traceOption(config *nodeconfig.Config, flags serveFlags) server.Option {
 	return server.WithRecorder(func(incarnation server.Incarnation) (server.Recorder, error) {
-		codec, err := recorded.NewCodec(l.Catalog)
+		codec, err := recorded.NewCodec(a.Catalog)
 		if err != nil {
 			return nil, cli.InternalError(err)
 		}
