@@ -6,8 +6,8 @@ import "fmt"
 // the proposer, so two nodes never use the same ballot. The ballot 0 is lower than all others.
 type Ballot uint64
 
-// NewBallot returns the ballot with the given counter and proposer.
-func NewBallot(count uint64, leader NodeID) Ballot { return Ballot(count<<16 | uint64(leader)) }
+// NewBallot returns the ballot that consists of counter and the ID of its proposer.
+func NewBallot(counter uint64, proposer NodeID) Ballot { return Ballot(counter<<16 | uint64(proposer)) }
 
 // Count returns the counter of the ballot.
 func (b Ballot) Count() uint64 { return uint64(b >> 16) }
@@ -15,8 +15,9 @@ func (b Ballot) Count() uint64 { return uint64(b >> 16) }
 // Leader returns the proposer that owns the ballot.
 func (b Ballot) Leader() NodeID { return NodeID(b & 0xffff) }
 
-// After returns the given proposer's ballot whose counter is one above that of b.
-func (b Ballot) After(leader NodeID) Ballot { return NewBallot(b.Count()+1, leader) }
+// After returns a ballot that is higher than b and belongs to proposer. Its counter is that of b
+// plus 1.
+func (b Ballot) After(proposer NodeID) Ballot { return NewBallot(b.Count()+1, proposer) }
 
 // String returns the counter and the proposer, as in "3.1".
 func (b Ballot) String() string { return fmt.Sprintf("%d.%d", b.Count(), b.Leader()) }

@@ -30,8 +30,8 @@ type Replica interface {
 }
 
 // Replicator is a consensus node that another node, such as the ZooKeeper service, can embed in
-// order to replicate its commands. The embedding node submits those commands under client ID 0,
-// which has no session.
+// order to replicate its commands. The embedding node submits those commands under client ID 0, for
+// which retries are not deduplicated.
 type Replicator interface {
 	Replica
 	// CurrentLeader returns the leader as far as this node knows. It returns 0 if the node knows
@@ -50,8 +50,9 @@ type ShardReplica interface {
 // ResultCache is a Replica that remembers the results of clients' requests.
 type ResultCache interface {
 	Replica
-	// CachedResult returns the result of a request, and reports whether the cache has it. If
-	// expired is true, the request will never be executed or its result has been discarded.
+	// CachedResult returns the result of the request that client numbered request. found is true if
+	// the cache has it. expired is true if the request will never be executed or its result has
+	// been discarded.
 	CachedResult(client ClientID, request uint64) (result Result, found, expired bool)
 }
 
@@ -79,8 +80,8 @@ type Repairable interface {
 // YES vote, a promise or an acknowledgement. Whenever such a message is sent, the checker verifies
 // that the data has really been synced (the invariant "force-order").
 type DurableClaim interface {
-	// CheckDurable returns an empty text if the synced content of the sender's disk supports what
-	// the message claims, and otherwise describes what is missing from the disk.
+	// CheckDurable returns an empty message if durable, the synced content of the sender's disk,
+	// holds what the message claims. Otherwise it describes what is missing.
 	CheckDurable(durable Disk) i18n.Message
 }
 
@@ -101,7 +102,7 @@ type Sized interface {
 // ClientRequest is a log entry, or a value that a node reports to the checkers, that stands for a
 // client's request. It lets the checkers connect what the nodes do with the clients' history.
 type ClientRequest interface {
-	// Origin returns the client and the number of its request.
+	// Origin returns the client's ID and the client's sequence number for the request.
 	Origin() (ClientID, uint64)
 }
 

@@ -25,10 +25,10 @@ type Parameter struct {
 	// Fixed is true if safety requires all nodes to use the same value for the lifetime of the cluster.
 	// Other parameters may differ between nodes and between restarts.
 	Fixed bool `json:"fixed,omitempty"`
-	// TimingDependency lists the values of this parameter that make safety depend on how long other
-	// nodes wait, as reads under a lease do. It maps each such value to the name of the parameter
-	// that sets the wait. With such a value, all nodes must agree on both parameters and on the
-	// length of a tick.
+	// TimingDependency lists the values of this parameter that make safety depend on a timeout of
+	// other nodes, as lease-based reads do. It maps each such value to the name of the parameter
+	// that sets the timeout. With such a value, all nodes must agree on both parameters and on
+	// Config.Tick.
 	TimingDependency map[string]string `json:"timing_dependency,omitempty"`
 }
 
@@ -80,7 +80,7 @@ func (c Config) Voters() []NodeID {
 }
 
 // ValidMembers reports whether members is a non-empty subset of nodes, in increasing order. The
-// nodes must be in increasing order too. It takes linear time, because every node of a large
+// slice nodes must be sorted too. ValidMembers takes linear time, because every node of a large
 // simulated cluster calls it at every start.
 func ValidMembers(members, nodes []NodeID) bool {
 	last := NodeID(0)
@@ -120,9 +120,9 @@ type ParameterReader struct {
 	Err error
 }
 
-// ReadParameters returns a reader that parses the configuration's parameters and keeps the first
-// error. It has already checked the node IDs and the tick, and that each parameter with a fixed set
-// of allowed values has one of them.
+// ReadParameters returns a reader for the values in c.Parameters, whose definitions are in
+// parameters. The reader already holds an error if c's node IDs or Tick are invalid, or if a value
+// is not among the Choices of its Parameter.
 func (c Config) ReadParameters(parameters []Parameter) *ParameterReader {
 	r := &ParameterReader{Config: c}
 	r.Require(slices.Contains(c.Nodes, c.Self), "node %d is not among the nodes %v", c.Self, c.Nodes)
@@ -136,8 +136,8 @@ func (c Config) ReadParameters(parameters []Parameter) *ParameterReader {
 	return r
 }
 
-// Result returns the given node, or else the first error found while reading the protocol's
-// configuration parameters. A protocol's constructor calls it in its return statement.
+// Result returns node, or else the first error that r found in the configuration. A protocol's
+// constructor calls it in its return statement.
 func (r *ParameterReader) Result(node Node) (Node, error) {
 	if r.Err != nil {
 		return nil, r.Err
@@ -145,51 +145,50 @@ func (r *ParameterReader) Result(node Node) (Node, error) {
 	return node, nil
 }
 
-// Require records a configuration error if ok is false. The error's text is built from the
-// remaining arguments, as by fmt.Errorf.
-func (r *ParameterReader) Require(ok bool, format string, about ...any) {
+// Require records the configuration error fmt.Errorf(format, args...) if ok is false, unless an
+// error is already recorded.
+func (r *ParameterReader) Require(ok bool, format string, args ...any) {
 	if !ok && r.Err == nil {
-		r.Err = fmt.Errorf(format, about...)
+		r.Err = fmt.Errorf(format, args...)
 	}
 }
 
-// Fail records that the named parameter is invalid, unless an error is already recorded. The second
-// argument completes the sentence "must be …". Any further arguments name other parameters that
-// conflict with the value.
-func (r *ParameterReader) Fail(name, must string, with ...string) {
+// Fail records the error "parameter <name> must be <requirement>", unless an error is already
+// recorded. conflicting names any other parameters that conflict with the parameter's value.
+func (r *ParameterReader) Fail(name, requirement string, conflicting ...string) {
 	if r.Err == nil {
-		r.Err = &ParameterError{Name: name, Value: r.Parameters[name], Must: must, With: with}
+		r.Err = &ParameterError{Name: name, Value: r.Parameters[name], Must: requirement, With: conflicting}
 	}
 }
 
 // Number returns the named parameter as an integer. It records an error unless the value is between
-// the given minimum and 1<<31 - 1.
-func (r *ParameterReader) Number(name string, lowest uint64) uint64 {
+// minimum and 1<<31 - 1.
+func (r *ParameterReader) Number(name string, minimum uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 31)
-	if err != nil || number < lowest {
-		r.Fail(name, fmt.Sprintf("a whole number from %d", lowest))
+	if err != nil || number < minimum {
+		r.Fail(name, fmt.Sprintf("a whole number from %d", minimum))
 	}
 	return number
 }
 
-// Between returns the named parameter as an integer. It records an error unless the value is within
-// the given bounds, inclusive.
-func (r *ParameterReader) Between(name string, least, most uint64) uint64 {
+// Between returns the named parameter as an integer. It records an error unless minimum <= value <=
+// maximum.
+func (r *ParameterReader) Between(name string, minimum, maximum uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 64)
-	if err != nil || number < least || number > most {
-		r.Fail(name, fmt.Sprintf("a number from %d to %d", least, most))
+	if err != nil || number < minimum || number > maximum {
+		r.Fail(name, fmt.Sprintf("a number from %d to %d", minimum, maximum))
 	}
 	return number
 }
 
-// Ticks reads the named parameter as a number of ticks, the configured unit of timeouts, and
-// returns it as a duration. It records an error if the number is below the given minimum.
-func (r *ParameterReader) Ticks(name string, lowest uint64) time.Duration {
-	return time.Duration(r.Number(name, lowest)) * r.Tick
+// Ticks reads the named parameter as an integer and returns it multiplied by Config.Tick, the unit
+// of timeouts. It records an error if the integer is below minimum.
+func (r *ParameterReader) Ticks(name string, minimum uint64) time.Duration {
+	return time.Duration(r.Number(name, minimum)) * r.Tick
 }
 
-// Percent returns the named parameter in percent. The value must be below 100% and have a unit, as
-// in "1%", "0.02%" or "200ppm".
+// Percent returns the named parameter as a percentage, such as 0.02 for "0.02%" or "200ppm". It
+// records an error unless the value has one of these two units, is not negative and is below 100%.
 func (r *ParameterReader) Percent(name string) float64 {
 	text, unit := strings.CutSuffix(r.Parameters[name], "%")
 	per := 1.0

@@ -32,9 +32,9 @@ type Disk struct {
 	// Label is the record that identifies the disk and its cluster, or nil if none was ever
 	// written. Only package bootstrap uses it; the consensus protocol never sees it.
 	Label Record
-	// Writes counts the writes since the disk got its label, the record that identifies it. Writes
-	// of the label and snapshots written in the background are not counted. Package bootstrap uses
-	// the count to recognize that the disk has been replaced by an older copy.
+	// Writes counts the writes since the field Label was first set. Writes of Label itself and
+	// snapshots written in the background are not counted. Package bootstrap uses the count to
+	// recognize that the disk has been replaced by an older copy.
 	Writes uint64
 }
 
@@ -60,8 +60,8 @@ func (d Disk) IsEmpty() bool {
 // NextIndex returns the index that the next record appended will have.
 func (d Disk) NextIndex() uint64 { return max(d.First, 1) + uint64(len(d.Log)) }
 
-// Apply performs one write in place, so slices of Log that were taken earlier may change. It panics
-// if the write refers to an index outside the log, which is a bug in the node.
+// Apply changes d in place as write says, so slices of d.Log that were taken earlier may change. It
+// panics if write refers to an index outside the log, which is a bug in the node.
 func (d *Disk) Apply(write Write) {
 	d.First = max(d.First, 1)
 	if snapshot, _ := write.(SaveSnapshot); d.Label != nil && !snapshot.Redundant {
@@ -158,15 +158,15 @@ func (SaveSnapshot) isWrite() {}
 type GroupCommit struct {
 	// Mark is the sequence number of the latest batch of writes that was sent to the disk.
 	Mark uint64
-	// Writing is true while that batch of writes has not been synced yet.
+	// Writing is true while a batch of writes has been sent to the disk but is not synced yet.
 	Writing bool
-	// Waiting holds the writes for the next Persist.
+	// Waiting holds the writes for the next batch, which have not been sent to the disk yet.
 	Waiting []Write
-	// Queued is the number of the last write that was queued.
+	// Queued is the sequence number of the last write that was queued.
 	Queued uint64
-	// Submitted is the number of the last write that was passed to a Persist.
+	// Submitted is the sequence number of the last write that was sent to the disk.
 	Submitted uint64
-	// Durable is the number of the last write that is on stable storage.
+	// Durable is the sequence number of the last write that is on stable storage.
 	Durable uint64
 }
 
@@ -188,8 +188,8 @@ func (g *GroupCommit) Flush(out *Effects) {
 	g.Writing, g.Submitted, g.Waiting = true, g.Queued, nil
 }
 
-// Done records that the disk has synced the batch of writes with the given sequence number. It
-// reports whether that is the batch in flight, and otherwise does nothing.
+// Done records that the disk has synced the batch of writes whose sequence number is mark. It
+// reports false, and does nothing, if that is not the batch in flight.
 func (g *GroupCommit) Done(mark uint64) bool {
 	if !g.Writing || mark != g.Mark {
 		return false

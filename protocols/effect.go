@@ -23,15 +23,14 @@ type Send struct {
 	Message Message
 }
 
-// CheckAddress validates the receiver of a message, given the sender's ID and the number of nodes
-// in the cluster. It returns "" if the receiver is another node of the cluster, and otherwise says
-// in English what is wrong.
-func (s Send) CheckAddress(from NodeID, nodes int) string {
+// CheckAddress returns "" if s.To is a valid receiver: one of the nodes 1 to nodeCount, other than
+// sender. Otherwise it says in English what is wrong.
+func (s Send) CheckAddress(sender NodeID, nodeCount int) string {
 	switch {
-	case s.To == from:
+	case s.To == sender:
 		return "it sends a message to itself; handle that with a call instead"
-	case s.To < 1 || int(s.To) > nodes:
-		return fmt.Sprintf("it sends a message to node %d, but the nodes are 1 to %d", s.To, nodes)
+	case s.To < 1 || int(s.To) > nodeCount:
+		return fmt.Sprintf("it sends a message to node %d, but the nodes are 1 to %d", s.To, nodeCount)
 	}
 	return ""
 }
@@ -55,9 +54,9 @@ type CancelTimer struct {
 }
 
 // Persist is the effect that writes to the node's disk and syncs it. The node later receives a
-// Persisted event with the same sequence number, Mark. If the node crashes before that, any prefix
-// of the writes of all unfinished Persists survives. Each write is atomic. The only exception to
-// this order is a snapshot that is written in the background; see SaveSnapshot.
+// Persisted event with the same sequence number, Mark. Each write is atomic. If the node crashes,
+// some prefix of its unsynced writes survives. The exception is a snapshot that is written in the
+// background, which may be lost although later writes survive; see SaveSnapshot.
 type Persist struct {
 	// Mark is a sequence number that the node chooses. It must increase with every Persist.
 	Mark uint64
@@ -136,10 +135,10 @@ func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
 	}
 }
 
-// SetTimer adds the effect that starts or restarts a timer. The timer fires once, after a delay
-// between the two given bounds.
-func (e *Effects) SetTimer(timer Timer, shortest, longest time.Duration) {
-	*e = append(*e, SetTimer{Timer: timer, Min: shortest, Max: longest})
+// SetTimer adds the effect that starts or restarts timer. The timer fires once, after a delay
+// between minDelay and maxDelay.
+func (e *Effects) SetTimer(timer Timer, minDelay, maxDelay time.Duration) {
+	*e = append(*e, SetTimer{Timer: timer, Min: minDelay, Max: maxDelay})
 }
 
 // CancelTimer adds the effect that stops a timer, if it is set.
@@ -147,9 +146,8 @@ func (e *Effects) CancelTimer(timer Timer) {
 	*e = append(*e, CancelTimer{Timer: timer})
 }
 
-// Persist adds the effect that performs the disk writes and syncs them. The argument mark is an
-// increasing sequence number, which the node gets back in a Persisted event once the writes are
-// durable.
+// Persist adds the effect that writes to disk and syncs it. mark is an increasing sequence number,
+// which the node gets back in a Persisted event once the writes are durable.
 func (e *Effects) Persist(mark uint64, writes ...Write) {
 	*e = append(*e, Persist{Mark: mark, Writes: writes})
 }

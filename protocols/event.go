@@ -50,13 +50,14 @@ type Requested struct {
 // Persisted is the event that tells a node that a batch of disk writes which it asked for, and
 // every earlier batch, is on stable storage.
 type Persisted struct {
-	// Mark is the sequence number that the node gave the disk write that has completed.
+	// Mark is the sequence number that the node gave the batch of writes that is now durable
+	// (Persist.Mark).
 	Mark uint64
 }
 
-// Disconnected reports that the stream link to a peer broke. In each direction, a suffix of the
-// messages in flight is lost. The next Send reconnects; if the peer is unreachable, that message is
-// lost too and Disconnected is delivered again. Datagram links never cause this event.
+// Disconnected reports that the TCP-like connection to a peer broke. In each direction, the last
+// messages sent may be lost. The next Send reconnects; if the peer is unreachable, that message is
+// lost too and Disconnected is delivered again. UDP-like links never cause this event.
 type Disconnected struct {
 	// Peer is the node at the other end of the link.
 	Peer NodeID
@@ -91,8 +92,8 @@ func (e Requested) ClientCommand() Command { return e.Command }
 type Reconfigure struct {
 	// Members holds the new voters in increasing order.
 	Members []NodeID
-	// Disks holds the Disk.Serial with which each of Members votes. The leader fills it in; clients
-	// leave it empty.
+	// Disks holds, for each of Members, the serial number of the disk with which it votes
+	// (Disk.Serial). The leader fills it in; clients leave it empty.
 	Disks []uint64
 }
 

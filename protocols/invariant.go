@@ -22,8 +22,8 @@ type Invariant struct {
 	Notes []NoteKind
 	// NewWatcher returns a new checker of this invariant for one run.
 	NewWatcher func() Watcher
-	// Timed is true if the property bounds a duration. Its verdict is unknown where there is no global
-	// clock, as in the model checker.
+	// Timed is true if the invariant limits how long something may take. It cannot be checked where
+	// there is no global clock, as in the model checker.
 	Timed bool
 }
 
@@ -53,16 +53,16 @@ func (p Protocol) HasInvariant(name string) bool {
 // a pointer to a struct of exported plain data. It is part of every state that the model checker
 // explores, so it should store only what later verdicts depend on.
 type Watcher interface {
-	// Observe processes one event that a node has reported. It says whether the event could have
-	// violated the invariant, and returns a description of the violation, or an empty text if there
-	// is none. Observe is not called again after a violation.
+	// Observe processes one event that a node has reported. exercised is true if the event could
+	// have violated the invariant. violation is empty unless it did. Observe is not called again
+	// after a violation.
 	Observe(note NoteEvent) (exercised bool, violation i18n.Message)
 }
 
-// LivenessWatcher checks a property of the form "some node eventually reports a certain milestone".
-// Its Observe method finds no violations, and only says whether an event has made such a report
-// necessary. Pending is called once the cluster has been free of faults for long enough. If that
-// never happens, the property counts as untested.
+// LivenessWatcher checks a liveness property: some node eventually reports a certain event, such as
+// an election won. Its Observe method never returns a violation, and only tracks which reports are
+// due. Pending is called once the cluster has been free of faults for long enough. If the cluster
+// never is, the property counts as not exercised.
 type LivenessWatcher interface {
 	Watcher
 	// Pending describes the event that is still missing, and returns the time from which it has
@@ -78,7 +78,8 @@ type NoteEvent struct {
 	Node NodeID
 	// Name is the name of that node in the scenario, such as "n1".
 	Name string
-	// Step is the number of the step that emitted the note. It is 0 in the model checker.
+	// Step is the number of the simulation step in which the node emitted the note. It is 0 in the
+	// model checker.
 	Step uint64
 	// Time is the time since the start of the run. It is 0 in the model checker.
 	Time time.Duration

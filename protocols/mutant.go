@@ -24,8 +24,8 @@ type Mutant struct {
 	Seeds int
 	// Seed is a seed that exposes the bug in Scenario, or 0 if none is recorded.
 	Seed uint64
-	// TortureScenario names the scenario that exposes the bug on real processes. If it is "", `torture`
-	// uses its default.
+	// TortureScenario names the scenario with which `quorumlab torture` exposes the bug on real
+	// processes. If it is "", that command uses its default scenario.
 	TortureScenario string
 	// Check says how the model checker finds the bug.
 	Check MutantCheck
@@ -36,8 +36,8 @@ type Mutant struct {
 	// and treats the peers in that file as the members.
 	SkipConfigCheck bool
 
-	// Wrap returns a node that behaves like the given one, but has the bug. The given node must not
-	// have started yet. The field is set by mutant.Of.
+	// Wrap takes a correct node that has not started yet, and returns a node that behaves like it
+	// but has the bug. The field is set by mutant.Of.
 	Wrap func(Node) Node
 	// Protocol names the protocol that the bug belongs to, or is "" if it applies to any. It is set by
 	// package catalog.
@@ -57,10 +57,10 @@ type MutantNode struct {
 	// Mutant is the name of the mutant.
 	Mutant string
 	// Forged is the sequence number of the last disk write that was reported to the correct node as
-	// synced before it was. This field and the next three serve bugs that skip an fsync.
+	// synced before it was. It serves bugs that skip an fsync, as do Honest, Done and Following.
 	Forged uint64
-	// Honest is the sequence number of the last disk write for which the correct node really has to
-	// wait.
+	// Honest is the sequence number of the last disk write whose fsync the planted bug must not
+	// skip.
 	Honest uint64
 	// Done is the sequence number of the last disk write that is really durable.
 	Done uint64
@@ -77,9 +77,12 @@ type MutantNode struct {
 // a certain history, such as a lagging follower, it starts from the state that a scripted
 // simulation (a scenario) has reached.
 type MutantCheck struct {
-	// Bounds overrides the protocol's default bounds. Fewer faults give a shorter counterexample.
+	// Bounds overrides the model checker's default limits for the protocol, such as the number of
+	// crashes. Fewer faults give a shorter counterexample.
 	Bounds map[string]string
-	// Scenario is a scenario in YAML without the keys `name` and `protocol`, or "".
+	// Scenario is the scripted simulation that leads to the state where the search starts, in YAML
+	// without the keys `name` and `protocol`. If it is "", the search starts from the initial
+	// state.
 	Scenario string
 	// Violates names the property that a shortest counterexample violates.
 	Violates string

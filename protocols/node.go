@@ -19,8 +19,7 @@ type ClientID uint32
 const MaxClientID ClientID = 1<<12 - 1
 
 // Node is one participant in a protocol, written as a deterministic state machine. Step processes
-// one event and appends the resulting effects to out. The argument now is the reading of the node's
-// own clock.
+// one event and appends the resulting effects to out. now is the reading of the node's own clock.
 //
 // Step must not read a clock, a random source, a file or a socket, depend on the order of a map, or
 // start a goroutine: the same state, time and event must give the same new state and effects on

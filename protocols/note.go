@@ -63,15 +63,15 @@ const (
 	MembershipChanged NoteKind = "configured"
 )
 
-// QuorumLostNote returns the report that a node makes when too many voters' disks are lost or
-// damaged to form a quorum. The cluster then waits for the disks of the given nodes, or for an
-// operator to restore a backup.
+// QuorumLostNote returns the report that a node makes when so many voters' disks are lost or
+// damaged that no quorum can form. missing lists those voters. The cluster then waits for their
+// disks, or for an operator to restore a backup.
 func QuorumLostNote(missing []NodeID) Note {
 	return Note{Kind: VotesLost, Value: missing, Text: "most voting disks are missing or damaged: the nodes wait for them"}
 }
 
-// Milestone is a pattern that matches the events that nodes report (notes) by kind and text. A
-// protocol lists milestones so that tests can verify that they reach each of its phases and
+// Milestone is a coverage goal: an event that some node must report (as a Note) when the protocol
+// is tested. A protocol lists milestones to verify that its tests reach each of its phases and
 // recovery paths.
 type Milestone struct {
 	// Kind is the kind of the matching notes.
@@ -80,9 +80,8 @@ type Milestone struct {
 	Text string
 }
 
-// Milestones returns one pattern for each given kind of note, an event that a node reports, such as
-// an election won. The pattern matches all notes of that kind. A protocol lists such patterns to
-// say which events its tests must reach.
+// Milestones returns a list of coverage goals, one for each of kinds. A goal is met when, in the
+// protocol's tests, some node reports an event (a Note) of that kind, such as an election won.
 func Milestones(kinds ...NoteKind) []Milestone {
 	list := make([]Milestone, len(kinds))
 	for i, kind := range kinds {
@@ -91,9 +90,8 @@ func Milestones(kinds ...NoteKind) []Milestone {
 	return list
 }
 
-// Milestones returns one pattern for each given text. The pattern matches the notes (events that
-// nodes report, such as an election won) of kind k that carry that text. A protocol lists such
-// patterns to say which events its tests must reach.
+// Milestones returns a list of coverage goals, one for each of texts. A goal is met when, in the
+// protocol's tests, some node reports an event (a Note) of kind k with that text.
 func (k NoteKind) Milestones(texts ...string) []Milestone {
 	list := make([]Milestone, len(texts))
 	for i, text := range texts {
@@ -102,7 +100,7 @@ func (k NoteKind) Milestones(texts ...string) []Milestone {
 	return list
 }
 
-// String returns the kind and the text of the reported events that m matches, separated by a space.
+// String returns m.Kind, followed by a space and m.Text if that is not empty.
 func (m Milestone) String() string {
 	if m.Text == "" {
 		return string(m.Kind)

@@ -24,8 +24,8 @@ type Protocol struct {
 
 	// Parameters lists the parameters that Config.Parameters may hold.
 	Parameters []Parameter
-	// NewMachine creates the state machine, with initial values for some keys, if the protocol
-	// can replicate only its own kind. If it is nil, the caller chooses the state machine.
+	// NewMachine creates the state machine, with initial values for some keys. It is set only by a
+	// protocol that needs a particular kind of state machine. If it is nil, the caller chooses one.
 	NewMachine func(initial map[string]string) StateMachine
 	// SupportsLearners is true if the nodes obey Config.Members, so that some may have no vote.
 	SupportsLearners bool
@@ -35,9 +35,9 @@ type Protocol struct {
 	Sharded bool
 	// Timeouts names the parameters that set how long nodes wait for each other.
 	Timeouts Timeouts
-	// ServerDefaults holds, by parameter name, the default timeouts that are longer on a real
-	// cluster, where an fsync can take half a second. All other parameters have the same defaults
-	// in the simulator and on a server.
+	// ServerDefaults overrides, by parameter name, the defaults of timeouts on a real cluster,
+	// where an fsync can take half a second. All other parameters have the same defaults in the
+	// simulator and on a server.
 	ServerDefaults map[string]string
 	// LabOnly explains why the protocol can only be simulated and model-checked, and cannot run on
 	// a real cluster. It is "" if it can.
@@ -73,16 +73,17 @@ type Lab struct {
 	// entry is a caption and the path of a field or method: "epoch=CurrentEpoch", "last
 	// zxid=History.Last()".
 	SummaryFields []string
-	// Applications is the number of nodes, counted from the last, that are applications and
-	// use the other nodes as a service.
+	// Applications is the number of nodes that run applications, which use the other nodes as a
+	// service. They have the highest IDs.
 	Applications int
-	// CanProgress reports whether clients are served when only the nodes listed in healthy, a
-	// majority of the members, are up and connected. If it is nil, every majority suffices.
+	// CanProgress reports whether the protocol serves clients when only the nodes in healthy are up
+	// and connected. Those are always a majority of members. If CanProgress is nil, every majority
+	// suffices.
 	CanProgress func(parameters map[string]string, members, healthy []NodeID) bool
-	// CanRepair reports whether the nodes can recover the data that their disks lost. The argument
-	// up lists the members that are running and connected, and intact those that have lost nothing.
-	// If it is nil, they can whenever the intact members suffice for progress.
-	CanRepair func(parameters map[string]string, members, up, intact []NodeID) bool
+	// CanRepair reports whether the nodes can recover the data that their disks lost. running lists
+	// the members that are up and connected, and intact those that have lost nothing. If CanRepair
+	// is nil, recovery is possible whenever the intact members could serve clients by themselves.
+	CanRepair func(parameters map[string]string, members, running, intact []NodeID) bool
 	// SettleTicks returns the number of ticks within which the nodes finish all pending work
 	// after the last fault has ended. If it is nil, the checker uses its default.
 	SettleTicks func(parameters map[string]string) int
@@ -99,8 +100,8 @@ type Variant struct {
 	Parameters string
 	// Description explains in one or two sentences how the protocol works in this configuration.
 	Description string
-	// Placement says in English which of five nodes store a key. If it is "", the report says one node
-	// for a Sharded protocol, and all nodes otherwise.
+	// Placement says in English which nodes of a five-node cluster store a key. If it is "", the
+	// report says one node for a Sharded protocol, and all nodes otherwise.
 	Placement string
 }
 
@@ -116,13 +117,13 @@ func (p Protocol) Notes() []NoteKind {
 	return append(kinds, p.Lab.OtherNotes...)
 }
 
-// HasLeader reports whether the protocol has a leader, which its nodes show by reporting when they
-// become one.
+// HasLeader reports whether the protocol is leader-based, that is, whether its nodes can report
+// that they have become the leader.
 func (p Protocol) HasLeader() bool { return slices.Contains(p.Notes(), Leading) }
 
-// GuaranteesProgress reports whether the protocol, with the given parameters, must serve clients
-// when only the nodes listed in the argument healthy are up, undamaged and connected. It is always
-// false if they are not a majority of the members, even though some protocols then serve some
+// GuaranteesProgress reports whether the protocol, with the given parameters and voting members,
+// must serve clients when only the nodes in healthy are up, undamaged and connected. It returns
+// false if healthy is not a majority of members, even though some protocols then serve some
 // requests.
 func (p Protocol) GuaranteesProgress(parameters map[string]string, members, healthy []NodeID) bool {
 	healthy = intersect(members, healthy)
@@ -135,19 +136,19 @@ func (p Protocol) GuaranteesProgress(parameters map[string]string, members, heal
 	return p.Lab.CanProgress == nil || p.Lab.CanProgress(parameters, members, healthy)
 }
 
-// intersect returns the IDs in the first list that are also in the second.
+// intersect returns the IDs in members that are also in nodes.
 func intersect(members, nodes []NodeID) []NodeID {
 	return slices.DeleteFunc(slices.Clone(members), func(id NodeID) bool { return !slices.Contains(nodes, id) })
 }
 
 // GuaranteesRepair reports whether the protocol, with the given parameters and voting members, must
-// recover the data that nodes have lost from their disks. The argument "up" lists the nodes that
-// are running and connected. The argument "intact" lists those that have lost nothing.
-func (p Protocol) GuaranteesRepair(parameters map[string]string, members, up, intact []NodeID) bool {
+// recover the data that nodes have lost from their disks. running lists the nodes that are up and
+// connected, and intact those that have lost nothing.
+func (p Protocol) GuaranteesRepair(parameters map[string]string, members, running, intact []NodeID) bool {
 	if p.Lab.CanRepair == nil {
 		return p.GuaranteesProgress(parameters, members, intact)
 	}
-	return p.Lab.CanRepair(parameters, members, intersect(members, up), intersect(members, intact))
+	return p.Lab.CanRepair(parameters, members, intersect(members, running), intersect(members, intact))
 }
 
 // LinkKind is the kind of link that a protocol requires between its nodes.

@@ -15,20 +15,21 @@ type Timeouts struct {
 	// Join names the parameter that bounds how long a node may take to join its leader. It is
 	// empty if the protocol has no such bound.
 	Join string
-	// Latencies returns a new map with an entry for each timeout parameter. The entry is a number
-	// of commit latencies (one round trip plus two fsyncs). If every timeout exceeds that many
-	// latencies by two ticks, a cluster without faults must keep its leader and its clients;
+	// Latencies returns a new map from the name of each timeout parameter to the least value that
+	// it needs, in commit latencies (one round trip plus two fsyncs). If every timeout exceeds its
+	// least value by two ticks, a cluster without faults must keep its leader and its clients;
 	// randomized runs check this on slow links and disks. The field or its result is nil if the
 	// protocol gives no such guarantee.
 	Latencies func(parameters map[string]string) map[string]int
 }
 
-// joinRoundTrips is how many round trips a node needs to connect and to say who it is: one each
-// for TCP, TLS and the handshake, and one for the first message.
+// joinRoundTrips is how many round trips a node needs to join its leader: one each for TCP, TLS,
+// the exchange of node identities, and the first message.
 const joinRoundTrips = 4
 
-// Durations returns how long a node waits for a silent peer, and how long it may take to join its
-// leader, with the given parameter values. Both are 0 if the protocol names no such parameters.
+// Durations returns how long a node waits for a silent peer (failure), and how long it may take to
+// join its leader (join). It looks up both in parameters, as multiples of tick. If t.Join is "",
+// join is a fixed multiple of failure. Both are 0 if t names no parameters.
 func (t Timeouts) Durations(parameters map[string]string, tick time.Duration) (failure, join time.Duration) {
 	duration := func(name string) time.Duration {
 		ticks, _ := strconv.Atoi(parameters[name]) // The node refuses a value that is not a number.

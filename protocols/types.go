@@ -17,7 +17,7 @@ import (
 // program, and must not change once data has been written with it.
 type Types map[string]any
 
-// With returns a new Types that holds the entries of t and of the others. It panics with a
+// With returns a new Types that holds the entries of t and of others. It panics with a
 // ContractError if one name is used for two types.
 func (t Types) With(others ...Types) Types {
 	all := Types{}

@@ -31,11 +31,11 @@ type Measurements struct {
 // Seeds returns the random seeds with which all simulations for the report were completed.
 func (m *Measurements) Seeds() []uint64 { return m.seeds }
 
-// Collect gathers the data for a report that compares protocols. Each of the given rows is a
-// protocol with a choice of parameters and a list of simulations, such as a partition and a crash.
-// Collect runs every simulation with each seed, on all cores. The result does not depend on the
-// number of cores. If ctx ends early, Collect returns the seeds completed so far together with the
-// error. The optional callback is called after each run, never concurrently.
+// Collect gathers the data for a report that compares protocols. Each of rows is a protocol with a
+// choice of parameters and a list of simulations, such as a partition and a crash. Collect runs
+// every simulation with each of seeds, on all cores. The result does not depend on the number of
+// cores. If ctx ends early, Collect returns the results of the seeds completed so far together with
+// the error. If progress is not nil, it is called after each run, never concurrently.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, total int)) (*Measurements, error) {
 	m := &Measurements{rows: slices.Clone(rows), models: modelHierarchy(slices.ContainsFunc(rows, Row.hasTransactions))}
 	type job struct {
@@ -169,8 +169,8 @@ func (r *Recording) measure() sample {
 	return s
 }
 
-// check returns the result of checking the recorded client history against each of the given
-// consistency models or isolation levels. The first of the models must be linearizability.
+// check returns the result of checking the recorded client history against each of models, which
+// are consistency models or isolation levels. models[0] must be linearizability.
 func (r *Recording) check(ctx context.Context, models []Model) []checker.ModelResult {
 	h := checker.MixedHistory{
 		KVHistory:    checker.KVHistory{History: r.History, Initial: r.Initial, Search: history.Options{Clock: r.Clock}, SettleTime: int64(recordedSettleTime)},

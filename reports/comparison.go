@@ -33,7 +33,7 @@ type Configuration struct {
 	// scenario names it: "leader", or "n1" for a protocol without a leader. It is "" in any other
 	// report.
 	FaultTarget string `json:"fault_target,omitempty"`
-	// Placement says which nodes store a key in the standard comparison.
+	// Placement says which nodes store a key in the built-in scenario that compares protocols.
 	Placement i18n.Message `json:"placement,omitzero"`
 }
 
@@ -107,8 +107,8 @@ type Row struct {
 	Configuration
 	// Scenario defines the runs. It is nil for a recorded history.
 	Scenario *spec.Scenario
-	// Phases names this row's experiments. Each is a run of Scenario, and is repeated with every
-	// seed.
+	// Phases names the situations, such as "partition", in which the protocol is simulated. Each is
+	// a run of Scenario, and is repeated with every seed.
 	Phases []string
 
 	// samples holds the measurements of the runs, indexed by phase and then by seed.
@@ -206,9 +206,10 @@ type comparisonData struct {
 	Probes []probe
 	// CrossReads lists the reads, during the fault, of keys that other clients have written once.
 	CrossReads []probe
-	// FinalReads lists the reads of all registers long after the last write.
+	// FinalReads lists the reads of all registers long after the last write, which test eventual
+	// consistency.
 	FinalReads []probe
-	// Delays lists the one-way delays, in milliseconds, of the phases without faults.
+	// Delays lists the one-way network delays, in milliseconds, of the simulations without faults.
 	Delays []int
 }
 
@@ -284,8 +285,8 @@ const (
 	finalReadInterval = 60
 	firstCrossRead    = 12600
 	crossReadInterval = 11
-	// crossReadProbe says which of its keys, counted from 1, other clients read from each such
-	// client during the fault.
+	// crossReadProbe selects the key that other clients read during the fault, among the keys that
+	// each client writes once to test for lost writes. It counts from 1.
 	crossReadProbe = 5
 )
 

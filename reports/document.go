@@ -106,14 +106,14 @@ func (r *Report) violationSections() []section {
 	return append([]section{{Level: 2, Title: i18n.New("report.heading.violations")}}, all...)
 }
 
-// violationTitle returns the heading for a counterexample. It says that a protocol configuration
-// violates the named consistency models. The first argument is the title of that configuration.
-func violationTitle(row i18n.Message, models []string) i18n.Message {
+// violationTitle returns the heading for a counterexample. It says that the protocol configuration
+// with the title configuration violates the consistency models named in models.
+func violationTitle(configuration i18n.Message, models []string) i18n.Message {
 	var names []i18n.Message
 	for _, model := range models {
 		names = append(names, modelName(model))
 	}
-	return i18n.New("report.violation.title", "Row", row, "Count", len(names), "Models", i18n.And(names...))
+	return i18n.New("report.violation.title", "Row", configuration, "Count", len(names), "Models", i18n.And(names...))
 }
 
 // section returns the part of the report's page that explains the counterexample and links to its

@@ -25,9 +25,9 @@ const (
 	longInDoubtMillis = 1000
 )
 
-// explainFigures adds paragraphs to the given results of one protocol configuration. They explain
-// measured values that may surprise a reader, such as a long failover. They depend only on the
-// measurements, and never on the name of a protocol.
+// explainFigures adds paragraphs to row, the results of one protocol configuration. The paragraphs
+// explain measured values that may surprise a reader, such as a long failover. They depend only on
+// the measurements, and never on the name of a protocol.
 func (r *Report) explainFigures(row *RowReport) {
 	if kind := row.findUnsupportedKind(); kind != "" {
 		row.addExplanation(i18n.New("report.why.unsupported", "Operations", kindName(kind)))
@@ -72,9 +72,9 @@ func (r *RowReport) findUnsupportedKind() history.Kind {
 	return ""
 }
 
-// explainPartition adds paragraphs to the results of this protocol configuration. They explain the
-// availability and latency that clients saw on the two sides of a network partition, whose
-// measurements are in p. It says nothing about a side without requests.
+// explainPartition adds paragraphs to r that explain the availability and latency that clients saw
+// on the two sides of a network partition. p holds the measurements of that partition. A side
+// without requests is not mentioned.
 func (r *RowReport) explainPartition(p *PhaseReport) {
 	minority, majority := p.findSide(sideMinority), p.findSide(sideMajority)
 	majorityWrites, hasWrites := majority.successRatio(history.Write)
@@ -101,9 +101,9 @@ func (r *RowReport) explainPartition(p *PhaseReport) {
 	}
 }
 
-// explainCrashesAndDelays adds paragraphs to the given results of one protocol configuration. They
-// explain surprising measurements from the built-in simulations of a crashed node and of a slow
-// network.
+// explainCrashesAndDelays adds paragraphs to row, the results of one protocol configuration. The
+// paragraphs explain surprising measurements from the built-in simulations of a crashed node and of
+// a slow network.
 func (r *Report) explainCrashesAndDelays(row *RowReport) {
 	inDoubt := row.inDoubtAfterCrash()
 	if inDoubt.Longest.medianOrZero() >= longInDoubtMillis {

@@ -18,10 +18,10 @@ type Figure struct {
 	Missing int `json:"missing,omitempty"`
 }
 
-// newFigure computes the median and quartiles of the values that valueOf returns for the runs,
-// ignoring nil values. It returns nil if all are nil. The argument expected is the number of runs
-// that should have a value; any shortfall is recorded as missing.
-func newFigure[Run any](runs []Run, unit string, expected int, valueOf func(*Run) *float64) *Figure {
+// newFigure computes the median and quartiles of the values that valueOf returns for runs, ignoring
+// nil values. It returns nil if all are nil. expectedCount is the number of runs that should have a
+// value; any shortfall is recorded in Figure.Missing.
+func newFigure[Run any](runs []Run, unit string, expectedCount int, valueOf func(*Run) *float64) *Figure {
 	var values []float64
 	for i := range runs {
 		if value := valueOf(&runs[i]); value != nil {
@@ -32,7 +32,7 @@ func newFigure[Run any](runs []Run, unit string, expected int, valueOf func(*Run
 	if !ok {
 		return nil
 	}
-	return &Figure{Spread: spread, Unit: unit, Missing: max(0, expected-spread.N)}
+	return &Figure{Spread: spread, Unit: unit, Missing: max(0, expectedCount-spread.N)}
 }
 
 // medianOrZero returns the median of the measured values, or 0 if f is nil.
@@ -46,9 +46,9 @@ type Availability struct {
 	Percent *Figure `json:"percent"`
 }
 
-// newAvailability computes the share of successful operations over several runs. Each sample holds
-// the measurements of one run, and the given function extracts from it the counts of successful and
-// of all operations.
+// newAvailability computes the share of successful operations over several runs. Each of samples
+// holds the measurements of one run, from which shareOf extracts the counts of successful and of
+// all operations.
 func newAvailability(samples []sample, shareOf func(*sample) measure.Share) (a Availability) {
 	for i := range samples {
 		a.Add(shareOf(&samples[i]))

@@ -74,7 +74,8 @@ type rowWriter struct {
 	row    *Row
 	lang   string
 	create CreateFunc
-	// runs caches the repeated runs by the path of their trace, because one run may violate several models.
+	// runs caches the runs that were simulated again to produce a trace, by the path of that trace.
+	// One run may violate several consistency models.
 	runs map[string]*stepper.Tree
 	// replayPages holds the paths of the pages written so far, by trace and explanation, because
 	// several models may share a counterexample.
@@ -82,8 +83,8 @@ type rowWriter struct {
 }
 
 // writeFolder writes one protocol configuration's scenario, the files of its counterexamples and
-// one client history. The history is from the run of the first counterexample. If there is none, it
-// is from the scenario's first run, with the given seed.
+// one client history, and records their paths in report. The history is from the run of the first
+// counterexample. If there is none, it is from the scenario's first run, with firstSeed.
 func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSeed uint64) error {
 	report.ScenarioFile = path.Join(w.row.ID, "scenario.yaml")
 	if err := w.create(report.ScenarioFile, textWriter(w.row.Scenario.Text)); err != nil {
@@ -162,10 +163,10 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.
 	return tree, w.create(c.Trace, func(out io.Writer) error { return tree.Save(ctx, tree.Branch(), out) })
 }
 
-// writeHistoryPages writes a web page for each key whose history in a run is not linearizable,
-// using the visualization of the checker Porcupine. The files' paths begin with the given prefix.
-// It returns the path of the page for the given key, or of the first page if that key has none.
-func (w *rowWriter) writeHistoryPages(ctx context.Context, prefix, key string, result *runner.Result) (page string, err error) {
+// writeHistoryPages writes a web page for each key whose history in result is not linearizable,
+// using the visualization of the checker Porcupine. The files' paths begin with pathPrefix. It
+// returns the path of the page for preferredKey, or of the first page if that key has none.
+func (w *rowWriter) writeHistoryPages(ctx context.Context, pathPrefix, preferredKey string, result *runner.Result) (page string, err error) {
 	single, _ := result.History.SplitTransactions()
 	remaining := append(record.InitialWrites(result.Run.Initial), single...)
 	translate := func(m i18n.Message) string { return render.In(w.lang, m) }
@@ -174,8 +175,8 @@ func (w *rowWriter) writeHistoryPages(ctx context.Context, prefix, key string, r
 		if err != nil || violation.Status != verdict.Violated {
 			return page, err
 		}
-		name := path.Clean(prefix + "-" + violation.Key + ".html")
-		if page == "" || violation.Key == key {
+		name := path.Clean(pathPrefix + "-" + violation.Key + ".html")
+		if page == "" || violation.Key == preferredKey {
 			page = name
 		}
 		err = w.create(name, func(out io.Writer) error {

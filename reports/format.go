@@ -86,8 +86,8 @@ func describeFraction(part, total int) i18n.Message {
 	return i18n.New("report.fraction", "Part", part, "Total", total)
 }
 
-// formatQuartiles returns the lower and upper quartiles of the measured values in the form "
-// [1–2]". It returns "" if f is nil or the quartiles are equal.
+// formatQuartiles returns the lower and upper quartiles of the measured values, in brackets after a
+// space, such as " [1–2]". It returns "" if f is nil or the quartiles are equal.
 func (f *Figure) formatQuartiles() string {
 	if f == nil || f.Low == f.High {
 		return ""
@@ -109,11 +109,11 @@ func (f *Figure) describe() i18n.Message {
 }
 
 // describeWait formats the median and quartiles of the measured time until an event, such as a
-// failover. The argument is the number of runs in which the event was expected. If that is positive
+// failover. expectedRuns is the number of runs in which the event was expected. If that is positive
 // but f is nil, the text says that the event never happened.
-func (f *Figure) describeWait(runs int) i18n.Message {
-	if f == nil && runs > 0 {
-		return i18n.New("report.figure.always-missing", "Count", runs)
+func (f *Figure) describeWait(expectedRuns int) i18n.Message {
+	if f == nil && expectedRuns > 0 {
+		return i18n.New("report.figure.always-missing", "Count", expectedRuns)
 	}
 	return f.describe()
 }

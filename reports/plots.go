@@ -81,18 +81,17 @@ func (m *Measurements) plottedPhase() string {
 	return m.rows[0].Phases[0]
 }
 
-// plottedSamples returns the measurements that the plots show for one protocol configuration, one
-// for each seed. The argument is the configuration's index in the report. They come from the
-// simulated situation that plottedPhase selects, usually the partition, or from the configuration's
-// first one if it lacks that.
-func (m *Measurements) plottedSamples(row int) []sample {
-	return m.rows[row].samples[max(0, slices.Index(m.rows[row].Phases, m.plottedPhase()))]
+// plottedSamples returns the measurements that the plots show for the protocol configuration
+// m.rows[rowIndex], one for each seed. The plots show one simulated situation, usually the
+// partition. If the configuration lacks that situation, its first one is used.
+func (m *Measurements) plottedSamples(rowIndex int) []sample {
+	return m.rows[rowIndex].samples[max(0, slices.Index(m.rows[rowIndex].Phases, m.plottedPhase()))]
 }
 
 // timePanels returns one chart for each compared protocol configuration, with time on the
-// horizontal axis and the faults of the first run shaded. The argument panel is the template for
-// every chart. The function seriesOf turns a configuration's measurements into the chart's data; if
-// it returns nil, that chart is omitted.
+// horizontal axis and the faults of the first run shaded. Every chart starts as a copy of panel.
+// seriesOf turns a configuration's measurements into the chart's data; if it returns nil, that
+// chart is omitted.
 func (m *Measurements) timePanels(r *Report, panel charts.Panel, seriesOf func([]sample) []charts.Series) (panels []charts.Panel) {
 	for i, row := range m.rows {
 		samples := m.plottedSamples(i)
@@ -235,8 +234,8 @@ func (m *Measurements) stalenessPanels(r *Report) []charts.Panel {
 }
 
 // visibilityPanels returns a chart of each protocol configuration's t-visibility: the probability
-// that a read sees a write, by the time since the write was acknowledged. The argument names the
-// simulated situation to plot, such as "partition".
+// that a read sees a write, by the time since the write was acknowledged. phase names the simulated
+// situation to plot, such as "partition".
 func (r *Report) visibilityPanels(phase string) []charts.Panel {
 	panel := charts.Panel{XLabel: r.axisLabel("since-acknowledgement"), YLabel: r.axisLabel("share-fresh"), LogX: true, MaxY: 1.02, HasLegend: true}
 	for i := range r.Rows {

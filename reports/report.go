@@ -72,12 +72,14 @@ type RowReport struct {
 	Tradeoff i18n.Message `json:"tradeoff"`
 	// Explanations gives the causes of measurements that may surprise a reader.
 	Explanations []i18n.Message `json:"explanations"`
-	// Phases holds the results of each experiment, except those that only vary the network delay.
+	// Phases holds the results in each simulated situation, such as a partition, except those that
+	// only vary the network delay.
 	Phases []PhaseReport `json:"phases"`
-	// Verdicts holds the verdict over all experiments on each of Report.Models, in the same order.
+	// Verdicts holds the verdict over all runs on each of the consistency models in Report.Models,
+	// in the same order.
 	Verdicts []VerdictReport `json:"verdicts"`
-	// BaselineLatency is the latency of each kind of operation in the first experiment, before any
-	// fault.
+	// BaselineLatency is the latency of each kind of operation before any fault, in the first
+	// simulated situation.
 	BaselineLatency map[history.Kind]Latency `json:"baseline_latency"`
 	// DelaySensitivity says for each kind of operation how latency grows with the network delay.
 	DelaySensitivity []SensitivityReport `json:"delay_sensitivity"`
@@ -127,7 +129,8 @@ type PhaseReport struct {
 	Goodput [3]*Figure `json:"goodput_per_second"`
 	// Errors counts the operations that ended in each error during the fault.
 	Errors []measure.ErrorCount `json:"errors"`
-	// Failover is the time from the fault to the first successful write on an unaffected side.
+	// Failover is the time from the fault to the first successful write by a client whose node is
+	// neither faulty nor in a minority partition.
 	Failover *Figure `json:"failover"`
 	// Recovery is the time from the end of the fault until throughput is back at 95%.
 	Recovery *Figure `json:"recovery"`
@@ -143,14 +146,15 @@ type PhaseReport struct {
 	DecidedTxns int `json:"transactions_decided"`
 	// MixedTxns counts the transactions that one node committed and another aborted.
 	MixedTxns int `json:"transactions_mixed"`
-	// Verdicts holds the status in this phase of each of Report.Models. Linearizability is first.
+	// Verdicts holds the result in this situation for each of the consistency models in
+	// Report.Models. Linearizability is first.
 	Verdicts []verdict.Status `json:"verdicts"`
 }
 
 // SideReport holds the availability that one group of clients (a side) saw during a fault. A group
 // is, for example, the clients on the minority side of a partition, or those of a crashed node.
 type SideReport struct {
-	// Side is the name of the side, such as "majority".
+	// Side is the name of the group of clients, such as "majority".
 	Side string `json:"side"`
 	// Total is the availability of all supported kinds of operation together.
 	Total Availability `json:"total"`
@@ -183,9 +187,9 @@ type StalenessReport struct {
 	MaxMissedWrites int `json:"k_max"`
 	// AgeP50 is the median age of the stale reads in milliseconds, or nil if no age is known.
 	AgeP50 *float64 `json:"t_p50_ms"`
-	// AgeP99 is the 99th percentile of those ages, or nil.
+	// AgeP99 is the 99th percentile of the ages of the stale reads in milliseconds, or nil.
 	AgeP99 *float64 `json:"t_p99_ms"`
-	// AgeMax is the largest of those ages, or nil.
+	// AgeMax is the largest age of a stale read in milliseconds, or nil.
 	AgeMax *float64 `json:"t_max_ms"`
 	// Percent is the percentage of stale reads in a run.
 	Percent *Figure `json:"percent"`
@@ -202,13 +206,15 @@ type StalenessReport struct {
 // reads that began within one range of times after the latest write of their key was acknowledged,
 // and how many of them saw it.
 type VisibilityBucket struct {
-	// FromMillis is the inclusive start of the range.
+	// FromMillis is the least time from a write's acknowledgement to a read in this bucket,
+	// inclusive.
 	FromMillis float64 `json:"from_ms"`
-	// ToMillis is the exclusive end of the range, or -1 if the range has no end.
+	// ToMillis is the exclusive upper bound of the time from a write's acknowledgement to a read in
+	// this bucket, or -1 if there is no bound.
 	ToMillis float64 `json:"to_ms"`
 	// Reads is the number of reads in the range.
 	Reads int `json:"reads"`
-	// Fresh counts the reads that returned that write or a newer one.
+	// Fresh counts the reads that returned the latest acknowledged write or a newer one.
 	Fresh int `json:"fresh"`
 }
 
@@ -228,7 +234,8 @@ type LostWritesReport struct {
 	Lost int `json:"lost"`
 	// Superseded counts the writes that a concurrent write replaced. Lost does not include them.
 	Superseded int `json:"superseded"`
-	// InspectedRuns counts the runs in which all nodes could be inspected. Lost and Superseded cover only those.
+	// InspectedRuns counts the runs in which the state of all nodes could be inspected. Lost and
+	// Superseded cover only those runs.
 	InspectedRuns int `json:"inspected_runs"`
 	// LostByReads counts the writes that the clients' final reads show to be lost.
 	LostByReads int `json:"lost_by_reads"`
@@ -247,7 +254,7 @@ type InDoubtReport struct {
 	Longest *Figure `json:"longest"`
 	// LockSeconds is the sum over all locks of the time for which they were held in doubt.
 	LockSeconds *Figure `json:"lock_seconds"`
-	// BlockedRequests is the number of other requests that needed such a lock.
+	// BlockedRequests is the number of requests that needed a lock held by an in-doubt transaction.
 	BlockedRequests *Figure `json:"blocked_requests"`
 	// Unresolved counts the pairs of a transaction and a participant that were still in doubt at
 	// the end of their run.
@@ -302,7 +309,7 @@ type Counterexample struct {
 	Operations []int `json:"operations"`
 	// Key is the key on which the violation occurred, or "" if the checker names none.
 	Key string `json:"key,omitempty"`
-	// Step is the step in which the last of the operations returned.
+	// Step is the simulation step in which the last of the counterexample's operations returned.
 	Step uint64 `json:"step,omitempty"`
 	// Trace is the path of the run's trace.
 	Trace string `json:"trace,omitempty"`
@@ -343,7 +350,7 @@ type CostReport struct {
 	Answered int64 `json:"answered"`
 	// Messages is the number of messages between nodes per operation.
 	Messages *Figure `json:"messages"`
-	// Bytes is the size of those messages per operation.
+	// Bytes is the total size of the messages between nodes per operation.
 	Bytes *Figure `json:"bytes"`
 	// Fsyncs is the number of fsyncs per operation.
 	Fsyncs *Figure `json:"fsyncs"`
@@ -351,8 +358,8 @@ type CostReport struct {
 	MessageDelays *Figure `json:"message_delays"`
 }
 
-// HasEvidence reports whether clients made any request from which the consistency or availability
-// of this protocol configuration can be judged.
+// HasEvidence reports whether clients made any request that says something about the consistency or
+// availability of this protocol configuration.
 func (r *RowReport) HasEvidence() bool {
 	return slices.ContainsFunc(r.Verdicts, func(v VerdictReport) bool { return v.Runs > 0 }) ||
 		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
@@ -441,12 +448,12 @@ func find[T any](list []T, matches func(*T) bool) *T {
 	return nil
 }
 
-// findOrAppend returns a pointer to the first element that matches. If no element does, it appends
-// initial to the list and returns a pointer to the new element.
-func findOrAppend[T any](list *[]T, matches func(*T) bool, initial T) *T {
+// findOrAppend returns a pointer to the first element of *list for which matches returns true. If
+// there is none, it appends newElement and returns a pointer to that.
+func findOrAppend[T any](list *[]T, matches func(*T) bool, newElement T) *T {
 	if element := find(*list, matches); element != nil {
 		return element
 	}
-	*list = append(*list, initial)
+	*list = append(*list, newElement)
 	return &(*list)[len(*list)-1]
 }

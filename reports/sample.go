@@ -49,8 +49,10 @@ type sample struct {
 
 	// shares holds the availability by group of clients and kind of operation, and timeline by
 	// group and second.
-	shares          []measure.SideShare
-	timeline        []measure.SideTimeline
+	shares   []measure.SideShare
+	timeline []measure.SideTimeline
+	// capAvailability counts the requests to nodes that did not crash, and those of them that
+	// eventually succeeded.
 	capAvailability measure.Share
 	// goodput is the number of successful operations per second before, during and after the fault.
 	goodput [3]*float64
@@ -61,18 +63,23 @@ type sample struct {
 	unsupportedKinds                                  []history.Kind
 	failoverMillis, recoveryMillis, convergenceMillis *float64
 
-	reads                          []measure.ReadStaleness
+	reads []measure.ReadStaleness
+	// readsByVersion counts the reads whose version was observed on a replica, and staleByVersion
+	// those that are stale by the order of versions there.
 	staleByVersion, readsByVersion int
 	// maxDivergence is the largest number of distinct values of one key during the fault, minus one.
-	maxDivergence          *float64
-	lostWrites             LostWritesReport
-	inDoubt                *record.InDoubt
+	maxDivergence *float64
+	lostWrites    LostWritesReport
+	inDoubt       *record.InDoubt
+	// decidedTxns counts the transactions that some node committed or aborted, and mixedTxns those
+	// that one node committed and another aborted.
 	decidedTxns, mixedTxns int
 	cost                   *cost.Cost
 
 	// modelResults holds the result for each of the report's models, in their order.
 	modelResults []checker.ModelResult
-	// violatedInvariants and failure omit violations and panics that the scenario expects.
+	// violatedInvariants names the invariants that the run violated, and failure is a node's panic
+	// or nondeterminism. Both leave out what the scenario expects.
 	violatedInvariants []string
 	failure            *sim.Failure
 
@@ -168,13 +175,13 @@ func availabilityWindows(result *runner.Result) []measure.Window {
 	return append(partitions.FaultWindows(), result.FaultWindows()...)
 }
 
-// clientSide returns the group that the client with the given session number belongs to at a given
-// time, such as "minority" or "faulty node". The group depends on how the faults that are active
-// then affect the client's node. If none is active, the first fault of the run decides.
-func clientSide(result *runner.Result, session int, at time.Duration) string {
+// clientSide returns the group that a client belongs to at time t of the run, such as "minority" or
+// "faulty node". session is the client's number, from 1. The group depends on how the faults that
+// are active at t affect the client's node. If none is active, the first fault of the run decides.
+func clientSide(result *runner.Result, session int, t time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
 	node := run.Cluster.Nodes[client.Nodes[0]-1].Name
-	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return at < f.From || at > f.To })
+	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return t < f.From || t > f.To })
 	if len(faults) == 0 {
 		faults = result.Faults[:min(1, len(result.Faults))]
 	}
@@ -220,7 +227,8 @@ func (s *sample) setWindows(ops []measure.Operation) {
 }
 
 // measureHistory takes the measurements that need only the clients' operations: availability,
-// goodput, latency, staleness, failover and recovery. The deadline is in nanoseconds.
+// goodput, latency, staleness, failover and recovery. An operation counts as available if it
+// succeeds within deadline nanoseconds.
 func (s *sample) measureHistory(ops []measure.Operation, deadline int64) {
 	s.shares = measure.Availability(slices.Values(ops), s.faultWindows, deadline, s.end)
 	s.errors = measure.CountErrors(ops, s.during)
@@ -278,8 +286,8 @@ func (s *sample) measureLatencies(ops []measure.Operation) {
 }
 
 // measureNodes takes the measurements of a run that need the nodes' internal state: the costs in
-// messages and fsyncs, blocked transactions, lost writes and the divergence of replicas. The
-// deadline for a request to count as answered is in nanoseconds.
+// messages and fsyncs, blocked transactions, lost writes and the divergence of replicas. deadline
+// is the time that a request has to get its response, in nanoseconds.
 func (s *sample) measureNodes(result *runner.Result, deadline int64) {
 	s.inDoubt, s.cost = result.InDoubt, result.Cost
 	truth := result.GroundTruth

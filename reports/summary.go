@@ -13,12 +13,12 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// Summarize aggregates the measurements of all runs into a report in the given language. The
-// argument command is the command line that reproduces the report. It writes no files; Write does
+// Summarize aggregates the measurements of all runs into a report in the language lang. commandLine
+// is recorded as the command that reproduces the report. Summarize writes no files; Write does
 // that.
-func (m *Measurements) Summarize(command, lang string) *Report {
+func (m *Measurements) Summarize(commandLine, lang string) *Report {
 	r := &Report{
-		Schema: schemaVersion, Command: command, CodeVersion: runner.CodeVersion(), Lang: lang,
+		Schema: schemaVersion, Command: commandLine, CodeVersion: runner.CodeVersion(), Lang: lang,
 		Recorded: m.isRecorded, Models: m.models, Bugs: []i18n.Message{},
 	}
 	if len(m.seeds) > 0 {
@@ -71,11 +71,11 @@ func (r *Row) summarize(models []Model) RowReport {
 }
 
 // summarizePhase aggregates, over all random seeds, this protocol configuration's measurements in
-// one simulated situation, such as a partition. The first argument is the index of that situation
-// in r.Phases.
-func (r *Row) summarizePhase(phase int, models []Model) PhaseReport {
-	samples := r.samples[phase]
-	p := PhaseReport{Name: r.Phases[phase], Runs: len(samples), Errors: []measure.ErrorCount{}}
+// the simulated situation r.Phases[phaseIndex], such as a partition. The result has a verdict on
+// each of the consistency models in models.
+func (r *Row) summarizePhase(phaseIndex int, models []Model) PhaseReport {
+	samples := r.samples[phaseIndex]
+	p := PhaseReport{Name: r.Phases[phaseIndex], Runs: len(samples), Errors: []measure.ErrorCount{}}
 	if r.Scenario != nil {
 		p.Title, p.Faults = i18n.Plain(cmp.Or(r.findRun(p.Name).Title, p.Name)), describeFaults(samples[0].faults)
 	}
@@ -109,12 +109,13 @@ func (r *Row) summarizePhase(phase int, models []Model) PhaseReport {
 		p.Replicas = &ReplicaReport{divergence, newFigure(samples, "ms", divergence.N, func(s *sample) *float64 { return s.convergenceMillis })}
 	}
 	for m := range models {
-		p.Verdicts = append(p.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases[phase:], r.samples[phase:phase+1]).Status)
+		p.Verdicts = append(p.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases[phaseIndex:], r.samples[phaseIndex:phaseIndex+1]).Status)
 	}
 	return p
 }
 
-// add adds the given counts of acknowledged and lost writes, from another run, to those in l.
+// add adds the counts of acknowledged and lost writes in other, which come from another run, to
+// those in l.
 func (l *LostWritesReport) add(other LostWritesReport) {
 	l.Acknowledged += other.Acknowledged
 	l.Lost += other.Lost
@@ -178,15 +179,15 @@ func summarizeSides(samples []sample, isSupported map[history.Kind]bool) []SideR
 	return sides
 }
 
-// sortedLatencies returns the sorted latencies of one kind of operation, with one slice for each
-// run. Each sample holds the measurements of one run. The second argument selects the operations
-// before or during the faults. The third selects a group of clients, such as the "minority" side of
-// a partition, or all clients if it is "".
-func sortedLatencies(samples []sample, when period, side string, kind history.Kind) [][]int64 {
+// sortedLatencies returns the sorted latencies, in nanoseconds, of one kind of operation, with one
+// slice for each run. Each of samples holds the measurements of one run. runPeriod selects the
+// operations before or during the faults. side selects a group of clients, such as the "minority"
+// of a partition, or all clients if it is "".
+func sortedLatencies(samples []sample, runPeriod period, side string, kind history.Kind) [][]int64 {
 	runs := make([][]int64, len(samples))
 	for i := range samples {
 		for key, latencies := range samples[i].latencies {
-			if key.period == when && (side == "" || key.side == side) && key.kind == kind {
+			if key.period == runPeriod && (side == "" || key.side == side) && key.kind == kind {
 				runs[i] = append(runs[i], latencies...)
 			}
 		}
@@ -318,17 +319,17 @@ func (r *RowReport) addCosts(samples []sample) {
 	}
 }
 
-// summarizeVerdicts aggregates the results of many runs for one consistency model, given by its
-// index in the report and its name. The argument phases names the simulated situations, such as
-// "partition", and samples[i][j] holds the measurements of situation i with the j-th seed. The
+// summarizeVerdicts aggregates the results of many runs for one consistency model. model is its
+// name, and modelIndex its index in Report.Models. phases names the simulated situations, such as
+// "partition", and samples[i][j] holds the measurements of phases[i] with the j-th seed. The
 // reported counterexample is the smallest one in the first situation that violates the model; ties
 // go to the first seed.
-func summarizeVerdicts(index int, model string, phases []string, samples [][]sample) VerdictReport {
+func summarizeVerdicts(modelIndex int, model string, phases []string, samples [][]sample) VerdictReport {
 	v := VerdictReport{Model: model, Status: verdict.Holds, ViolatedIn: []PhaseCount{}}
 	var whyVacuous i18n.Message
 	for p := range samples {
 		for _, s := range samples[p] {
-			result := s.modelResults[index]
+			result := s.modelResults[modelIndex]
 			if result.Vacuous {
 				whyVacuous = result.Explanation
 				continue

@@ -12,8 +12,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// columns returns the translatable column titles for a table of a report. Each of the given names
-// is the last part of the ID under which a title is stored in the translation catalog.
+// columns returns the translatable column titles for a table of a report. Each of names is looked
+// up in the translation catalog as "report.column.<name>".
 func columns(names ...string) []i18n.Message {
 	headers := make([]i18n.Message, len(names))
 	for i, name := range names {
@@ -178,9 +178,9 @@ func (r *Report) faultTable() section {
 	return t
 }
 
-// availabilityTable returns the report's table of availability, latency and errors in one simulated
-// situation. The argument is the name of that situation, such as "partition". The table has a line
-// for each protocol configuration, group of clients and kind of operation.
+// availabilityTable returns the report's table of availability, latency and errors in the simulated
+// situation named phase, such as "partition". The table has a line for each protocol configuration,
+// group of clients and kind of operation.
 func (r *Report) availabilityTable(phase string) section {
 	t := section{
 		Title:   i18n.New("report.heading.phase-availability", "Phase", phaseName(phase)),
@@ -218,8 +218,7 @@ func (p *PhaseReport) describeErrors() i18n.Message {
 }
 
 // dataTable returns the report's table of each protocol configuration's failover time, stale reads,
-// replica divergence and lost writes in one simulated situation. The argument is the name of that
-// situation, such as "partition".
+// replica divergence and lost writes in the simulated situation named phase, such as "partition".
 func (r *Report) dataTable(phase string) section {
 	t := section{
 		Title:   i18n.New("report.heading.phase-data", "Phase", phaseName(phase)),

@@ -40,10 +40,10 @@ func (s *SideReport) isFullyWritable() bool {
 	return s.isFullyAvailable() && writes > 0
 }
 
-// interpret draws the conclusions from the given measurements of one protocol configuration, and
-// stores them with those measurements. They are the PACELC classification, a summary of what the
-// protocol sacrificed, and explanations of surprising values. Results that only a bug can cause are
-// added to r.Bugs.
+// interpret draws conclusions from the measurements in row, the results of one protocol
+// configuration. It stores in row the PACELC classification, a summary of what the protocol
+// sacrificed, and explanations of surprising values. Results that only a bug can cause are added to
+// r.Bugs.
 func (r *Report) interpret(row *RowReport) {
 	row.PACELC, row.Tradeoff = row.classify(), r.describeTradeoff(row)
 	r.explainFigures(row)
@@ -80,8 +80,8 @@ func (r *RowReport) classifyPartition() (letter string, reason i18n.Message) {
 
 // classifyElse returns the "E" half of this protocol configuration's PACELC classification, which
 // covers operation without faults, and a sentence that justifies it. The letter is "L" (latency) if
-// a node answers its client without waiting for any other node, or if a run is not linearizable.
-// Otherwise it is "C" (consistency), or "?" if that was not measured.
+// a node answers its client without waiting for any other node, or if a run without faults is not
+// linearizable. Otherwise it is "C" (consistency), or "?" if that was not measured.
 func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
 	if len(r.DelaySensitivity) == 0 {
 		return "?", i18n.New("report.pacelc.no-delays")
@@ -98,8 +98,8 @@ func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
 }
 
 // describeTradeoff returns sentences that say what a protocol configuration sacrificed, according
-// to the given results: consistency, availability, progress or isolation. If it sacrificed nothing,
-// or the runs do not show what, the sentences say so.
+// to its results in row: consistency, availability, progress or isolation. If it sacrificed
+// nothing, or the runs do not show what, the sentences say so.
 func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
 	sentences := row.describeLostConsistency()
 	for _, side := range row.mainPhase().Sides {
@@ -168,10 +168,10 @@ func (s *SideReport) describeLostAvailability() i18n.Message {
 	return i18n.New("report.tradeoff.availability", "Place", place, "Shares", i18n.And(shares...))
 }
 
-// findBugs describes whatever in the given results of one protocol configuration only a bug can
-// cause. One such result is a violated invariant of the protocol. The other is a consistency model
-// that held although the CAP theorem rules it out, because every request succeeded on both sides of
-// a partition.
+// findBugs returns a sentence for each result in row, the results of one protocol configuration,
+// that only a bug can cause. There are two kinds. One is a violated invariant of the protocol. The
+// other contradicts the CAP theorem: a strong consistency model held although every request
+// succeeded on both sides of a partition.
 func (r *Report) findBugs(row *RowReport) []i18n.Message {
 	var bugs []i18n.Message
 	p := row.partitionPhase()

@@ -53,9 +53,9 @@ type InitialDisksWatcher struct {
 }
 
 // Observe checks that all nodes agree on which disks the members had when the cluster first
-// started. The event is a node's report that it has booted or has decided on those disks. Observe
-// returns a violation if a decision differs from an earlier one. The result exercised is true if
-// there was an earlier one to compare with.
+// started. event is a node's report that it has booted or has decided on those disks. Observe
+// returns a violation if a decision differs from an earlier one. exercised is true if there was an
+// earlier one to compare with.
 func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	switch value := event.Value.(type) {
 	case Boot:
@@ -139,8 +139,8 @@ func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, vi
 	return exercised || event.Kind == RolledBack, violation
 }
 
-// addEvidence records what the node has saved about a peer's disk. It keeps the entries sorted, so
-// their order does not depend on when they were made.
+// addEvidence adds o, a state of a peer's disk that the node has saved, to h.Evidence. It keeps the
+// entries sorted, so their order does not depend on when they were made.
 func (h *NodeHistory) addEvidence(o Observation) {
 	i, found := slices.BinarySearchFunc(h.Evidence, o, func(a, b Observation) int {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.Incarnation, b.Incarnation))
@@ -157,8 +157,9 @@ func (h *NodeHistory) wasReplaced() bool {
 	return slices.ContainsFunc(h.Boots, func(b Boot) bool { return b.Entropy != h.Boots[0].Entropy })
 }
 
-// hasLost reports whether the node's current disk lacks the start or the writes that a peer has
-// recorded in o. It follows the disk's history of starts back from the latest one.
+// hasLost reports whether the node's disk has been rolled back to before o, a state of that disk
+// that a peer has seen. That is so if the disk's history lacks the boot that o names, or has fewer
+// writes during that boot.
 func (h *NodeHistory) hasLost(o Observation) bool {
 	ancestor, writesAtEnd := h.Boots[len(h.Boots)-1].Incarnation, uint64(math.MaxUint64)
 	for _, boot := range slices.Backward(h.Boots) {

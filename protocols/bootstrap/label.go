@@ -28,8 +28,8 @@ type Label struct {
 	// Complete is true once the node knows that all initial members have agreed to start the
 	// cluster with the disks in InitialDisks.
 	Complete bool
-	// Incarnations lists the node's latest starts since the disk got its current serial number. The
-	// current start is last.
+	// Incarnations lists the node's most recent boots since the disk got its current serial number.
+	// The current boot is last.
 	Incarnations []Incarnation
 	// Writes is the number of durable writes that the disk held when this record was saved. A log
 	// with fewer writes has been rolled back.
@@ -104,10 +104,10 @@ func (l *Label) currentIncarnation() Incarnation {
 }
 
 // isBehind reports whether o, a peer's record of this disk, proves that the disk was replaced by an
-// older copy. That is so if the peer saw a start of this node that the disk does not list, or saw
-// more writes after that start than the disk accounts for. The argument writes is the number of
-// writes that the disk holds now.
-func (l *Label) isBehind(o Observation, writes uint64) bool {
+// older copy. That is so if the peer saw a boot of this node that the disk does not list, or saw
+// more writes during that boot than the disk accounts for. writeCount is the number of writes that
+// the disk holds now.
+func (l *Label) isBehind(o Observation, writeCount uint64) bool {
 	if o.Serial != l.Serial {
 		return false
 	}
@@ -116,13 +116,13 @@ func (l *Label) isBehind(o Observation, writes uint64) bool {
 		return true
 	}
 	if i+1 < len(l.Incarnations) {
-		writes = l.Incarnations[i+1].Writes
+		writeCount = l.Incarnations[i+1].Writes
 	}
-	return o.Writes > writes
+	return o.Writes > writeCount
 }
 
-// observationsOf returns the range of indices in Observations that describe the disks of one peer.
-// If there are none, both results are the index at which they would be inserted.
+// observationsOf returns the range l.Observations[start:end] that describes the disks of peer. If
+// there are no such entries, start and end are the index at which they would be inserted.
 func (l *Label) observationsOf(peer protocols.NodeID) (start, end int) {
 	for start < len(l.Observations) && l.Observations[start].Node < peer {
 		start++

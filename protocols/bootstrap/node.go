@@ -15,7 +15,7 @@ const (
 	// link.
 	maxStartDelay = 4 * time.Second
 	// minStragglerDelay is the least time that a starting node waits for its remaining peers once
-	// the first has answered. On slow links it waits twice as long as that answer took.
+	// one peer has answered. On slow links it waits twice as long as that answer took.
 	minStragglerDelay = 500 * time.Millisecond
 	// retryInterval is the shortest pause before a node that is waiting for a new cluster to form
 	// contacts an unreachable peer again. The longest pause is twice as long.
@@ -115,8 +115,8 @@ type PendingPersist struct {
 }
 
 // New returns a node that forms the cluster and checks for a rolled-back disk before it starts the
-// given consensus node. That node must not have received any event. New reads only the fields Self,
-// Nodes and Members of the configuration.
+// consensus node inner. inner must not have received any event. New reads only the fields Self,
+// Nodes and Members of config.
 func New(config protocols.Config, inner protocols.Node) *Node {
 	n := &Node{Inner: inner, Self: config.Self, Members: slices.Clone(config.Voters()), Phase: Starting}
 	for _, id := range config.Nodes {
@@ -172,9 +172,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// onRecovered handles a start of the node: it draws an ID for this start and saves it. The node
-// contacts its peers only once that ID is on disk, because a peer must never see a start that a
-// crash could erase.
+// onRecovered handles a boot of the node with the given disk: it generates a unique ID for this
+// boot and saves it. The node contacts its peers only once that ID is on disk, because a peer must
+// never see a boot that a crash could erase.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	label, _ := disk.Label.(Label)
 	n.Label, n.Entropy, n.Writes, n.BootTime = label.clone(), disk.Serial, disk.Writes, now
@@ -206,8 +206,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.saveLabelAndWait(out)
 }
 
-// drawID returns a number from 1 to math.MaxInt64 that the node has never revealed before, even if
-// its disk was rolled back.
+// drawID returns a new ID for a boot or a disk, from 1 to math.MaxInt64. No peer has seen the ID
+// before, even if the node's disk was rolled back.
 func (n *Node) drawID() uint64 {
 	n.Label.Draws++
 	return max(1, (bits.RotateLeft64(n.Entropy, 20)+n.Label.Draws)&math.MaxInt64)
@@ -264,9 +264,9 @@ func (n *Node) mayStart() bool {
 	return n.StartDelayOver || !slices.ContainsFunc(n.Peers, func(p Peer) bool { return !p.HasAnswered && !p.WasUnreachable })
 }
 
-// startInner starts the wrapped consensus node with the content of the disk. If the node has had
-// this disk since the cluster first started, it is told that the disk's serial number is 0. Any
-// other number tells it that the disk is a replacement.
+// startInner starts the wrapped consensus node with the content of the disk. It passes the serial
+// number 0 if the disk has been in use since the cluster first started. Otherwise it passes the
+// disk's real serial number, which tells the wrapped node that the disk is a replacement.
 func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	disk := n.Recovered
 	if !slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial}) {
@@ -281,11 +281,10 @@ func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	n.stepInner(now, protocols.Recovered{Disk: disk}, out)
 }
 
-// stepInner passes an event to the wrapped consensus node, if that is running, and adapts its
-// output in place. Its disk writes get new sequence numbers, because they share the disk with the
-// wrapper's own writes. Its messages to a peer are held back until both nodes have checked that
-// their disks are not older copies. If the disk's count of writes has changed, the new count is
-// sent to the peer first.
+// stepInner passes event to the wrapped consensus node, if that is running, and adapts the effects
+// that the node appends to out. Disk writes get new sequence numbers, because n writes to the same
+// disk. Messages to a peer are held back until both nodes have checked that their disks are not
+// older copies. A message is preceded by the disk's count of writes if that has changed.
 func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Phase != Running {
 		return
@@ -317,9 +316,9 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 	}
 }
 
-// countWrites returns how many of the given writes add to a disk's running count of writes, by
-// which peers detect that the disk was replaced by an older copy. All do, except snapshots that
-// only compact the log.
+// countWrites returns the number of writes, leaving out snapshots that only compact the log. The
+// result is added to the disk's write counter, by which peers detect that the disk was replaced by
+// an older copy.
 func countWrites(writes []protocols.Write) (count uint64) {
 	for _, write := range writes {
 		if snapshot, ok := write.(protocols.SaveSnapshot); !ok || !snapshot.Redundant {
@@ -353,9 +352,9 @@ func (n *Node) saveLabelAndWait(out *protocols.Effects) {
 	n.Round++
 }
 
-// onPersisted handles the news that all disk writes up to the given sequence number are durable. It
-// tells the wrapped consensus node which of its writes are among them, and resumes any work that
-// was waiting for the wrapper's own writes.
+// onPersisted is called when all disk writes up to the sequence number mark are durable. It tells
+// the wrapped consensus node which of its writes are among them, and resumes any work that was
+// waiting for n's own writes.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	completed := len(n.Pending) - int(n.LastMark-mark)
 	var innerMark uint64

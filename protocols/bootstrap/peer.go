@@ -58,10 +58,10 @@ func (n *Node) peer(id protocols.NodeID) *Peer {
 	return &n.Peers[len(n.Peers)-1]
 }
 
-// onReceived handles an incoming message. It handles the messages that describe a peer's disk
-// (Hello and Progress) itself. Any other message goes to the wrapped consensus node, if it comes
-// from a client or from a peer that has checked that its disk is not an older copy. The event is an
-// interface value so that passing it on allocates nothing.
+// onReceived handles an incoming message. It processes Hello and Progress, which describe a peer's
+// disk, itself. Any other message goes to the wrapped consensus node if it comes from a client, or
+// from a peer whose handshake is complete. event holds a protocols.Received; it is an interface so
+// that passing it on allocates nothing.
 func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received := event.(protocols.Received)
 	if received.From > protocols.MaxNodeID { // The sender is a client.
@@ -200,8 +200,8 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	p.Held = nil
 }
 
-// reportProgress returns an action that sends a peer the current number of durable writes on this
-// node's disk. It records that the peer has been told.
+// reportProgress returns the effect that sends p the current number of durable writes on this
+// node's disk. It records that number in p.ReportedWrites.
 func (n *Node) reportProgress(p *Peer) protocols.Effect {
 	p.ReportedWrites = n.Writes
 	return protocols.Send{To: p.ID, Message: Progress{Writes: n.Writes}}

@@ -7,11 +7,11 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// Protocol returns the protocol "bootstrap", for simulation and model checking. It is the given
-// consensus protocol with each node wrapped, as on a real server, in a Node that forms the cluster
-// and detects wiped or rolled-back disks. The simulator does not tell the nodes that their disks
-// were replaced: they have to find out. The default bounds of the model checker assume that the
-// given protocol is Raft.
+// Protocol returns the protocol "bootstrap", for simulation and model checking. It is the consensus
+// protocol inner with each node wrapped, as on a real server, in a Node that forms the cluster and
+// detects wiped or rolled-back disks. The simulator does not tell the nodes that their disks were
+// replaced: they have to find out. The default bounds of the model checker assume that inner is
+// Raft.
 func Protocol(inner protocols.Protocol) protocols.Protocol {
 	p := inner
 	p.Name = "bootstrap"

@@ -167,23 +167,22 @@ func (c Catalog) Types() protocols.Types {
 	return types.With(codec.ByGoName(inMemory...))
 }
 
-// Parameters returns a value for every parameter of a protocol: the given one, or else the default.
-// It returns an error for the first given parameter, in alphabetical order, that the protocol does
-// not have or whose value is not among its choices. Other values, such as numbers, are validated by
-// the protocol's New.
-func Parameters(protocol protocols.Protocol, given map[string]string) (map[string]string, error) {
+// Parameters returns a value for every parameter of protocol: the one in overrides, or else the
+// default. It returns an error if overrides has an unknown name, or a value that is not among the
+// parameter's Choices. Other values, such as numbers, are validated later by protocol.New.
+func Parameters(protocol protocols.Protocol, overrides map[string]string) (map[string]string, error) {
 	filled := map[string]string{}
 	var names []string
 	for _, parameter := range protocol.Parameters {
 		filled[parameter.Name] = parameter.Default
 		names = append(names, parameter.Name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(given)) {
+	for _, name := range slices.Sorted(maps.Keys(overrides)) {
 		at := slices.Index(names, name)
 		if at < 0 {
 			return nil, fmt.Errorf("%s has no parameter %q; %s", protocol.Name, name, hint.For(name, names))
 		}
-		value, allowed := given[name], protocol.Parameters[at].Choices
+		value, allowed := overrides[name], protocol.Parameters[at].Choices
 		if allowed != nil && !slices.Contains(allowed, value) {
 			return nil, fmt.Errorf("parameter %s of %s cannot be %q; %s", name, protocol.Name, value, hint.For(value, allowed))
 		}

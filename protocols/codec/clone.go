@@ -41,9 +41,9 @@ func (s *shape) immutable(p unsafe.Pointer) bool {
 	return *(*unsafe.Pointer)(p) == nil // The value is a slice, a map or a pointer.
 }
 
-// deepen turns the shallow copy at p into a deep copy, by replacing each slice, map and pointer in
-// it with a copy. The argument depth is the current nesting level, which is limited to catch
-// cycles.
+// deepen turns the shallow copy at p, whose type s describes, into a deep copy. It replaces each
+// slice, map and pointer in the value with a copy. depth is the current nesting level, which is
+// limited to catch cycles.
 func (s *shape) deepen(p unsafe.Pointer, depth int) {
 	switch {
 	case s.kind == structKind:

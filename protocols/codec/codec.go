@@ -16,18 +16,21 @@ const maxDepth = 1000
 // Codec clones, encodes and decodes values of the types that were registered with NewCodec. It is
 // immutable and safe for concurrent use.
 type Codec struct {
-	// registered holds the shapes of the registered types, and shapes holds those of all types that
-	// are reachable from them.
+	// shapes describes every type that is reachable from a registered type. registered describes
+	// only the registered types themselves.
 	shapes, registered map[reflect.Type]*shape
-	byTag              map[uint64]*shape
-	// cache is a direct-mapped cache in front of registered, which is much faster than the map.
+	// byTag maps a CBOR tag to the description of the registered type that it identifies.
+	byTag map[uint64]*shape
+	// cache is a direct-mapped cache for lookups in the field registered, and is much faster than
+	// that map.
 	cache [256]*shape
-	// any is the shape of the empty interface.
+	// any describes the empty interface type.
 	any *shape
 	// open makes the codec register an unknown type when it first meets it. Only the private codecs
 	// of Diff and Encoder are open.
 	open bool
-	// anonymous makes an open codec give all the types that it adds the same tag.
+	// anonymous makes the codec register an unknown type when it first meets it, always under the
+	// same CBOR tag. The encoding then does not depend on the names of Go types.
 	anonymous bool
 }
 
@@ -116,9 +119,9 @@ func (c *Codec) cacheSlot(t reflect.Type) **shape {
 	return &c.cache[uintptr(typeAddress(t))/32%uintptr(len(c.cache))]
 }
 
-// lookup returns the codec's description of a type that must have been registered: that of a whole
-// value being processed, or of a value inside an interface. It panics with a
-// protocols.ContractError if the type is not registered, which is a bug in the protocol.
+// lookup returns the codec's description of t, the dynamic type of an interface value. If t is not
+// registered, a codec whose field open is set registers it. Any other codec panics with a
+// protocols.ContractError, because the protocol has failed to list the type.
 func (c *Codec) lookup(t reflect.Type) *shape {
 	if s := *c.cacheSlot(t); s != nil && typeAddress(s.typ) == typeAddress(t) {
 		return s
@@ -176,6 +179,7 @@ type Encoder struct {
 	// is sent to another node, whose version of the program may have renamed a type.
 	Anonymous bool
 
+	// codec does the encoding. It is created on first use, and registers types as it meets them.
 	codec *Codec
 }
 
@@ -185,11 +189,10 @@ func (e *Encoder) Append(dst []byte, v any) []byte {
 	return e.open().appendCBOR(dst, v, nil)
 }
 
-// Pieces passes the deterministic binary encoding of v to the given callback in pieces of the given
-// size in bytes, so that a large encoding is never in memory at once. The types in v need not be
-// registered with a codec.
-func (e *Encoder) Pieces(v any, size int, take func(piece []byte) error) error {
-	return e.open().AppendPieces(v, size, take)
+// Pieces passes the deterministic binary encoding of v to emit in pieces of size bytes, so that a
+// large encoding is never in memory at once. The types in v need not be registered with a codec.
+func (e *Encoder) Pieces(v any, size int, emit func(piece []byte) error) error {
+	return e.open().AppendPieces(v, size, emit)
 }
 
 // open returns the Encoder's codec, creating it on first use.

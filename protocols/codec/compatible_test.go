@@ -100,8 +100,8 @@ func TestDecodeCompatibleReadsOtherVersions(t *testing.T) {
 	}
 }
 
-// Of a type that only a later version knows is told whether it is the whole value; bytes that
-// no version writes are another error.
+// The error for a type that only a later version knows says whether that type is the whole value.
+// Bytes that no version writes give a different error.
 func TestUnknownTypes(t *testing.T) {
 	type novelty struct{ Text string }
 	writer := codecOf(t, account{}, novelty{})

@@ -27,11 +27,11 @@ func (c *Codec) DecodeCompatible(b []byte) (any, error) {
 	return (&decoder{codec: c, bytes: b, compatible: true}).decodeAll()
 }
 
-// DecodePieces decodes a value whose encoding, of the given total length, is supplied piece by
-// piece by a callback. It accepts encodings from older and newer versions of the program. The
-// callback may reuse the memory of the previous piece, and its error is returned unchanged.
-func (c *Codec) DecodePieces(length uint64, next func() ([]byte, error)) (any, error) {
-	d := &decoder{codec: c, compatible: true, source: next, left: length}
+// DecodePieces decodes a value whose encoding, of length bytes in total, is supplied piece by piece
+// by nextPiece. It accepts encodings from older and newer versions of the program. nextPiece may
+// reuse the memory of the previous piece, and its error is returned unchanged.
+func (c *Codec) DecodePieces(length uint64, nextPiece func() ([]byte, error)) (any, error) {
+	d := &decoder{codec: c, compatible: true, source: nextPiece, left: length}
 	v, err := d.decodeAll()
 	return v, cmp.Or(d.failed, err)
 }
@@ -69,7 +69,8 @@ func (e *UnknownTypeError) Error() string {
 }
 
 // decoder reads values in the codec's canonical (deterministic) form of CBOR. On bad input its
-// methods panic with a *failure, which decodeAll turns into an error with the offset.
+// methods panic with a *failure, which decodeAll turns into an error that gives the byte offset in
+// the input.
 type decoder struct {
 	codec *Codec
 	// bytes is the buffered input, and at is the offset of the next byte in it.
@@ -77,13 +78,14 @@ type decoder struct {
 	at    int
 	// compatible is true if the input may come from another version; see DecodeCompatible.
 	compatible bool
-	// source supplies the next piece of input, and failed is the error that it returned.
+	// source supplies the next piece of input, and failed is the error that source last returned.
 	source func() ([]byte, error)
 	failed error
-	// left counts the bytes that source has yet to supply, and dropped those that were read and
-	// discarded.
+	// left counts the input bytes that have not been fetched into the buffer yet. dropped counts
+	// those that were consumed and then removed from the buffer.
 	left, dropped uint64
-	// holding keeps read bytes in the buffer, while a caller has an offset into it.
+	// holding is true while consumed bytes must stay in the buffer, because a caller has an offset
+	// into it.
 	holding bool
 }
 
@@ -161,7 +163,7 @@ func (d *decoder) raw(n uint64) []byte {
 }
 
 // head reads the header of a CBOR data item other than null and booleans. It returns the item's
-// major type and its argument, which is a value, a length or a tag.
+// major type and the number in the header, which is an integer value, a length or a tag.
 func (d *decoder) head() (major byte, n uint64) {
 	b := d.peek()
 	d.at++
@@ -184,8 +186,8 @@ func (d *decoder) head() (major byte, n uint64) {
 	return major, n
 }
 
-// headOf reads the header of a CBOR data item that must have the given major type, and returns its
-// argument, which is a value, a length or a tag.
+// headOf reads the header of a CBOR data item that must have the major type major. It returns the
+// number in the header, which is an integer value, a length or a tag.
 func (d *decoder) headOf(major byte) uint64 {
 	found, n := d.head()
 	if found != major {
@@ -195,15 +197,14 @@ func (d *decoder) headOf(major byte) uint64 {
 }
 
 // countOf validates n, a number of elements that was read from the input, and returns it as an int.
-// It aborts decoding unless the remaining input can hold n elements of the given minimum size in
-// bytes.
-func (d *decoder) countOf(n uint64, size int) int {
+// It aborts decoding unless the remaining input can hold n elements of minSize bytes each.
+func (d *decoder) countOf(n uint64, minSize int) int {
 	if d.compatible {
 		// An older version may have written fewer fields. There is a limit because hostile
 		// bytes could otherwise make the decoder allocate any multiple of their length.
-		size = (size + maxGrowth - 1) / maxGrowth
+		minSize = (minSize + maxGrowth - 1) / maxGrowth
 	}
-	if n > d.remaining()/uint64(size) {
+	if n > d.remaining()/uint64(minSize) {
 		fail("%d elements announced: %w", n, io.ErrUnexpectedEOF)
 	}
 	return int(n)
@@ -228,8 +229,8 @@ func (d *decoder) skip() {
 	}
 }
 
-// interfaceValue decodes the next CBOR item as the dynamic value of an interface. The argument
-// target describes the interface type, which the value must implement.
+// interfaceValue decodes the next CBOR item as the dynamic value of an interface. The value must
+// implement the interface type that target describes. depth is the current nesting level.
 func (d *decoder) interfaceValue(target *shape, depth int) any {
 	if d.simple(cborNull) {
 		return nil
@@ -248,8 +249,9 @@ func (d *decoder) interfaceValue(target *shape, depth int) any {
 	return v
 }
 
-// shape returns the description of the dynamic type of the next interface value in the input. It
-// consumes the CBOR tag if there is one, and otherwise infers a built-in type from the next byte.
+// shape returns the description of the dynamic type of the next interface value in the input. If
+// the value has a CBOR tag, shape consumes it and tagged is true. Otherwise it infers a built-in
+// type from the next byte. depth is the current nesting level.
 func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 	switch first := d.peek(); {
 	case first == cborTrue, first == cborFalse:

@@ -55,11 +55,12 @@ func Diff(before, after any) []Change {
 // differ collects the differences between two values while it walks through them.
 type differ struct {
 	changes []Change
-	// encoder provides the shapes with which changed values are formatted.
+	// encoder provides the type descriptions that are needed to format changed values.
 	encoder Encoder
 }
 
-// walk compares two values of the same type. The zero Value stands for a missing element.
+// walk records the differences between before and after, which have the same type. The zero Value
+// stands for a missing element. depth is the current nesting level.
 func (d *differ) walk(before, after reflect.Value, depth int) {
 	switch kind := before.Kind(); {
 	case !after.IsValid():
@@ -94,15 +95,15 @@ func (d *differ) walk(before, after reflect.Value, depth int) {
 	}
 }
 
-// within compares one field or element of two values. If they differ, it prefixes the paths of the
-// differences with that part's name, such as ".Log" or "[3]". The callback computes the name only
-// when it is needed, because most parts are equal.
-func (d *differ) within(before, after reflect.Value, depth int, place func() string) {
+// within records the differences between before and after, which are one field or element of the
+// two values being compared. It prefixes their paths with the result of name, such as ".Log" or
+// "[3]". name is called only if there is a difference, because most parts are equal.
+func (d *differ) within(before, after reflect.Value, depth int, name func() string) {
 	known := len(d.changes)
 	if d.walk(before, after, depth); len(d.changes) > known {
-		words := place()
+		prefix := name()
 		for i := known; i < len(d.changes); i++ {
-			d.changes[i].Path = words + d.changes[i].Path
+			d.changes[i].Path = prefix + d.changes[i].Path
 		}
 	}
 }
@@ -148,9 +149,9 @@ func (d *differ) text(v reflect.Value) string {
 	return string(d.shape(v.Type()).appendJSON(nil, v, 1))
 }
 
-// exactText formats v so that it looks different from another value with the same JSON form. That
-// is needed for an int and an int64, for values whose String method gives the same text, and for
-// strings that are not UTF-8.
+// exactText formats v more precisely than as JSON, for a change whose old and new values have the
+// same JSON form. That happens with an int and an int64, with values whose String methods give the
+// same text, and with strings that are not UTF-8.
 func (d *differ) exactText(v reflect.Value) string {
 	if v.Kind() == reflect.Interface {
 		v = v.Elem()

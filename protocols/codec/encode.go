@@ -30,8 +30,8 @@ const (
 	cborNull  byte = 0xf6
 )
 
-// appendHead appends the header of a CBOR data item in its shortest form: the major type and the
-// argument n, which is a value, a length or a tag.
+// appendHead appends the header of a CBOR data item in its shortest form: the major type, and n,
+// which is an integer value, a length or a tag.
 func appendHead(dst []byte, major byte, n uint64) []byte {
 	major <<= 5
 	switch {
@@ -91,16 +91,15 @@ func (c *Codec) AppendCanonical(dst []byte, v any) (out []byte, err error) {
 	return c.appendCBOR(dst, v, nil), nil
 }
 
-// AppendPieces passes the deterministic CBOR encoding of v to a callback, in pieces of the given
-// size in bytes; the last may be shorter. The encoding of a large value, such as a snapshot with
-// millions of keys, is thus never in memory at once, although that of a single string or map is.
-// The callback must not keep a piece. AppendPieces returns the callback's first error, or an error
-// if v cannot be encoded.
-func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (err error) {
+// AppendPieces passes the deterministic CBOR encoding of v to emit in pieces of size bytes; the
+// last may be shorter. A large value, such as a snapshot with millions of keys, is thus never
+// encoded in memory all at once, although a single string or map is. emit must not keep a piece.
+// AppendPieces returns the first error of emit, or an error if v cannot be encoded.
+func (c *Codec) AppendPieces(v any, size int, emit func(piece []byte) error) (err error) {
 	defer recoverFailure(&err)
-	out := &pieceWriter{size, take}
+	out := &pieceWriter{size, emit}
 	if rest := out.flush(c.appendCBOR(nil, v, out)); len(rest) > 0 {
-		return take(rest)
+		return emit(rest)
 	}
 	return nil
 }
@@ -108,12 +107,14 @@ func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (er
 // pieceWriter passes an encoding to a callback in pieces of a fixed size while it is being
 // produced, so that a large encoding is never in memory at once.
 type pieceWriter struct {
+	// size is the length of a piece in bytes.
 	size int
+	// take receives each piece, and must not keep it.
 	take func(piece []byte) error
 }
 
-// flush passes all full-size pieces at the start of buffer to the callback, and returns the
-// remaining bytes.
+// flush passes buffer to the callback p.take in pieces of p.size bytes. It returns the leftover
+// bytes, which are too few for a piece.
 func (p *pieceWriter) flush(buffer []byte) []byte {
 	rest := buffer
 	for ; len(rest) >= p.size; rest = rest[p.size:] {
@@ -124,7 +125,8 @@ func (p *pieceWriter) flush(buffer []byte) []byte {
 	return append(buffer[:0], rest...)
 }
 
-// appendCBOR appends the CBOR encoding of v, preceded by the tag that identifies its type. It
+// appendCBOR appends the CBOR encoding of v to dst, preceded by the tag that identifies v's type.
+// If out is not nil, the bytes are passed on to it in pieces as they are produced. appendCBOR
 // avoids moving v to the heap, which matters because most messages are small.
 func (c *Codec) appendCBOR(dst []byte, v any, out *pieceWriter) []byte {
 	if v == nil {
@@ -229,8 +231,8 @@ func (s *shape) bits(p unsafe.Pointer) uint64 {
 	return uint64(*(*uint8)(p))
 }
 
-// mapEntry locates one encoded map entry in a buffer: the key is at [start:body] and the value at
-// [body:end].
+// mapEntry locates one encoded map entry in a buffer, by byte offsets: the key is at [start:body]
+// and the value at [body:end].
 type mapEntry struct{ start, body, end int }
 
 // appendMap appends the entries of a map in the order of their encoded keys.

@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// What an encoder learns on sight has the same bytes as what a codec was told.
+// An Encoder, which registers types as it meets them, gives the same bytes as a Codec with those
+// types registered.
 func TestEncoderGivesCanonicalBytes(t *testing.T) {
 	c := newCodec(t)
 	var encoder codec.Encoder

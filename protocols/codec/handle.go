@@ -10,7 +10,7 @@ type Handle struct{ to any }
 
 // HandleOf returns a reference to the given object that can be stored in a node's state. The codec
 // does not copy, encode or compare the object.
-func HandleOf(to any) Handle { return Handle{to} }
+func HandleOf(object any) Handle { return Handle{object} }
 
 // Value returns the object that the handle refers to, or nil if the handle was decoded from bytes.
 func (h Handle) Value() any { return h.to }

@@ -91,8 +91,8 @@ func (s *shape) appendJSON(dst []byte, v reflect.Value, depth int) []byte {
 
 // comma appends the comma that precedes an item of a JSON list or object, unless the item's index
 // is 0.
-func comma(dst []byte, item int) []byte {
-	if item == 0 {
+func comma(dst []byte, index int) []byte {
+	if index == 0 {
 		return dst
 	}
 	return append(dst, ',')
@@ -115,16 +115,16 @@ func (s *shape) appendScalar(dst []byte, v reflect.Value) []byte {
 	return appendQuoted(dst, v.String())
 }
 
-// appendFields appends the non-empty fields of a struct as JSON members, followed by the closing
-// brace. The last argument is true if the JSON object has no member yet, so that no leading comma
-// is needed.
-func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, first bool) []byte {
+// appendFields appends the non-empty fields of the struct v as JSON members, followed by the
+// closing brace. isFirst is true if the JSON object has no member yet, so that no leading comma is
+// needed.
+func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, isFirst bool) []byte {
 	for i := range s.fields {
 		if f, part := &s.fields[i], v.Field(i); !f.empty(part) {
-			if !first {
+			if !isFirst {
 				dst = append(dst, ',')
 			}
-			dst, first = f.appendJSON(append(dst, f.name...), part, depth), false
+			dst, isFirst = f.appendJSON(append(dst, f.name...), part, depth), false
 		}
 	}
 	return append(dst, '}')
@@ -197,14 +197,14 @@ func (s *shape) appendKey(dst []byte, v reflect.Value) []byte {
 	return appendQuoted(dst[:start], string(dst[start:]))
 }
 
-// appendKeyText appends a map key as text. The fields or elements of a composite key are separated
-// by commas, and nested composites are put in parentheses: 3,(7,8). The argument inner is true for
-// such a nested part.
-func (s *shape) appendKeyText(dst []byte, v reflect.Value, inner bool) []byte {
+// appendKeyText appends the map key v as text. The fields or elements of a composite key are
+// separated by commas, and nested composites are put in parentheses: 3,(7,8). isNested is true if v
+// is such a part of a larger key.
+func (s *shape) appendKeyText(dst []byte, v reflect.Value, isNested bool) []byte {
 	switch {
 	case s.kind != structKind && s.kind != arrayKind:
 		return s.appendJSON(dst, v, 1)
-	case inner:
+	case isNested:
 		return append(s.appendKeyText(append(dst, '('), v, false), ')')
 	}
 	for i := range parts(v) {

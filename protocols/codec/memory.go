@@ -30,7 +30,8 @@ type sliceHeader struct {
 // typeAddress returns the address of the runtime's descriptor of t, which is unique to the type.
 func typeAddress(t reflect.Type) unsafe.Pointer { return (*ifaceHeader)(unsafe.Pointer(&t)).data }
 
-// typeIn returns the dynamic type of the interface at p, or nil if the interface is nil.
+// typeIn returns the dynamic type of the interface value at p, or nil if that value is nil.
+// hasMethods says whether its static type has methods, which changes the memory layout.
 func typeIn(p unsafe.Pointer, hasMethods bool) reflect.Type {
 	if hasMethods { // All interfaces with methods have the same layout.
 		return reflect.TypeOf(*(*interface{ method() })(p))

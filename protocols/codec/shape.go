@@ -12,8 +12,8 @@ import (
 )
 
 // shape describes one Go type to the codec. It is computed once for each type, so that cloning,
-// encoding and decoding need not inspect types again. Those operations are methods of shape; their
-// argument depth counts the slices, maps and interfaces that enclose the value.
+// encoding and decoding need not inspect types again. In the methods of shape, the parameter depth
+// counts the slices, maps and interfaces that enclose the value.
 type shape struct {
 	memory
 	codec *Codec
@@ -27,23 +27,26 @@ type shape struct {
 	// stringer is true for a scalar that is shown by its String method. hasMethods is true for an
 	// interface type with methods.
 	stringer, hasMethods bool
-	key, elem            *shape
-	// fields holds all fields of a struct, including embedded ones, and deep holds those that are
-	// not flat.
+	// key describes the keys of a map. elem describes the elements of a map, slice or array, or the
+	// target of a pointer.
+	key, elem *shape
+	// fields holds all fields of a struct, including embedded ones. deep holds those that an
+	// assignment does not copy deeply.
 	fields, deep []field
 	// pool holds scratch values, which reflection would otherwise allocate for every use.
 	pool sync.Pool
 
 	// The remaining fields are set only for a registered type.
 	//
-	// name is the type's name in protocols.Types, and tag is derived from it.
+	// name is the type's name in protocols.Types, and tag is the CBOR tag that is derived from it.
 	name string
 	tag  uint64
 	// bare is true for the built-in types that need no tag, because CBOR's major type identifies
 	// them.
 	bare bool
-	// label is the start of the JSON view, such as {"type":"zab.Proposal", or nil for a built-in
-	// type. inline is true if a struct's fields follow the label in the same JSON object.
+	// label is the start of a value's JSON form, which names the type: {"type":"zab.Proposal". It
+	// is nil for a built-in type. inline is true if a struct's fields follow in the same JSON
+	// object.
 	label  []byte
 	inline bool
 }
@@ -89,7 +92,7 @@ var (
 func refuse(format string, args ...any) { fail("codec: "+format, args...) }
 
 // shape returns the codec's description of type t, computing it on first use. It aborts if t cannot
-// be encoded; the argument path, such as "Node.Log[]", then tells the user where t occurs.
+// be encoded. path, such as "Node.Log[]", tells the user in that error where t occurs.
 func (c *Codec) shape(t reflect.Type, path string) *shape {
 	if s := c.shapes[t]; s != nil {
 		return s
@@ -135,9 +138,9 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 	return s
 }
 
-// addFields completes the codec's description of a struct type with those of its fields. It aborts
-// if a field is unexported or two fields have the same JSON name; path locates the struct in that
-// error.
+// addFields completes s, the description of a struct type, with descriptions of the struct's
+// fields. It aborts if a field is unexported or two fields have the same JSON name. path, such as
+// "Node.Log[]", tells the user in that error where the struct occurs.
 func (s *shape) addFields(path string) {
 	s.kind, s.minSize = structKind, headSize(uint64(s.typ.NumField()))
 	names := map[string]string{}
@@ -159,8 +162,9 @@ func (s *shape) addFields(path string) {
 	s.flat, s.inline = len(s.deep) == 0, names["type"] == ""
 }
 
-// checkKey refuses a map key type that consists of anything but booleans, integers and strings. A
-// floating-point key, directly or in an interface, could be NaN, which equals no other key.
+// checkKey aborts the registration of a map type if its key type t contains an interface, a
+// pointer, a channel or a floating-point number. A floating-point key, directly or in an interface,
+// could be NaN, which equals no other key. path tells the user where the map occurs.
 func checkKey(t reflect.Type, path string) {
 	switch t.Kind() {
 	case reflect.Array:
@@ -175,9 +179,9 @@ func checkKey(t reflect.Type, path string) {
 	}
 }
 
-// register makes the type t known to the codec under a name. Values of that type can then be
-// encoded on their own or inside an interface. Only in those two positions is a pointer to a struct
-// allowed.
+// register makes the type t known to the codec under name, and returns the codec's description of
+// it. Values of that type can then be encoded on their own or inside an interface. t may be a
+// pointer to a struct, although a field may not.
 func (c *Codec) register(name string, t reflect.Type) *shape {
 	if s := c.registered[t]; s != nil {
 		if s.name != name {
@@ -248,8 +252,9 @@ func (s *shape) elements(p unsafe.Pointer) (unsafe.Pointer, int) {
 type scratch struct {
 	value, key, elem reflect.Value
 	walk             reflect.MapIter
-	entries          []mapEntry
-	bytes            []byte
+	// entries locates the encoded entries of a map in the field bytes, so that they can be sorted.
+	entries []mapEntry
+	bytes   []byte
 }
 
 // getScratch returns reusable temporary values for the type that s describes, from the pool or
@@ -275,13 +280,13 @@ func (s *shape) putScratch(used *scratch) {
 	s.pool.Put(used)
 }
 
-// next advances the iteration over a Go map, and copies the entry into the reusable values m.key
-// and m.elem. It reports false at the end of the map.
-func (m *scratch) next() bool {
-	if !m.walk.Next() {
+// next advances the iteration over a Go map, and copies the entry into the reusable values s.key
+// and s.elem. It reports false at the end of the map.
+func (s *scratch) next() bool {
+	if !s.walk.Next() {
 		return false
 	}
-	m.key.SetIterKey(&m.walk)
-	m.elem.SetIterValue(&m.walk)
+	s.key.SetIterKey(&s.walk)
+	s.elem.SetIterValue(&s.walk)
 	return true
 }

@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Term formats the Term of a note: an epoch or term as a number, and a Ballot as "3.1".
+// Term formats a protocols.Note's Term for display: an epoch or term as a number, and a Paxos
+// ballot as "3.1" (counter and proposer).
 func Term(term uint64) string {
 	if b := protocols.Ballot(term); b.Count() != 0 {
 		return b.String()
@@ -17,9 +18,10 @@ func Term(term uint64) string {
 	return fmt.Sprint(term)
 }
 
-// Slot formats the Slot of a note. A log index is a number. A zxid is "2:5" (epoch and counter). A
-// distributed transaction is "3.17" (coordinator and counter), and one participant's vote on it,
-// which is an instance of its own in Paxos Commit, is "3.17 of n2".
+// Slot formats a protocols.Note's Slot for display, telling from its high bits what it is. A log
+// index is a number. A zxid is "2:5" (epoch and counter). A distributed transaction is "3.17"
+// (coordinator and counter). In Paxos Commit, the consensus instance for one participant's vote is
+// "3.17 of n2".
 func Slot(slot uint64) string {
 	switch manager := slot >> 40 & 0xff; {
 	case slot>>48 != 0 && manager != 0:
@@ -32,12 +34,13 @@ func Slot(slot uint64) string {
 	return fmt.Sprint(slot)
 }
 
-// Enum returns the name of an enumerated value, or the first name if the value is out of range.
-func Enum(number uint8, words ...string) string {
-	if int(number) >= len(words) {
-		return words[0]
+// Enum returns names[value], the name of an enumerated value. It returns names[0] if value is out
+// of range.
+func Enum(value uint8, names ...string) string {
+	if int(value) >= len(names) {
+		return names[0]
 	}
-	return words[number]
+	return names[value]
 }
 
 // Timer formats a timer as its name, followed by its key if that is not 0. A key that is a

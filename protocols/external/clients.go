@@ -38,7 +38,8 @@ func (a Answer) Describe() string { return a.Body }
 type pendingRequest struct {
 	// Number is the request's number, which is also its msg_id.
 	Number uint64
-	Body   string
+	// Body is the request's JSON body as the program received it, without msg_id.
+	Body string
 }
 
 // offsetKey identifies one client's consumer offset in Maelstrom's Kafka workload, where each key
@@ -114,8 +115,9 @@ func (n *programNode) onClientMessage(client protocols.ClientID, body string, ou
 	out.Reply(client, open.Number, Answer{Request: open.Body, Body: body})
 }
 
-// onHandshakeReply handles the program's reply to Maelstrom's startup message init or topology. It
-// moves on to the next stage of the startup, or halts the program if the reply is malformed.
+// onHandshakeReply handles the program's reply to Maelstrom's startup message init or topology.
+// reply holds the fields parsed from body. It moves on to the next phase of the startup, or halts
+// the program if the reply is malformed.
 func (n *programNode) onHandshakeReply(reply maelstrom.Header, body string, out *protocols.Effects) {
 	requestType, next := "init", ready
 	switch {

@@ -13,7 +13,9 @@ import (
 // replaying the inputs. At most one process per tree is running.
 type inputTree struct {
 	program Program
-	seed    uint64
+	// seed determines the random numbers of the program's processes.
+	seed uint64
+	// root stands for a process that has received no input yet.
 	root    recordedStep
 	process Process       // nil if no process is running
 	at      *recordedStep // the last step that process executed
@@ -26,8 +28,11 @@ type recordedStep struct {
 	parent   *recordedStep
 	children []*recordedStep
 	input    Input
-	output   Output // without Stderr
-	log      []string
+	// output is the program's response to the input. Its Stderr is empty, and is kept in log
+	// instead.
+	output Output
+	// log holds an excerpt of the lines that the program wrote on standard error.
+	log []string
 }
 
 // treePosition identifies the state of an external program's process by the inputs that it has
@@ -37,55 +42,55 @@ type treePosition struct {
 	at      *recordedStep
 }
 
-// step returns the record of what the external program does with an input. The first argument is
-// the record of the preceding input, which identifies the program's state. The program is run only
-// if this result has not been recorded before.
-func (h *inputTree) step(from *recordedStep, input Input) *recordedStep {
-	for _, known := range from.children {
+// step returns the record of how the external program responds to input. previous is the record of
+// the preceding input, which identifies the program's state. The program is run only if this
+// response has not been recorded before.
+func (t *inputTree) step(previous *recordedStep, input Input) *recordedStep {
+	for _, known := range previous.children {
 		if known.input == input {
 			return known
 		}
 	}
-	if h.process == nil || h.at != from {
-		h.replay(from, input)
+	if t.process == nil || t.at != previous {
+		t.replay(previous, input)
 	}
-	next := &recordedStep{parent: from, input: input, output: h.process.Step(input)}
+	next := &recordedStep{parent: previous, input: input, output: t.process.Step(input)}
 	next.log, next.output.Stderr = excerpt(next.output.Stderr), ""
-	from.children, h.at = append(from.children, next), next
+	previous.children, t.at = append(previous.children, next), next
 	if next.output.Failure != "" {
-		h.stop()
+		t.stop()
 	}
 	return next
 }
 
 // replay starts a new process of the external program, and restores an earlier state by repeating
-// the recorded inputs up to and including the first argument. The second argument is the input that
-// will follow. If there are no earlier inputs, its clock reading seeds the process's random
-// numbers.
-func (h *inputTree) replay(to *recordedStep, nextInput Input) {
-	h.stop()
+// the recorded inputs up to and including target. The clock reading of the first input seeds the
+// process's random numbers. If there is nothing to repeat, the first input is nextInput, which the
+// caller will send.
+func (t *inputTree) replay(target *recordedStep, nextInput Input) {
+	t.stop()
 	first := nextInput
 	var path []*recordedStep
-	for m := to; m.parent != nil; m = m.parent {
+	for m := target; m.parent != nil; m = m.parent {
 		path, first = append(path, m), m.input
 	}
 	// Mix in the start time, so that a restarted node draws different random numbers.
-	h.process = h.program.Start(splitMix64(h.seed + uint64(first.Clock)))
+	t.process = t.program.Start(splitMix64(t.seed + uint64(first.Clock)))
 	for _, m := range slices.Backward(path) {
-		if failure := h.process.Step(m.input).Failure; failure != "" {
-			h.stop()
-			h.process = failedProcess(failure) // Only a nondeterministic program can fail during a replay.
+		if failure := t.process.Step(m.input).Failure; failure != "" {
+			t.stop()
+			t.process = failedProcess(failure) // Only a nondeterministic program can fail during a replay.
 			return
 		}
 	}
 }
 
 // stop ends the running process, if there is one.
-func (h *inputTree) stop() {
-	if h.process != nil {
-		h.process.Stop()
+func (t *inputTree) stop() {
+	if t.process != nil {
+		t.process.Stop()
 	}
-	h.process = nil
+	t.process = nil
 }
 
 // failedProcess stands in for an external program's process that failed while its earlier inputs

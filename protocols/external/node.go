@@ -32,7 +32,8 @@ type programNode struct {
 	Clock time.Duration
 	// Uptime is the time since the process started.
 	Uptime time.Duration
-	// Wake is the uptime at which the sleep timer fires, or 0 if the timer is not set.
+	// Wake is the Uptime at which the sleeping program wants to run again, or 0 if it waits only
+	// for input.
 	Wake time.Duration
 	// Log holds the lines that the program wrote on standard error in its latest step.
 	Log []string
@@ -57,8 +58,10 @@ type programNode struct {
 // usageWindow counts an external program's inputs, output lines, and executed calls and loop
 // iterations over at most one second, so that a program that floods the network can be stopped.
 type usageWindow struct {
-	// From is the uptime at which the window began.
-	From                time.Duration
+	// From is the time since the program's start at which the counting began.
+	From time.Duration
+	// Inputs counts the program's inputs, Lines its lines of output, and Work its function calls
+	// and loop iterations.
 	Inputs, Lines, Work int
 }
 
@@ -202,17 +205,17 @@ func (n *programNode) run(line string, out *protocols.Effects) {
 	}
 }
 
-// sleep sets the timer that wakes the external program. The first argument is the wake-up time,
-// measured from the program's start; 0 cancels the timer.
-func (n *programNode) sleep(wake time.Duration, out *protocols.Effects) {
-	switch wait := max(wake-n.Uptime, minSleep); {
-	case wake == n.Wake:
-	case wake == 0:
+// sleep sets the timer that wakes the external program at wakeAt, which is measured from the
+// program's start. If wakeAt is 0, it cancels the timer.
+func (n *programNode) sleep(wakeAt time.Duration, out *protocols.Effects) {
+	switch wait := max(wakeAt-n.Uptime, minSleep); {
+	case wakeAt == n.Wake:
+	case wakeAt == 0:
 		out.CancelTimer(sleepTimer)
 	default:
 		out.SetTimer(sleepTimer, wait, wait)
 	}
-	n.Wake = wake
+	n.Wake = wakeAt
 }
 
 // continueStartup is called when the program has answered a message of Maelstrom's startup
@@ -273,8 +276,9 @@ func (n *programNode) processStdout(written string, out *protocols.Effects) {
 	}
 }
 
-// send passes a message that the external program wrote on to its receiver: another node, a client,
-// one of Maelstrom's built-in services, or the program itself.
+// send delivers m, a message that the external program wrote, to its receiver: another node, a
+// client, one of Maelstrom's built-in services, or the program itself. It halts the program if the
+// sender's or the receiver's name is unknown.
 func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 	n.Sent++
 	switch to := n.route(m.Dest); {

@@ -81,12 +81,14 @@ type Cluster struct {
 	// Topology is "grid", "line", "total" or "tree" if the nodes should receive a `topology`
 	// message after `init`, and otherwise "".
 	Topology string
-	// Logs makes the nodes emit a note for each line that their program writes on standard error.
+	// Logs makes the nodes add each line that their program writes on standard error to the trace,
+	// as a protocols.Note.
 	Logs bool
 	// Seed determines the random numbers of programs and services.
 	Seed uint64
 
-	trees []inputTree // indexed by node ID - 1
+	// trees holds each node's process and its recorded inputs, indexed by node ID - 1.
+	trees []inputTree
 }
 
 // Description returns the name, types and invariants of the protocol under which external Maelstrom

@@ -17,28 +17,32 @@ import (
 type servicesNode struct {
 	// Random is the state of the random number generator.
 	Random protocols.Nonce
-	// Linearizable holds the contents of lin-kv.
+	// Linearizable holds the contents of the linearizable store, lin-kv.
 	Linearizable map[string]string
-	// Timestamp is the next reply of lin-tso.
+	// Timestamp is the next reply of the timestamp oracle, lin-tso.
 	Timestamp uint64
-	// Sequential holds the recent versions of each key of seq-kv, oldest first.
+	// Sequential holds the recent versions of each key of the sequentially consistent store,
+	// seq-kv, oldest first.
 	Sequential map[string][]keyVersion
-	// Latest is the number of the newest state of seq-kv. Every change creates a state.
+	// Latest is the current revision of the sequentially consistent store, seq-kv. Every change
+	// increments it.
 	Latest uint64
-	// LastUsed holds the number of the state of seq-kv that each client used last.
+	// LastUsed holds, by client name, the revision of the sequentially consistent store (seq-kv)
+	// that the client last read or wrote.
 	LastUsed map[string]uint64
-	// Eventual holds, for each key of lww-kv, the version at each replica.
+	// Eventual holds, for each key of the last-write-wins store (lww-kv), the version at each
+	// replica.
 	Eventual [][replicas]keyVersion
-	// KeyIndex maps a key of lww-kv to its index in Eventual.
+	// KeyIndex maps a key of the last-write-wins store (lww-kv) to its index in Eventual.
 	KeyIndex map[string]int
-	// Clocks holds the Lamport clock of each replica of lww-kv.
+	// Clocks holds the Lamport clock of each replica of the last-write-wins store, lww-kv.
 	Clocks [replicas]uint64
 }
 
 // keyVersion is one version of a key's value in Maelstrom's sequentially consistent store (seq-kv)
 // or last-write-wins store (lww-kv).
 type keyVersion struct {
-	// Since is the state number (seq-kv) or Lamport timestamp (lww-kv) of the write.
+	// Since is the store's revision (seq-kv) or the Lamport timestamp (lww-kv) of the write.
 	Since uint64
 	// Value is canonical JSON, or "" if the key is absent.
 	Value string
@@ -104,25 +108,25 @@ func errorBody(code int, text string) string {
 
 // apply executes the request, a read, write or compare-and-swap, on the given value of its key. It
 // returns the key's new value and the body of the reply.
-func (a *serviceRequest) apply(value string) (after, reply string) {
+func (r *serviceRequest) apply(value string) (after, reply string) {
 	switch {
-	case a.Type == "write":
-		return maelstrom.CanonicalJSON(a.Value), `{"type":"write_ok"}`
-	case value == "" && (a.Type == "read" || !a.Create):
+	case r.Type == "write":
+		return maelstrom.CanonicalJSON(r.Value), `{"type":"write_ok"}`
+	case value == "" && (r.Type == "read" || !r.Create):
 		return value, errorBody(maelstrom.KeyDoesNotExist, "key does not exist")
-	case a.Type == "read":
+	case r.Type == "read":
 		return value, `{"type":"read_ok","value":` + value + "}"
-	case value != "" && value != maelstrom.CanonicalJSON(a.From):
-		return value, errorBody(maelstrom.PreconditionFailed, "current value "+value+" is not "+maelstrom.CanonicalJSON(a.From))
+	case value != "" && value != maelstrom.CanonicalJSON(r.From):
+		return value, errorBody(maelstrom.PreconditionFailed, "current value "+value+" is not "+maelstrom.CanonicalJSON(r.From))
 	}
-	return maelstrom.CanonicalJSON(a.To), `{"type":"cas_ok"}`
+	return maelstrom.CanonicalJSON(r.To), `{"type":"cas_ok"}`
 }
 
 // serveSequential executes a request to Maelstrom's sequentially consistent store, seq-kv. It uses
 // a random state of the store between the one that the client saw last and the latest. A request
 // that would change that state is executed in the latest state instead, which preserves a single
 // total order.
-func (s *servicesNode) serveSequential(client, key string, a *serviceRequest) string {
+func (s *servicesNode) serveSequential(client, key string, request *serviceRequest) string {
 	oldest := s.Latest - min(s.Latest, pastStates-1)
 	from := max(s.LastUsed[client], oldest)
 	chosen := from + s.randomBelow(s.Latest-from+1)
@@ -132,14 +136,14 @@ func (s *servicesNode) serveSequential(client, key string, a *serviceRequest) st
 			then = v.Value
 		}
 	}
-	if after, reply := a.apply(then); after == then {
+	if after, reply := request.apply(then); after == then {
 		s.LastUsed[client] = chosen
 		return reply
 	}
 	for len(versions) > 1 && versions[1].Since <= oldest {
 		versions = versions[1:]
 	}
-	after, reply := a.apply(now)
+	after, reply := request.apply(now)
 	s.Latest++
 	s.Sequential[key], s.LastUsed[client] = append(versions, keyVersion{s.Latest, after}), s.Latest
 	return reply
@@ -148,7 +152,7 @@ func (s *servicesNode) serveSequential(client, key string, a *serviceRequest) st
 // serveEventual executes a request to Maelstrom's last-write-wins store, lww-kv, at a random
 // replica, after merging one random replica into another. The higher timestamp wins a merge, so an
 // earlier write can overwrite a later one.
-func (s *servicesNode) serveEventual(key string, a *serviceRequest) string {
+func (s *servicesNode) serveEventual(key string, request *serviceRequest) string {
 	from, to, at := s.randomBelow(replicas), s.randomBelow(replicas), s.randomBelow(replicas)
 	s.Clocks[to] = max(s.Clocks[to], s.Clocks[from])
 	for i := range s.Eventual {
@@ -161,8 +165,8 @@ func (s *servicesNode) serveEventual(key string, a *serviceRequest) string {
 		s.KeyIndex[key], s.Eventual = len(s.Eventual), append(s.Eventual, [replicas]keyVersion{})
 	}
 	version := &s.Eventual[s.KeyIndex[key]][at]
-	after, reply := a.apply(version.Value)
-	if after != version.Value || a.Type == "write" {
+	after, reply := request.apply(version.Value)
+	if after != version.Value || request.Type == "write" {
 		s.Clocks[at]++
 		*version = keyVersion{s.Clocks[at], after}
 	}

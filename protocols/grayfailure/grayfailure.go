@@ -35,9 +35,9 @@ const (
 // busy but healthy disk can take a second.
 const minStallTimeout = 2 * time.Second
 
-// StallTimeout returns how long an fsync may take before the disk counts as stalled. The argument
-// is the timeout after which nodes suspect a silent peer.
-func StallTimeout(failure time.Duration) time.Duration { return max(failure, minStallTimeout) }
+// StallTimeout returns how long an fsync may take before the disk counts as stalled. peerTimeout is
+// the time after which nodes suspect a silent peer.
+func StallTimeout(peerTimeout time.Duration) time.Duration { return max(peerTimeout, minStallTimeout) }
 
 // Watchdog measures how long a node has waited for progress, such as the end of an fsync. It uses
 // the clock reading that the node gets with each event, and so needs no timer. In the model
@@ -67,17 +67,17 @@ func (w *Watchdog) Check(now time.Duration, waiting bool, timeout time.Duration)
 
 // DiskHealth detects a stalled disk.
 type DiskHealth struct {
-	// Fsync measures how long writes have been outstanding since the last Persisted.
+	// Fsync measures how long the node has waited for its disk since an fsync last returned.
 	Fsync Watchdog
-	// Stalled is true from the moment when Fsync exceeds the timeout until the next Persisted.
+	// Stalled is true from the moment when an fsync has taken too long until an fsync returns.
 	Stalled bool
 }
 
 // Check reports whether the disk has just stalled, because writes have been outstanding for longer
-// than the timeout. If so, it also appends a report of the stall to out. A node must call it after
-// every event that it handles. The argument writing says whether the node is waiting for an fsync.
-func (d *DiskHealth) Check(now time.Duration, writing bool, timeout time.Duration, out *protocols.Effects) bool {
-	if d.Stalled || !d.Fsync.Check(now, writing, timeout) {
+// than timeout. If so, it also appends a report of the stall to out. isWriting says whether the
+// node is waiting for an fsync. A node must call Check after every event that it handles.
+func (d *DiskHealth) Check(now time.Duration, isWriting bool, timeout time.Duration, out *protocols.Effects) bool {
+	if d.Stalled || !d.Fsync.Check(now, isWriting, timeout) {
 		return false
 	}
 	d.Stalled = true
@@ -105,38 +105,38 @@ const (
 	// maxDoublings limits how often the delay of a failed leader's next candidacy doubles, because
 	// the node may be the only one that can lead.
 	maxDoublings = 2
-	// backoffsRemembered is how long a failed leader keeps delaying its candidacy, in multiples of
-	// the base delay. If it stopped as soon as another node leads, two faulty nodes could take
-	// turns for ever.
+	// backoffsRemembered is how long a node remembers that it failed as a leader, as a multiple of
+	// the initial delay that such a node adds to its candidacy. If it forgot as soon as another
+	// node leads, two faulty nodes could take turns for ever.
 	backoffsRemembered = 32
 )
 
 // Candidacy keeps a node that fails as a leader from winning every election with its longer log.
 // Such a node waits before it becomes a candidate. It never abstains, so a leader is eventually
-// elected even if every node has failed before. The methods take the initial length of that wait,
-// which must be long enough for the other nodes to elect a leader.
+// elected even if every node has failed before. The methods' parameter baseDelay is the initial
+// length of that wait. It must be long enough for the other nodes to elect a leader.
 type Candidacy struct {
 	// Failures counts the node's recent failures as a leader.
 	Failures uint8
 }
 
 // Fail records that the node has failed as a leader. From the second consecutive failure on, the
-// node delays its candidacy in elections. The argument base is the initial length of that delay.
-func (c *Candidacy) Fail(base time.Duration, out *protocols.Effects) {
+// node delays its candidacy in elections, at first by baseDelay.
+func (c *Candidacy) Fail(baseDelay time.Duration, out *protocols.Effects) {
 	if c.Failures < failuresTolerated {
 		c.Failures++
 		return
 	}
-	c.GiveWay(FailedRepeatedly, base, out)
+	c.GiveWay(FailedRepeatedly, baseDelay, out)
 }
 
-// GiveWay makes the node delay its candidacy in the next elections, without first tolerating a
-// failure. It is called when a leader's failure is certainly its own fault. The arguments are the
-// reason to report and the initial delay.
-func (c *Candidacy) GiveWay(why string, base time.Duration, out *protocols.Effects) {
+// GiveWay makes the node delay its candidacy in the next elections, at first by baseDelay, and
+// reports reason to the trace. Unlike Fail, it takes effect at the node's first failure as a
+// leader. It is for failures that are certainly the node's own fault.
+func (c *Candidacy) GiveWay(reason string, baseDelay time.Duration, out *protocols.Effects) {
 	c.Failures = min(max(c.Failures, failuresTolerated), failuresTolerated+maxDoublings) + 1
-	out.Note(protocols.Note{Kind: GivingWay, Text: why})
-	out.SetTimer(protocols.Timer{Name: ForgetFailuresTimer}, backoffsRemembered*base, backoffsRemembered*base)
+	out.Note(protocols.Note{Kind: GivingWay, Text: reason})
+	out.SetTimer(protocols.Timer{Name: ForgetFailuresTimer}, backoffsRemembered*baseDelay, backoffsRemembered*baseDelay)
 }
 
 // OnLeaderWorks records that the cluster has a working leader, which ends this node's series of
@@ -151,13 +151,13 @@ func (c *Candidacy) OnLeaderWorks() {
 }
 
 // Backoff returns how long the node waits before it becomes a candidate in an election. The wait is
-// normally 0. After repeated failures as a leader it starts at the given duration, and doubles with
-// further failures up to a limit.
-func (c *Candidacy) Backoff(base time.Duration) time.Duration {
+// normally 0. After repeated failures as a leader it starts at baseDelay, and doubles with further
+// failures up to a limit.
+func (c *Candidacy) Backoff(baseDelay time.Duration) time.Duration {
 	if c.Failures <= failuresTolerated {
 		return 0
 	}
-	return base << (c.Failures - failuresTolerated - 1)
+	return baseDelay << (c.Failures - failuresTolerated - 1)
 }
 
 // minLargeWrite is the size in bytes below which the loss of a write cannot be caused by the MTU,
@@ -171,16 +171,17 @@ const minLargeWrite = 512
 type Starvation struct {
 	// Leader is the node to which the writes were forwarded.
 	Leader protocols.NodeID
-	// Bytes is the size of the smallest write that was counted, or 0 if none was.
+	// Bytes is the size of the smallest large write that was found waiting to be applied, or 0 if
+	// none was.
 	Bytes int
 	// Ticks counts the ticks at which a large write was waiting, since a write of at least Bytes
 	// was last applied.
 	Ticks uint64
 }
 
-// OnTick counts the ticks for which a large write that this follower forwarded to the leader has
-// gone unapplied. It must be called at every tick, with the size of the largest forwarded write
-// that is still waiting.
+// OnTick counts the ticks for which a large write that this follower forwarded to leader has gone
+// unapplied. It must be called at every tick. bytes is the size of the largest forwarded write that
+// is still waiting.
 func (s *Starvation) OnTick(leader protocols.NodeID, bytes int) {
 	if bytes < minLargeWrite {
 		return
@@ -192,18 +193,20 @@ func (s *Starvation) OnTick(leader protocols.NodeID, bytes int) {
 	s.Ticks++
 }
 
-// OnApplied records that a write of the given size, which this node forwarded, has been applied.
+// OnApplied is called when a write that this follower forwarded to the leader has been applied.
+// bytes is the write's size. If it is as large as the writes that seemed to get lost, the follower
+// drops that suspicion.
 func (s *Starvation) OnApplied(bytes int) {
 	if bytes >= s.Bytes {
 		*s = Starvation{}
 	}
 }
 
-// Report returns the size of the writes that this follower suspects are being lost on their way to
-// the leader, so that it can tell the leader. It returns 0 unless large writes have waited for more
-// than the given number of ticks.
-func (s *Starvation) Report(leader protocols.NodeID, ticks uint64) int {
-	if s.Leader != leader || s.Ticks <= ticks {
+// Report returns the size in bytes of the writes that this follower suspects are being lost on
+// their way to leader, so that it can tell the leader. It returns 0 unless large writes have waited
+// for more than timeoutTicks ticks.
+func (s *Starvation) Report(leader protocols.NodeID, timeoutTicks uint64) int {
+	if s.Leader != leader || s.Ticks <= timeoutTicks {
 		return 0
 	}
 	return s.Bytes

@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// Nearest returns the known name that is most similar to name, or "" if none is similar. Names are
-// similar if they differ in one letter or in up to a third of the letters, or if the known name
-// contains the other. A tie goes to the first.
+// Nearest returns the entry of known that is most similar to name, or "" if none is similar. An
+// entry is similar if it differs from name in one letter or in up to a third of the letters, or if
+// it contains name. A tie goes to the earlier entry.
 func Nearest(name string, known []string) string {
 	best, least := "", 1+max(1, utf8.RuneCountInString(name)/3)
 	for _, candidate := range known {

@@ -16,12 +16,13 @@ import (
 // Message is a sentence or phrase that has not been put into a language yet. It is plain data
 // in the sense of package codec. The zero Message is rendered as "".
 type Message struct {
-	// ID is the key of the message in the catalogues, such as "invariant.agreement.violated".
-	// The part before the first dot names the catalogue file. ID is "" in a plain message.
+	// ID is the key of the message in the translation catalogues, such as
+	// "invariant.agreement.violated". The part before the first dot names the catalogue file. ID is
+	// "" in a message that is never translated.
 	ID string
-	// Args holds the values for the placeholders of the catalogue entry, or the items of a list.
+	// Args holds the values for the placeholders in the translated text, or the items of a list.
 	Args []Arg
-	// Text is the English text that is shown if ID is empty or is not in the catalogues.
+	// Text is the English text that is shown if ID is empty or has no translation.
 	Text string
 }
 
@@ -55,7 +56,8 @@ const (
 // Step marks an argument as the number of a step in a run, so that [Message.Steps] finds it.
 type Step uint64
 
-// The IDs of lists. The catalogues say how two items of each are joined.
+// These are the message IDs of the kinds of list. The translation of each says how two items are
+// joined.
 const (
 	listID      = "list.comma"
 	andID       = "list.and"
@@ -79,6 +81,9 @@ func New(id string, namesAndValues ...any) Message {
 	return m
 }
 
+// newArg returns the message argument with the given name and value. It chooses the Kind from the
+// type of value, and formats other types than messages, durations, step numbers and integers as
+// text.
 func newArg(name string, value any) Arg {
 	switch v := value.(type) {
 	case Message:
@@ -102,11 +107,11 @@ func newArg(name string, value any) Arg {
 // Plain returns a message that is shown as the given text in every language.
 func Plain(text string) Message { return Message{Text: text} }
 
-// Lookup returns the message with the given ID if the catalogues have it, and the English text
-// otherwise. It is for text that protocols define, including those outside this module.
+// Lookup returns a message that is shown as the translation with the key id, or as english if there
+// is none. It is for text that protocols define, including those outside this module.
 func Lookup(id, english string) Message { return Message{ID: id, Text: english} }
 
-// First returns the first of its arguments that is not empty, like cmp.Or.
+// First returns the first of messages that is not empty, like cmp.Or.
 func First(messages ...Message) Message {
 	for _, m := range messages {
 		if !m.IsZero() {
@@ -132,6 +137,8 @@ func Clauses[T string | Message](items ...T) Message { return join(clausesID, it
 // Sentences joins complete sentences into a paragraph.
 func Sentences[T string | Message](items ...T) Message { return join(sentencesID, items) }
 
+// join returns a message that lists the non-empty items. id is the translation key that says how to
+// join them, such as "list.and". A single item is returned as it is.
 func join[T string | Message](id string, items []T) Message {
 	list := Message{ID: id}
 	for _, item := range items {
@@ -166,7 +173,8 @@ func (m Message) Has(id string) bool {
 	return m.ID == id || slices.ContainsFunc(m.Args, func(arg Arg) bool { return arg.Message.Has(id) })
 }
 
-// Steps returns the numbers of the steps that m and the messages nested in it refer to.
+// Steps returns the simulation step numbers among the arguments of m and of the messages nested in
+// it.
 func (m Message) Steps() []uint64 {
 	var steps []uint64
 	for _, arg := range m.Args {
@@ -194,7 +202,8 @@ func (m Message) String() string {
 	return m.ID + "(" + strings.Join(args, ", ") + ")"
 }
 
-// value returns the argument as the type that New accepts for its kind.
+// value returns the argument's value as an int64, a time.Duration, a Step or a Message, according
+// to its Kind.
 func (a Arg) value() any {
 	switch a.Kind {
 	case NumberArg:

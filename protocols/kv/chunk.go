@@ -16,10 +16,10 @@ type Chunk struct {
 	Series uint64
 	// Position is the number of this chunk, from 1 to Total.
 	Position uint32
-	// Total is the number of chunks in the series.
+	// Total is the number of chunks that the snapshot was cut into.
 	Total uint32
-	// Part is the whole snapshot if Total is 1. Otherwise the first chunks hold the sessions, and the
-	// remaining ones hold the parts of the state machine's snapshot.
+	// Part is the chunk's data. It is the whole snapshot if Total is 1. Otherwise the first chunks
+	// hold the client sessions, and the remaining ones hold the state machine's data.
 	Part protocols.Record
 }
 
@@ -146,9 +146,9 @@ func digest(encoder *codec.Encoder, whole sessionsSnapshot) (sum uint64, length 
 type Assembly struct {
 	// Series identifies the snapshot that is being received.
 	Series uint64
-	// Total is the number of chunks in the series, or 0 if the assembly is empty.
+	// Total is the number of chunks in the snapshot, or 0 if none has arrived.
 	Total uint32
-	// Parts holds the parts of the chunks that have been received.
+	// Parts holds the data of the chunks that have been received, in order.
 	Parts []protocols.Record
 }
 

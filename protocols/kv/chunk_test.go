@@ -140,7 +140,8 @@ func TestForeignPartsAreTold(t *testing.T) {
 	})
 }
 
-// A machine that cannot be divided makes one chunk, and what is none of it is told.
+// The snapshot of a machine that cannot be split takes one chunk after the sessions, and Join
+// rejects any further part.
 func TestIndivisibleMachine(t *testing.T) {
 	sessions := NewSessions(&counter{Count: 5})
 	sessions.Apply(1, 1, "add")

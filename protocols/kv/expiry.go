@@ -19,8 +19,8 @@ type Expire struct {
 // maxExpired is the maximum number of idle sessions that one replicated command ends.
 const maxExpired = 256
 
-// expire ends the client sessions that the given replicated command lists, except those whose
-// clients have had a request executed since the command was proposed.
+// expire ends the client sessions that the replicated command e lists, except those whose clients
+// have had a request executed since e was proposed.
 func (s *Sessions) expire(e Expire) {
 	for _, idle := range e.Clients {
 		if at := s.find(idle.Client); at >= 0 && s.Open[at].Request == idle.Request {
@@ -33,7 +33,7 @@ func (s *Sessions) expire(e Expire) {
 // replicated: a new leader starts with the zero value, which gives every session its full timeout
 // again. Safety does not depend on it.
 type IdleTracker struct {
-	// Now counts the calls of Tick.
+	// Now is the tracker's clock: the number of calls of Tick so far.
 	Now uint64
 	// LastActive holds, for each client with a session, the value of Now when the client was last
 	// active.
@@ -41,33 +41,33 @@ type IdleTracker struct {
 }
 
 // Touch records that a client is active, if it has an open session.
-func (a *IdleTracker) Touch(sessions *Sessions, client protocols.ClientID) {
+func (t *IdleTracker) Touch(sessions *Sessions, client protocols.ClientID) {
 	if sessions.find(client) >= 0 {
-		a.markActive(client)
+		t.markActive(client)
 	}
 }
 
 // markActive records the current tick as the time at which the client was last active.
-func (a *IdleTracker) markActive(client protocols.ClientID) {
-	if a.LastActive == nil {
-		a.LastActive = map[protocols.ClientID]uint64{}
+func (t *IdleTracker) markActive(client protocols.ClientID) {
+	if t.LastActive == nil {
+		t.LastActive = map[protocols.ClientID]uint64{}
 	}
-	a.LastActive[client] = a.Now
+	t.LastActive[client] = t.Now
 }
 
-// Tick advances time by one tick, and looks for clients that have been idle for more than the given
-// number of ticks. It returns the command that ends their sessions, least recently used first, and
-// reports whether there are any. Those clients then count as active, so that they are not listed
-// again while the command is being replicated.
-func (a *IdleTracker) Tick(sessions *Sessions, limit uint64) (Expire, bool) {
-	a.Now++
+// Tick advances time by one tick, and looks in sessions for clients that have been idle for more
+// than maxIdleTicks. It returns the command that ends their sessions, least recently used first,
+// and reports whether there are any. Those clients then count as active, so that they are not
+// listed again while the command is being replicated.
+func (t *IdleTracker) Tick(sessions *Sessions, maxIdleTicks uint64) (Expire, bool) {
+	t.Now++
 	var expire Expire
 	for _, session := range sessions.Open {
-		heard, known := a.LastActive[session.Client]
-		if known && a.Now-heard <= limit {
+		heard, known := t.LastActive[session.Client]
+		if known && t.Now-heard <= maxIdleTicks {
 			continue
 		}
-		a.markActive(session.Client)
+		t.markActive(session.Client)
 		if known {
 			expire.Clients = append(expire.Clients, EndedSession{Client: session.Client, Request: session.Request})
 		}
@@ -75,8 +75,8 @@ func (a *IdleTracker) Tick(sessions *Sessions, limit uint64) (Expire, bool) {
 			break
 		}
 	}
-	if len(a.LastActive) > len(sessions.Open) || len(expire.Clients) == maxExpired { // Some sessions may have ended.
-		maps.DeleteFunc(a.LastActive, func(client protocols.ClientID, _ uint64) bool { return sessions.find(client) < 0 })
+	if len(t.LastActive) > len(sessions.Open) || len(expire.Clients) == maxExpired { // Some sessions may have ended.
+		maps.DeleteFunc(t.LastActive, func(client protocols.ClientID, _ uint64) bool { return sessions.find(client) < 0 })
 	}
 	return expire, len(expire.Clients) > 0
 }

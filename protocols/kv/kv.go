@@ -119,46 +119,46 @@ type store interface {
 // emptyResult is the zero Result as an interface value, so that a Put does not allocate one.
 var emptyResult protocols.Result = Result{}
 
-// apply executes a key-value Command or Transaction on the given store, and returns its result.
-func apply(m store, command protocols.Command) protocols.Result {
+// apply executes a key-value Command or Transaction on s, and returns its result.
+func apply(s store, command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Command:
 		if c.Op == Put {
-			m.set(c.Key, c.Value)
+			s.set(c.Key, c.Value)
 			return emptyResult
 		}
-		return execute(m, c)
+		return execute(s, c)
 	case Transaction:
-		return executeTransaction(m, c)
+		return executeTransaction(s, c)
 	default:
 		return Result{Error: fmt.Sprintf("command is a %T, not a kv.Command", command)}
 	}
 }
 
-// execute executes a single key-value command on the store and returns its result.
-func execute(m store, c Command) Result {
+// execute executes the single key-value command c on s, and returns its result.
+func execute(s store, c Command) Result {
 	switch c.Op {
 	case Get:
-		return m.get(c.Key)
+		return s.get(c.Key)
 	case Put:
-		m.set(c.Key, c.Value)
+		s.set(c.Key, c.Value)
 		return Result{}
 	case CAS:
-		result := m.get(c.Key)
+		result := s.get(c.Key)
 		result.Swapped = c.Absent && !result.Found || !c.Absent && result.Found && result.Value == c.Expect
 		if result.Swapped {
-			m.set(c.Key, c.Value)
+			s.set(c.Key, c.Value)
 		}
 		return result
 	case Delete:
-		return Result{Found: m.remove(c.Key)}
+		return Result{Found: s.remove(c.Key)}
 	case Add:
-		return executeAdd(m, c)
+		return executeAdd(s, c)
 	case Append:
-		if list := m.get(c.Key); list.Found {
+		if list := s.get(c.Key); list.Found {
 			c.Value = list.Value + Separator + c.Value
 		}
-		m.set(c.Key, c.Value)
+		s.set(c.Key, c.Value)
 		return Result{}
 	default:
 		return Result{Error: fmt.Sprintf("no operation %q: known are get, put, cas, delete, add, append", string(c.Op))}
@@ -170,13 +170,13 @@ func (m *KV) Query(command protocols.Command) (protocols.Result, bool) {
 	return query(m, command)
 }
 
-// query answers a Get from the store. It reports false for any other command.
-func query(m store, command protocols.Command) (protocols.Result, bool) {
+// query answers command from s if it is a Get. It reports false for any other command.
+func query(s store, command protocols.Command) (protocols.Result, bool) {
 	c, ok := command.(Command)
 	if !ok || c.Op != Get {
 		return nil, false
 	}
-	return m.get(c.Key), true
+	return s.get(c.Key), true
 }
 
 // Snapshot returns a copy of all keys and values.
@@ -327,9 +327,9 @@ func Transfer(from, to string, amount int64) Transaction {
 	}}
 }
 
-// WithRead returns a copy of the transaction that ends with a Get of the given key.
-func (t Transaction) WithRead(at string) Transaction {
-	return Transaction{Commands: append(slices.Clip(t.Commands), Command{Op: Get, Key: at})}
+// WithRead returns a copy of the transaction with a Get of key appended.
+func (t Transaction) WithRead(key string) Transaction {
+	return Transaction{Commands: append(slices.Clip(t.Commands), Command{Op: Get, Key: key})}
 }
 
 // Failed reports whether the command's result aborts a transaction: the command is invalid, or it
@@ -343,13 +343,13 @@ func (c Command) Failed(result Result) bool {
 const maxResultBytes = 1 << 20
 
 // executeTransaction executes the commands of t in order, and undoes them all if one fails.
-func executeTransaction(m store, t Transaction) TransactionResult {
+func executeTransaction(s store, t Transaction) TransactionResult {
 	var undo []Result // undo holds the state of each command's key before the command.
 	var done TransactionResult
 	bytes := 0
 	for i, c := range t.Commands {
-		undo = append(undo, m.get(c.Key))
-		result := execute(m, c)
+		undo = append(undo, s.get(c.Key))
+		result := execute(s, c)
 		if bytes += result.Size(); bytes > maxResultBytes {
 			result = Result{Error: fmt.Sprintf("the results have more than %d bytes; ask for fewer keys at once", maxResultBytes)}
 		}
@@ -363,9 +363,9 @@ func executeTransaction(m store, t Transaction) TransactionResult {
 		done.Aborted = true
 		for j, before := range slices.Backward(undo) {
 			if key := t.Commands[j].Key; before.Found {
-				m.set(key, before.Value)
+				s.set(key, before.Value)
 			} else {
-				m.remove(key)
+				s.remove(key)
 			}
 		}
 		break
@@ -376,12 +376,12 @@ func executeTransaction(m store, t Transaction) TransactionResult {
 // executeAdd adds the integer in c.Value to the integer stored under c.Key, where a missing key
 // counts as 0. It changes nothing if the stored value is not an integer, or if the sum would be
 // negative or overflow.
-func executeAdd(m store, c Command) Result {
+func executeAdd(s store, c Command) Result {
 	amount, err := strconv.ParseInt(c.Value, 10, 64)
 	if err != nil {
 		return Result{Error: fmt.Sprintf("cannot add %q, which is not an integer", c.Value)}
 	}
-	result := m.get(c.Key)
+	result := s.get(c.Key)
 	number := int64(0)
 	if result.Found {
 		if number, err = strconv.ParseInt(result.Value, 10, 64); err != nil {
@@ -392,7 +392,7 @@ func executeAdd(m store, c Command) Result {
 	if sum < 0 || (amount > 0) != (sum > number) && amount != 0 { // The sum is negative or has overflowed.
 		return result
 	}
-	m.set(c.Key, strconv.FormatInt(sum, 10))
+	s.set(c.Key, strconv.FormatInt(sum, 10))
 	result.Swapped = true
 	return result
 }

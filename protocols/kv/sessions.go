@@ -18,7 +18,8 @@ type Sessions struct {
 	Open []Session
 	// Ended holds the ended sessions that are still remembered, sorted by client.
 	Ended []EndedSession
-	// Forgotten is the highest client ID that has been dropped from Ended.
+	// Forgotten is the highest client ID that has been dropped from Ended. Every client up to that
+	// ID that is in neither Open nor Ended counts as expired.
 	Forgotten protocols.ClientID
 	// Machine is the wrapped state machine.
 	Machine protocols.StateMachine
@@ -40,7 +41,7 @@ type Session struct {
 	Client protocols.ClientID
 	// Request is the number of the client's last executed request.
 	Request uint64
-	// Result is the result of that request.
+	// Result is the result of the client's last executed request.
 	Result protocols.Result
 }
 
@@ -82,8 +83,8 @@ func (s *Sessions) find(client protocols.ClientID) int {
 	return at
 }
 
-// Apply executes a client's command unless the request may have been executed before, and reports
-// whether it executed it now. A retry of the client's last request returns the first result. For an
+// Apply executes a client's command unless the request may have been executed before. fresh is true
+// if this call executed it. A retry of the client's last request returns the stored result. For an
 // older request, or one whose session has ended, the result is nil and the outcome is unknown, so
 // the node must not answer the client.
 //
@@ -130,10 +131,10 @@ func (s *Sessions) Remember(client protocols.ClientID, request uint64, result pr
 	}
 }
 
-// CachedResult looks up the stored result of a client's request. The request is found if it is the
-// client's last executed one. It is expired if the client has had a later request executed, or if
-// the client's session has ended. An expired request will never be executed from now on, and any
-// result that it had is lost.
+// CachedResult looks up the stored result of a client's request, given the request's number. found
+// is true if that is the client's last executed request. expired is true if a later request has
+// been executed, or if the client's session ended after this request or has been forgotten. An
+// expired request will never be executed from now on, and any result that it had is lost.
 func (s *Sessions) CachedResult(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, found, expired bool) {
@@ -181,10 +182,9 @@ func (s *Sessions) storeResult(client protocols.ClientID, request uint64, result
 	s.Open = append(s.Open, Session{Client: client, Request: request, Result: result})
 }
 
-// end ends the open session with the given index, and remembers its last request number so that
-// retries are not executed again. If too many ended sessions are then remembered, the one with the
-// lowest client ID is dropped: IDs increase over time, so that client is the least likely to
-// return.
+// end ends the session s.Open[index], and remembers its last request number so that retries are not
+// executed again. If too many ended sessions are then remembered, the one with the lowest client ID
+// is dropped: IDs increase over time, so that client is the least likely to return.
 func (s *Sessions) end(index int) {
 	session := s.Open[index]
 	s.Open = slices.Delete(s.Open, index, index+1)
@@ -196,10 +196,10 @@ func (s *Sessions) end(index int) {
 	}
 }
 
-// FindEnded returns the index of a client in a sorted list of ended sessions, or the index at which
-// it would be inserted.
-func FindEnded(ended []EndedSession, client protocols.ClientID) (at int, found bool) {
-	return slices.BinarySearchFunc(ended, client, func(e EndedSession, client protocols.ClientID) int {
+// FindEnded searches sessions, which is sorted by client ID, for the ended session of client. It
+// returns the session's index and true, or else the index at which it would be inserted and false.
+func FindEnded(sessions []EndedSession, client protocols.ClientID) (at int, found bool) {
+	return slices.BinarySearchFunc(sessions, client, func(e EndedSession, client protocols.ClientID) int {
 		return cmp.Compare(e.Client, client)
 	})
 }

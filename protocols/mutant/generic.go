@@ -82,7 +82,8 @@ func swapResults(m *protocols.MutantNode, now time.Duration, event protocols.Eve
 	}
 }
 
-// mix hashes a number with the finalizer of SplitMix64, because times are often round numbers.
+// mix hashes z with the finalizer of SplitMix64. It turns a clock reading, which is often a round
+// number, into a number that looks random.
 func mix(z uint64) uint64 {
 	z += 0x9e3779b97f4a7c15
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9

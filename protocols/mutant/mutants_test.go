@@ -16,8 +16,7 @@ import (
 	"quorumlab/protocols/recipes"
 )
 
-// Scripted is a node that emits what it was told to, and writes down what it
-// was given.
+// Scripted is a node that emits prepared effects, and records the events that it receives.
 type Scripted struct {
 	Script [][]protocols.Effect // one entry an event
 	Seen   []protocols.Event
@@ -55,8 +54,8 @@ func persisted(mark uint64) protocols.Event { return protocols.Persisted{Mark: m
 
 var tick = protocols.TimerFired{Timer: protocols.Timer{Name: "tick"}}
 
-// TestAckBeforeDurable tells what a node is told, and what comes out, in the
-// cases that matter.
+// TestAckBeforeDurable checks which events the wrapped node receives, and which effects come out of
+// the wrapper.
 func TestAckBeforeDurable(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -101,7 +100,7 @@ func TestAckBeforeDurable(t *testing.T) {
 			protocols.Effects{role("following"), role("looking"), logs(1), answer(2)},
 		},
 		{
-			"a new life begins honest",
+			"a restart resets the bug's state",
 			[][]protocols.Effect{{role("following")}, {logs(1)}, {answer(2)}},
 			[]protocols.Event{tick, protocols.Recovered{}, persisted(1)},
 			[]protocols.Event{tick, protocols.Recovered{}, persisted(1)},
@@ -117,7 +116,7 @@ func TestAckBeforeDurable(t *testing.T) {
 				node.Step(time.Duration(i), event, &out)
 			}
 			if !reflect.DeepEqual(inner.Seen, test.seen) {
-				t.Errorf("the node was told %v, want %v", inner.Seen, test.seen)
+				t.Errorf("the node received %v, want %v", inner.Seen, test.seen)
 			}
 			if !reflect.DeepEqual(out, test.out) {
 				t.Errorf("out came %v, want %v", out, test.out)
@@ -132,11 +131,11 @@ func TestForgedMarksStaySwallowed(t *testing.T) {
 	inner := &Scripted{Script: [][]protocols.Effect{{role("following"), logs(1)}, {role("leading"), logs(2)}}}
 	node := wrap(t, "zab-ack-before-durable", inner)
 	var out protocols.Effects
-	node.Step(5, tick, &out) // is told of 1, and leads then
+	node.Step(5, tick, &out) // The node learns early that write 1 is durable, and then becomes the leader.
 	node.Step(6, persisted(1), &out)
 	node.Step(7, persisted(2), &out)
 	if want := []protocols.Event{tick, persisted(1), persisted(2)}; !reflect.DeepEqual(inner.Seen, want) {
-		t.Errorf("the node was told %v, want %v", inner.Seen, want)
+		t.Errorf("the node received %v, want %v", inner.Seen, want)
 	}
 	if want := []time.Duration{5, 5, 7}; !slices.Equal(inner.Clocks, want) {
 		t.Errorf("at %v, want %v", inner.Clocks, want)
@@ -277,7 +276,7 @@ func TestWrappersCanBeCloned(t *testing.T) {
 }
 
 func TestZoo(t *testing.T) {
-	invariants := map[string]bool{ // judged by scenarios
+	invariants := map[string]bool{ // Scenarios check these.
 		"linearizable": true, "termination": true, "convergence": true, "stability": true, "session-expiry": true,
 	}
 	var applications protocols.Protocol

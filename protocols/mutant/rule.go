@@ -14,7 +14,8 @@ type Step struct {
 	*protocols.MutantNode
 	// Now is the reading of the node's clock.
 	Now time.Duration
-	// Event is the event that Run passes to the correct node. A rule may replace it.
+	// Event is the event that Run passes to the correct node. The code that plants the bug may
+	// replace it.
 	Event protocols.Event
 	// Out collects the effects of the step.
 	Out *protocols.Effects
@@ -29,46 +30,45 @@ func (s Step) Run() protocols.Effects {
 	return (*s.Out)[first:]
 }
 
-// Around plants a bug for mutation testing: whenever a node of type N is to handle an event, the
-// given function is called instead. The function usually calls Step.Run to let the node handle the
-// event correctly. Nodes of other types run unchanged.
-func Around[N protocols.Node](rule func(n N, s Step)) protocols.MutantRule {
+// Around plants a bug for mutation testing: whenever a node of type N is to handle an event,
+// handler is called instead. handler usually calls Step.Run to let the node handle the event
+// correctly. Nodes of other types run unchanged.
+func Around[N protocols.Node](handler func(n N, s Step)) protocols.MutantRule {
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		if n, ok := m.Inner.(N); ok {
-			rule(n, Step{m, now, event, out})
+			handler(n, Step{m, now, event, out})
 		} else {
 			m.Inner.Step(now, event, out)
 		}
 	}
 }
 
-// Before plants a bug for mutation testing: every event for a node of type N first goes through the
-// given function. The node receives the event that the function returns; if that is nil, the event
-// is dropped.
-func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.MutantRule {
+// Before plants a bug for mutation testing: every event for a node of type N first goes through
+// alter. The node receives the event that alter returns; if that is nil, the event is dropped.
+func Before[N protocols.Node](alter func(n N, event protocols.Event) protocols.Event) protocols.MutantRule {
 	return Around(func(n N, s Step) {
-		if s.Event = change(n, s.Event); s.Event != nil {
+		if s.Event = alter(n, s.Event); s.Event != nil {
 			s.Run()
 		}
 	})
 }
 
-// AlterState plants a bug for mutation testing: the given function modifies a node of type N before
-// each event that the node handles, for example to override a setting.
-func AlterState[N protocols.Node](change func(n N)) protocols.MutantRule {
+// AlterState plants a bug for mutation testing: alter modifies a node of type N before each event
+// that the node handles, for example to override a setting.
+func AlterState[N protocols.Node](alter func(n N)) protocols.MutantRule {
 	return Before(func(n N, event protocols.Event) protocols.Event {
-		change(n)
+		alter(n)
 		return event
 	})
 }
 
-// After plants a bug for mutation testing: the given function is called each time a node of type N
-// has handled an event. The function may modify the node and its outputs.
-func After[N protocols.Node](change func(n N, event protocols.Event, effects *protocols.Effects)) protocols.MutantRule {
+// After plants a bug for mutation testing: alter is called each time a node of type N has handled
+// an event. It may modify the node and the node's outputs (effects).
+func After[N protocols.Node](alter func(n N, event protocols.Event, effects *protocols.Effects)) protocols.MutantRule {
 	return Around(func(n N, s Step) {
 		first := len(*s.Out)
 		effects := s.Run()
-		change(n, s.Event, &effects)
+		alter(n, s.Event, &effects)
 		*s.Out = append((*s.Out)[:first], effects...)
 	})
 }
@@ -84,15 +84,15 @@ var IgnoreDiskLoss = Before(func(_ protocols.Node, event protocols.Event) protoc
 })
 
 // AlterReceived plants a bug by modifying every message of type M before the node receives it.
-func AlterReceived[M any](change func(message *M)) protocols.MutantRule {
-	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event { return ForgeReceived(event, change) })
+func AlterReceived[M any](alter func(message *M)) protocols.MutantRule {
+	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event { return ForgeReceived(event, alter) })
 }
 
-// ForgeReceived applies the given function to the message that an event delivers, if that message
-// has type M, and returns the modified event. It returns any other event unchanged.
-func ForgeReceived[M any](event protocols.Event, change func(*M)) protocols.Event {
+// ForgeReceived returns event with its message modified by alter, if event delivers a message of
+// type M. It returns any other event unchanged.
+func ForgeReceived[M any](event protocols.Event, alter func(*M)) protocols.Event {
 	if message, ok := ReceivedMessage[M](event); ok {
-		change(&message)
+		alter(&message)
 		return protocols.Received{From: event.(protocols.Received).From, Message: message}
 	}
 	return event
@@ -106,42 +106,41 @@ func ReceivedMessage[M any](event protocols.Event) (message M, ok bool) {
 }
 
 // AlterSent plants a bug by modifying every message of type M that the node sends.
-func AlterSent[M any](change func(message *M)) protocols.MutantRule {
-	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, change) })
+func AlterSent[M any](alter func(message *M)) protocols.MutantRule {
+	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, alter) })
 }
 
-// ForgeSent applies the given function, in place, to every outgoing message of type M among a
-// node's outputs (effects).
-func ForgeSent[M any](effects protocols.Effects, change func(*M)) {
+// ForgeSent modifies with alter, in place, every outgoing message of type M in effects, a node's
+// outputs.
+func ForgeSent[M any](effects protocols.Effects, alter func(*M)) {
 	for i := range effects {
 		send, _ := effects[i].(protocols.Send)
 		if message, ok := send.Message.(M); ok {
-			change(&message)
+			alter(&message)
 			effects[i] = protocols.Send{To: send.To, Message: message}
 		}
 	}
 }
 
-// RewriteWrites alters what a node writes to disk, to plant a bug. It passes a copy of each batch
-// of disk writes among the node's outputs (effects) to the given function, and uses the result
-// instead.
-func RewriteWrites(effects protocols.Effects, change func([]protocols.Write) []protocols.Write) {
+// RewriteWrites changes what a node writes to disk, to plant a bug. It replaces each batch of disk
+// writes in effects, the node's outputs, by the result of calling alter on a copy of the batch.
+func RewriteWrites(effects protocols.Effects, alter func([]protocols.Write) []protocols.Write) {
 	for i := range effects {
 		if persist, ok := effects[i].(protocols.Persist); ok {
-			persist.Writes = change(slices.Clone(persist.Writes))
+			persist.Writes = alter(slices.Clone(persist.Writes))
 			effects[i] = persist
 		}
 	}
 }
 
-// RewriteMeta applies the given function to every metadata record, such as a term and vote, that a
-// node's outputs (effects) write to disk. It panics if such a record is not of type M.
-func RewriteMeta[M any](effects protocols.Effects, change func(*M)) {
+// RewriteMeta modifies with alter every metadata record, such as a term and vote, that a node's
+// outputs (effects) write to disk. It panics if such a record is not of type M.
+func RewriteMeta[M any](effects protocols.Effects, alter func(*M)) {
 	RewriteWrites(effects, func(writes []protocols.Write) []protocols.Write {
 		for i := range writes {
 			if set, ok := writes[i].(protocols.SetMeta); ok {
 				meta := set.Meta.(M)
-				change(&meta)
+				alter(&meta)
 				writes[i] = protocols.SetMeta{Meta: meta}
 			}
 		}
@@ -166,19 +165,19 @@ func OmitWrites[W protocols.Write](writes []protocols.Write) []protocols.Write {
 
 // IgnoreFsyncErrors plants the bug that a node of type N continues after a failed fsync, as
 // PostgreSQL did before 2019. In every seventh batch of disk writes, each appended log record is
-// replaced by the first argument, which stands for lost data. The second argument is an optional
-// filter: a batch is counted only if the filter returns true for one of its writes.
-func IgnoreFsyncErrors[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.MutantRule {
+// replaced by garbage, which stands for lost data. If filter is not nil, only batches with a write
+// for which it returns true are counted.
+func IgnoreFsyncErrors[N protocols.Node](garbage protocols.Record, filter func(protocols.Write) bool) protocols.MutantRule {
 	const every = 7
 	return Around(func(_ N, s Step) {
 		RewriteWrites(s.Run(), func(writes []protocols.Write) []protocols.Write {
-			if counts != nil && !slices.ContainsFunc(writes, counts) {
+			if filter != nil && !slices.ContainsFunc(writes, filter) {
 				return writes
 			}
 			s.Numbers[0]++ // Numbers[0] counts the Persists.
 			for i := range writes {
 				if s.Numbers[0]%every == 0 && IsAppend(writes[i]) {
-					writes[i] = protocols.Append{Record: lost}
+					writes[i] = protocols.Append{Record: garbage}
 				}
 			}
 			return writes
@@ -187,9 +186,9 @@ func IgnoreFsyncErrors[N protocols.Node](lost protocols.Record, counts func(prot
 }
 
 // SkipFsync plants the bug that a node does not wait for an fsync: a batch of disk writes is
-// reported as durable at once if the given function returns true for it. That does not happen while
-// the node is waiting for an earlier batch.
-func SkipFsync(early func(m *protocols.MutantNode, writes []protocols.Write) bool) protocols.MutantRule {
+// reported as durable at once if shouldSkip returns true for it. No fsync is skipped while the node
+// is waiting for an earlier batch.
+func SkipFsync(shouldSkip func(m *protocols.MutantNode, writes []protocols.Write) bool) protocols.MutantRule {
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		switch e := event.(type) {
 		case protocols.Recovered:
@@ -209,7 +208,7 @@ func SkipFsync(early func(m *protocols.MutantNode, writes []protocols.Write) boo
 					m.Following = e.Text == "following"
 				}
 			case protocols.Persist:
-				if m.Honest > m.Done || !early(m, e.Writes) {
+				if m.Honest > m.Done || !shouldSkip(m, e.Writes) {
 					m.Honest = e.Mark
 					continue
 				}

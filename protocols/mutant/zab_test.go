@@ -96,8 +96,8 @@ func newZabWorld(t *testing.T, protocol protocols.Protocol, wrap func(protocols.
 	return w
 }
 
-// The mutant is caught by what it says and by what comes of it, and its sound
-// twin passes the same runs.
+// The mutant is caught both by its early acknowledgement and by the resulting loss of data. The
+// same runs pass without the mutant.
 func TestAckBeforeDurableIsCaught(t *testing.T) {
 	mutant, err := catalog.All().Mutant("zab-ack-before-durable")
 	if err != nil {
@@ -112,7 +112,7 @@ func TestAckBeforeDurableIsCaught(t *testing.T) {
 		}
 		findings := simulate(t, seed, mutant.Wrap)
 		if f := findings["force-order"]; f.Status != verdict.Violated {
-			t.Errorf("seed %d: nobody saw the early vow: %+v", seed, f)
+			t.Errorf("seed %d: the early acknowledgement was not detected: %+v", seed, f)
 		}
 		if f := findings[mutant.Property]; f.Status == verdict.Violated {
 			lost++

@@ -13,8 +13,8 @@ const (
 	// Decided reports that the node knows the final outcome, which Text names. A participant has
 	// applied the outcome, and a coordinator may now announce it.
 	Decided protocols.NoteKind = "decided"
-	// Blocked reports that a request needs a lock which the transaction holds while it is in doubt.
-	// Value is a BlockedRequest, and Text says whether the request waits or is refused.
+	// Blocked reports that a request needs a lock that an in-doubt transaction holds. The note's
+	// Value is a BlockedRequest, and its Text says whether the request waits or is refused.
 	Blocked protocols.NoteKind = "blocked"
 	// Heuristic reports that a participant in doubt has timed out and decides on its own. Text names
 	// its decision.
@@ -43,7 +43,7 @@ func (t TxnInfo) Origin() (protocols.ClientID, uint64) { return t.Client, t.Requ
 type BlockedRequest struct {
 	// Client is the client whose request is blocked.
 	Client protocols.ClientID
-	// Request is the number of that request.
+	// Request is the client's number for the blocked request.
 	Request uint64
 }
 

@@ -32,10 +32,11 @@ const (
 // These are the kinds of note, a milestone that a node reports to the checkers, for a published
 // configuration that subscribers follow. The note's Slot is the version of the configuration.
 const (
-	// ConfigPublished reports that the version is now the current one.
+	// ConfigPublished reports that a new version of a shared configuration is now the current one.
+	// The note's Slot holds the version.
 	ConfigPublished protocols.NoteKind = "published"
-	// ConfigLearned reports that a subscriber uses the version from now on; Slot is 0 just after a
-	// restart. Term bounds how stale the subscriber may be, in milliseconds, or is 0 if there is no
-	// bound.
+	// ConfigLearned reports that a subscriber now uses the configuration version in the note's
+	// Slot, which is 0 just after a restart. The note's Term bounds how stale the subscriber may
+	// be, in milliseconds, or is 0 if there is no bound.
 	ConfigLearned protocols.NoteKind = "learned"
 )

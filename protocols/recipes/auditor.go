@@ -13,11 +13,12 @@ import (
 type Auditor struct {
 	// Banks are the banks to reconcile.
 	Banks []protocols.NodeID
-	// Interval is the time between rounds.
+	// Interval is the time between two comparisons of the ledgers.
 	Interval time.Duration
-	// Statements holds the postings that each bank has reported in the current round.
+	// Statements holds the debits and credits that each bank has reported for the current
+	// comparison.
 	Statements map[protocols.NodeID][]Posting
-	// Missing holds the postings that were missing in the previous round.
+	// Missing holds the debits and credits that the previous comparison found missing.
 	Missing []Posting
 	// Reported holds the missing debits and credits that the auditor has already reported.
 	Reported []Posting
@@ -28,7 +29,7 @@ type Audit struct{}
 
 // Statement is a bank's response to an auditor: the list of all its debits and credits.
 type Statement struct {
-	// Postings holds all postings of the bank.
+	// Postings holds all debits and credits of the bank.
 	Postings []Posting
 }
 

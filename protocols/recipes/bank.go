@@ -21,12 +21,13 @@ import (
 type Bank struct {
 	// Self is the bank's node ID.
 	Self protocols.NodeID
-	// Idempotent is true if the bank checks a posting's recorded state before it acts, like a
-	// deduplicating consumer. Duplicate, late and reordered requests are then harmless.
+	// Idempotent is true if the bank checks the recorded state of a debit or credit before it acts,
+	// like a deduplicating consumer. Duplicate, late and reordered requests are then harmless.
 	Idempotent bool
 	// Balances holds the balance of each account.
 	Balances map[string]int64
-	// Postings holds the latest state of every posting, in the order of their first requests.
+	// Postings holds the latest state of every debit and credit, in the order in which they were
+	// first requested.
 	Postings []Posting
 	// Queue holds the requests that have no response yet, in order.
 	Queue []PostingRequest
@@ -34,9 +35,11 @@ type Bank struct {
 	Writing bool
 	// Mark is the sequence number of the last disk write.
 	Mark uint64
-	// RetryInterval is how often the bank resends unacknowledged postings from its outbox.
+	// RetryInterval is how often the bank resends the unacknowledged messages in its transactional
+	// outbox.
 	RetryInterval time.Duration
-	// Broker is the node that outbox postings are sent through, or 0 to send them directly.
+	// Broker is the message broker through which the bank sends its outbox messages, or 0 to send
+	// them directly.
 	Broker protocols.NodeID
 }
 
@@ -59,7 +62,8 @@ type Posting struct {
 	OtherAccount string
 	// OtherBank is the bank that stores OtherAccount.
 	OtherBank protocols.NodeID
-	// Outbox is true if this bank must deliver the opposite posting to OtherBank.
+	// Outbox is true if this bank must itself send the other half of the transfer to OtherBank,
+	// through a transactional outbox.
 	Outbox bool
 	// State is the posting's progress.
 	State PostingState
@@ -104,8 +108,8 @@ func (s PostingState) String() string {
 type PostingRequest struct {
 	// Posting is the posting, with the requested State.
 	Posting
-	// AssumedState is the state that the sender assumes the posting to have. A bank that is not
-	// idempotent trusts it.
+	// AssumedState is the state that the sender assumes the debit or credit to have now. A bank
+	// that is not idempotent uses it instead of its own record.
 	AssumedState PostingState
 	// From is the node that gets the PostingResponse, or 0 if none does.
 	From protocols.NodeID
@@ -116,7 +120,7 @@ type PostingRequest struct {
 type PostingResponse struct {
 	// Transfer identifies the transfer.
 	Transfer TransferID
-	// Account is the posting's account.
+	// Account is the account that the request debits or credits.
 	Account string
 	// State is the state that was requested.
 	State PostingState
@@ -183,12 +187,12 @@ func (b *Bank) apply(p Posting) {
 	b.Postings[at] = p
 }
 
-// find returns the index in b.Postings of the debit or credit that a transfer makes to the given
-// account, or -1 if there is none. If the last argument is true, it looks instead for the debit or
-// credit whose counterparty is the given account.
-func (b *Bank) find(transfer TransferID, account string, other bool) int {
+// find returns the index in b.Postings of the debit or credit that transfer makes to account, or -1
+// if there is none. If isCounterparty is true, it compares account with the OtherAccount of each
+// entry instead.
+func (b *Bank) find(transfer TransferID, account string, isCounterparty bool) int {
 	return slices.IndexFunc(b.Postings, func(p Posting) bool {
-		return p.Transfer == transfer && (p.Account == account && !other || p.OtherAccount == account && other)
+		return p.Transfer == transfer && (p.Account == account && !isCounterparty || p.OtherAccount == account && isCounterparty)
 	})
 }
 
@@ -207,29 +211,30 @@ func (b *Bank) processQueue(out *protocols.Effects) {
 	}
 }
 
-// evaluate decides how to handle a request to reserve, apply or cancel a debit or credit, and
-// returns the record to write to the journal. It returns the zero Posting if the request is refused
-// or is a duplicate.
-func (b *Bank) evaluate(o *PostingRequest) (posting Posting, refused bool) {
+// evaluate decides how to handle request, which reserves, applies or cancels a debit or credit. It
+// returns the record to write to the bank's log, or the zero Posting if the request is a duplicate
+// or is refused. refused is true if the funds are insufficient or the debit or credit was already
+// cancelled.
+func (b *Bank) evaluate(request *PostingRequest) (posting Posting, refused bool) {
 	state, change := Unknown, int64(0)
-	if at := b.find(o.Transfer, o.Account, false); at >= 0 {
+	if at := b.find(request.Transfer, request.Account, false); at >= 0 {
 		state, change = b.Postings[at].State, b.Postings[at].Change
 	}
 	if !b.Idempotent {
-		state = o.AssumedState
+		state = request.AssumedState
 	}
 	switch {
-	case b.Idempotent && state == Cancelled && o.State != Cancelled:
+	case b.Idempotent && state == Cancelled && request.State != Cancelled:
 		return Posting{}, true // The cancellation arrived first.
-	case b.Idempotent && o.State <= state:
+	case b.Idempotent && request.State <= state:
 		return Posting{}, false
-	case state == Unknown && o.State != Cancelled && b.availableBalance(o.Account)+min(o.Amount, 0) < 0:
+	case state == Unknown && request.State != Cancelled && b.availableBalance(request.Account)+min(request.Amount, 0) < 0:
 		return Posting{}, true
 	}
-	if posting = o.Posting; o.State.isBooked() && !state.isBooked() {
-		change += o.Amount
-	} else if !o.State.isBooked() && state.isBooked() {
-		change -= o.Amount
+	if posting = request.Posting; request.State.isBooked() && !state.isBooked() {
+		change += request.Amount
+	} else if !request.State.isBooked() && state.isBooked() {
+		change -= request.Amount
 	}
 	posting.Change = change
 	return posting, false
@@ -246,9 +251,9 @@ func (p Posting) withState(state PostingState) Posting {
 }
 
 // counterRequest returns the request that applies the other half of a transfer: the credit if p is
-// the debit, and vice versa. The last argument is the bank that stores p's account.
-func (p Posting) counterRequest(at protocols.NodeID) PostingRequest {
-	return PostingRequest{Posting: Posting{Transfer: p.Transfer, Account: p.OtherAccount, Amount: -p.Amount, OtherAccount: p.Account, OtherBank: at, State: Booked}}
+// the debit, and vice versa. ownBank is the bank that stores p.Account.
+func (p Posting) counterRequest(ownBank protocols.NodeID) PostingRequest {
+	return PostingRequest{Posting: Posting{Transfer: p.Transfer, Account: p.OtherAccount, Amount: -p.Amount, OtherAccount: p.Account, OtherBank: ownBank, State: Booked}}
 }
 
 // availableBalance returns an account's balance minus its reserved debits.
@@ -265,12 +270,12 @@ func (b *Bank) availableBalance(account string) int64 {
 // onPersisted applies the debit or credit whose journal record has just been synced, and responds
 // to its request.
 func (b *Bank) onPersisted(out *protocols.Effects) {
-	o := b.Queue[0]
-	b.apply(o.Posting)
-	notePosting(o.Posting, out)
+	request := b.Queue[0]
+	b.apply(request.Posting)
+	notePosting(request.Posting, out)
 	b.Writing = false
 	b.respond(false, out)
-	if o.State == Booked && o.Outbox {
+	if request.State == Booked && request.Outbox {
 		b.sendOutbox(out)
 	}
 }
@@ -294,14 +299,14 @@ func notePosting(p Posting, out *protocols.Effects) {
 // respond removes the oldest request for a debit or credit from the bank's queue, and tells its
 // sender whether it was refused.
 func (b *Bank) respond(refused bool, out *protocols.Effects) {
-	o := b.Queue[0]
+	request := b.Queue[0]
 	b.Queue = slices.Clone(b.Queue[1:])
-	switch response := (PostingResponse{o.Transfer, o.Account, o.State, refused}); o.From {
+	switch response := (PostingResponse{request.Transfer, request.Account, request.State, refused}); request.From {
 	case 0:
 	case b.Self:
 		b.Step(0, protocols.Received{From: b.Self, Message: response}, out)
 	default:
-		out.Send(o.From, response)
+		out.Send(request.From, response)
 	}
 }
 
@@ -351,13 +356,13 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 	return sum
 }
 
-// accounts returns the bank and the initial balance of each account. The accounts are the keys of
-// the simulation's initial key-value data. They are assigned to the banks round-robin, in the order
-// of their names.
-func (p *Environment) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
+// accounts returns two maps from an account's name: to the bank that stores it, and to its initial
+// balance. The accounts are the keys of the simulation's initial key-value data. They are assigned
+// to the banks round-robin, in the order of their names.
+func (env *Environment) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
 	banks, balances = map[string]protocols.NodeID{}, map[string]int64{}
-	store, ok := p.Machine.(*kv.KV)
-	if all := p.Applications["bank"]; ok && len(all) > 0 {
+	store, ok := env.Machine.(*kv.KV)
+	if all := env.Applications["bank"]; ok && len(all) > 0 {
 		for i, account := range slices.Sorted(maps.Keys(store.Values)) {
 			banks[account] = all[i%len(all)]
 			balances[account], _ = strconv.ParseInt(store.Values[account], 10, 64)

@@ -79,14 +79,14 @@ func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// sendPosting sends a request for a debit or credit to a bank through the given message broker. If
-// the broker's ID is 0, it sends the request directly.
-func sendPosting(broker, bank protocols.NodeID, o PostingRequest, out *protocols.Effects) {
+// sendPosting sends request, which asks for a debit or credit, to bank through the message broker
+// with the ID broker. If broker is 0, it sends the request directly.
+func sendPosting(broker, bank protocols.NodeID, request PostingRequest, out *protocols.Effects) {
 	if broker == 0 {
-		out.Send(bank, o)
+		out.Send(bank, request)
 		return
 	}
-	out.Send(broker, Publish{To: bank, Request: o})
+	out.Send(broker, Publish{To: bank, Request: request})
 }
 
 // brokerRecipe returns the definition of the application "broker", a message queue that delivers

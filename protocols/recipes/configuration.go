@@ -26,9 +26,9 @@ type ConfigSource interface {
 	// Step handles an event. If the event reports a version of the configuration, Step returns that
 	// version and true.
 	Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool)
-	// Request reads the current version or, if publishes is true, creates the next one. It does
+	// Request reads the current version or, if isPublish is true, creates the next one. It does
 	// nothing while an earlier request or a watch is pending.
-	Request(publishes bool, now time.Duration, out *protocols.Effects)
+	Request(isPublish bool, now time.Duration, out *protocols.Effects)
 }
 
 // KeySource reads and publishes a shared configuration through a key, either in a replicated
@@ -81,17 +81,17 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 	return version, hasVersion
 }
 
-// Request sends the key-value command that reads the shared configuration or, if the first argument
-// is true, creates its next version. It does nothing while an earlier command is in flight.
-func (k *KeySource) Request(publishes bool, _ time.Duration, out *protocols.Effects) {
+// Request sends the key-value command that reads the shared configuration or, if isPublish is true,
+// creates its next version. It does nothing while an earlier command is in flight.
+func (k *KeySource) Request(isPublish bool, _ time.Duration, out *protocols.Effects) {
 	next := fmt.Sprint(configKey, " ", k.Version+1)
 	switch {
 	case !k.Client.IsIdle():
-	case k.KeepsEveryVersion && publishes:
+	case k.KeepsEveryVersion && isPublish:
 		k.Client.Submit(kv.Command{Op: kv.CAS, Key: next, Absent: true, Value: fmt.Sprint(k.Client.Self)}, out)
 	case k.KeepsEveryVersion:
 		k.Client.Submit(kv.Command{Op: kv.Get, Key: next}, out)
-	case publishes:
+	case isPublish:
 		k.Client.Submit(kv.Command{Op: kv.Add, Key: configKey, Value: "1"}, out)
 	case k.LongPollRetry != 0:
 		k.Client.Submit(kv.Command{Op: kv.Get, Key: configKey, Expect: fmt.Sprint(k.Version)}, out)
@@ -151,12 +151,12 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 	return version, hasVersion
 }
 
-// Request reads the shared configuration's znode and sets a watch on it or, if the first argument
-// is true, writes its next version. It does nothing while a request is in flight or a watch is set.
-func (z *ZnodeSource) Request(publishes bool, now time.Duration, out *protocols.Effects) {
+// Request reads the shared configuration's znode and sets a watch on it or, if isPublish is true,
+// writes its next version. It does nothing while a request is in flight or a watch is set.
+func (z *ZnodeSource) Request(isPublish bool, now time.Duration, out *protocols.Effects) {
 	switch {
 	case z.Xid != 0 || z.HasWatch:
-	case publishes:
+	case isPublish:
 		z.Xid, _ = z.Session.Submit(now, tree.Operation{Op: tree.SetData, Path: configPath, Version: -1}, false, out)
 	default:
 		z.Xid, _ = z.Session.Submit(now, tree.Operation{Op: tree.GetData, Path: configPath}, true, out)
@@ -186,37 +186,37 @@ type ConfigClient struct {
 
 // Step handles one event. On a timer, a publisher creates the next version of the configuration and
 // a subscriber polls for it. Each version that is published or learned is reported to the checkers.
-func (f *ConfigClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	version, hasVersion := f.Source.Step(now, event, out)
+func (c *ConfigClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	version, hasVersion := c.Source.Step(now, event, out)
 	_, boots := event.(protocols.Recovered)
 	if hasVersion {
-		f.Version, f.ChangesLeft = version, max(f.ChangesLeft, 1)-1
+		c.Version, c.ChangesLeft = version, max(c.ChangesLeft, 1)-1
 	}
-	if f.NoteKind != "" && (hasVersion || boots && f.NoteKind == notes.ConfigLearned) {
-		out.Note(protocols.Note{Kind: f.NoteKind, Slot: f.Version, Term: f.MaxStaleness})
+	if c.NoteKind != "" && (hasVersion || boots && c.NoteKind == notes.ConfigLearned) {
+		out.Note(protocols.Note{Kind: c.NoteKind, Slot: c.Version, Term: c.MaxStaleness})
 	}
 	fired, _ := event.(protocols.TimerFired)
-	looks, publishes := fired.Timer == timerPoll, f.NoteKind == notes.ConfigPublished
-	if !looks && !boots || publishes && f.ChangesLeft == 0 {
+	looks, publishes := fired.Timer == timerPoll, c.NoteKind == notes.ConfigPublished
+	if !looks && !boots || publishes && c.ChangesLeft == 0 {
 		return
 	}
 	if looks {
-		f.Source.Request(publishes, now, out)
+		c.Source.Request(publishes, now, out)
 	}
-	least := f.Interval / 2 // Jitter keeps subscribers from polling at the same instant.
+	least := c.Interval / 2 // Jitter keeps subscribers from polling at the same instant.
 	if publishes {
-		least = f.Interval
+		least = c.Interval
 	}
-	out.SetTimer(timerPoll, least, f.Interval)
+	out.SetTimer(timerPoll, least, c.Interval)
 }
 
 // ConfigCache is a server that periodically copies the shared configuration from the key-value
 // store, and answers subscribers from its copy.
 type ConfigCache struct {
-	// Client polls the service and holds the copy.
+	// Client polls the key-value store, and holds the cached version of the configuration.
 	Client ConfigClient
-	// LongPollTimeout is how long a request may wait for a newer version than the one it names. If
-	// it is 0, the cache does not hold requests.
+	// LongPollTimeout is how long a subscriber's request may wait for a newer version than the
+	// subscriber has. If it is 0, no request waits.
 	LongPollTimeout time.Duration
 	// Waiting holds the long polls that have no reply yet.
 	Waiting []protocols.Requested
@@ -229,40 +229,40 @@ const timerLongPoll = "long poll"
 // Step handles one event. The cache refreshes its copy of the configuration periodically, and
 // answers each subscriber's read once it has a newer version than the subscriber, or when the long
 // poll times out.
-func (d *ConfigCache) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	d.Client.Step(now, event, out)
+func (c *ConfigCache) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	c.Client.Step(now, event, out)
 	if e, asks := event.(protocols.Requested); asks {
-		d.Waiting = append(slices.DeleteFunc(d.Waiting, func(r protocols.Requested) bool { return r.Client == e.Client }), e)
-		if d.LongPollTimeout != 0 {
-			out.SetTimer(protocols.Timer{Name: timerLongPoll, Key: uint64(e.Client)}, d.LongPollTimeout, d.LongPollTimeout)
+		c.Waiting = append(slices.DeleteFunc(c.Waiting, func(r protocols.Requested) bool { return r.Client == e.Client }), e)
+		if c.LongPollTimeout != 0 {
+			out.SetTimer(protocols.Timer{Name: timerLongPoll, Key: uint64(e.Client)}, c.LongPollTimeout, c.LongPollTimeout)
 		}
 	}
 	fired, _ := event.(protocols.TimerFired)
-	d.Waiting = slices.DeleteFunc(d.Waiting, func(r protocols.Requested) bool {
+	c.Waiting = slices.DeleteFunc(c.Waiting, func(r protocols.Requested) bool {
 		asked, _ := r.Command.(kv.Command)
 		known, _ := strconv.ParseUint(asked.Expect, 10, 64)
-		due := d.Client.Version > known || fired.Timer == protocols.Timer{Name: timerLongPoll, Key: uint64(r.Client)}
+		due := c.Client.Version > known || fired.Timer == protocols.Timer{Name: timerLongPoll, Key: uint64(r.Client)}
 		if due {
-			out.Reply(r.Client, r.Request, kv.Result{Value: fmt.Sprint(d.Client.Version), Found: true})
+			out.Reply(r.Client, r.Request, kv.Result{Value: fmt.Sprint(c.Client.Version), Found: true})
 		}
-		return due || d.LongPollTimeout == 0
+		return due || c.LongPollTimeout == 0
 	})
 }
 
 // newConfigSource returns the client through which an application reads or publishes the shared
 // configuration: one that uses a znode if the servers run ZooKeeper, and one that uses keys
 // otherwise.
-func (p *Environment) newConfigSource() ConfigSource {
-	each := p.Parameters["versions"] == "each"
-	switch dumped := p.firstNode("dump") != 0; {
-	case dumped && p.IsZooKeeper:
-		p.Err = errors.New("ZooKeeper subscribers use watches and need no `dump`: remove it, or use a database such as primarybackup")
-	case each && (dumped || p.IsZooKeeper):
-		p.Fail("versions", "latest, because neither a znode nor a dump server keeps every version")
-	case p.IsZooKeeper:
-		return &ZnodeSource{Session: p.newSession(20 * p.Tick)}
+func (env *Environment) newConfigSource() ConfigSource {
+	each := env.Parameters["versions"] == "each"
+	switch dumped := env.firstNode("dump") != 0; {
+	case dumped && env.IsZooKeeper:
+		env.Err = errors.New("ZooKeeper subscribers use watches and need no `dump`: remove it, or use a database such as primarybackup")
+	case each && (dumped || env.IsZooKeeper):
+		env.Fail("versions", "latest, because neither a znode nor a dump server keeps every version")
+	case env.IsZooKeeper:
+		return &ZnodeSource{Session: env.newSession(20 * env.Tick)}
 	}
-	return &KeySource{Client: p.newClient(), KeepsEveryVersion: each}
+	return &KeySource{Client: env.newClient(), KeepsEveryVersion: each}
 }
 
 // configRecipes returns the definitions of the three applications that share a configuration:
@@ -362,8 +362,8 @@ type VersionWatcher struct {
 }
 
 // Observe records that a version of the configuration was published, or checks a version that a
-// subscriber has learned against its previous one. It reports whether the check applied, and
-// describes any violation.
+// subscriber has learned against the subscriber's previous version. exercised is true if there was
+// something to check. violation is empty unless the check failed.
 func (v *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == notes.ConfigPublished {
 		if v.Invariant == versionsFresh {

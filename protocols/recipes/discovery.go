@@ -23,12 +23,14 @@ type ServiceDiscovery struct {
 	Node protocols.Node
 	// Session is the node's session with the coordination service.
 	Session zookeeper.Session
-	// KeepLastList is true if a proxy ignores an empty list and keeps its previous backends.
+	// KeepLastList is true if a load balancer keeps its previous backends when no web server is
+	// registered.
 	KeepLastList bool
 
 	// RootExists is true once the znode registryPath is known to exist.
 	RootExists bool
-	// UpToDate is true if the instance is registered, or the proxy has read and watches the list.
+	// UpToDate is true if the web server is registered, or if the load balancer has read the list
+	// of web servers and is watching it.
 	UpToDate bool
 	// Xid identifies the request in flight, and is 0 if there is none.
 	Xid int32
@@ -45,49 +47,49 @@ const Discovered protocols.NoteKind = "discovered"
 // Step handles one event. It keeps a web server registered in ZooKeeper, or keeps a load balancer's
 // backends equal to the registered servers. Events that do not concern the ZooKeeper session go to
 // the wrapped node.
-func (l *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	proxy, isProxy := l.Node.(*Proxy)
-	events, consumed := l.Session.Step(now, event, out)
+func (d *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	proxy, isProxy := d.Node.(*Proxy)
+	events, consumed := d.Session.Step(now, event, out)
 	for _, what := range events {
 		switch t := what.(type) {
 		case zookeeper.Response:
-			if t.Xid != l.Xid {
+			if t.Xid != d.Xid {
 				continue
 			}
-			switch l.Xid, l.UpToDate, l.RootExists = 0, l.RootExists, true; {
-			case l.UpToDate && !isProxy:
+			switch d.Xid, d.UpToDate, d.RootExists = 0, d.RootExists, true; {
+			case d.UpToDate && !isProxy:
 				if t.Result.Code == tree.OK { // Otherwise the znode already existed.
 					out.Note(protocols.Note{Kind: notes.ConfigPublished, Slot: uint64(t.Zxid)})
 				}
-			case l.UpToDate:
+			case d.UpToDate:
 				instances := parseInstances(t.Result.Children)
 				out.Note(protocols.Note{Kind: notes.ConfigLearned, Slot: uint64(t.Zxid)})
 				out.Note(protocols.Note{Kind: Discovered, Slot: uint64(len(instances)), Text: fmt.Sprint(len(instances))})
-				if len(instances) > 0 || !l.KeepLastList {
+				if len(instances) > 0 || !d.KeepLastList {
 					proxy.Backends = instances
 				}
 			}
 		case zookeeper.WatchEvent:
-			l.UpToDate = false
+			d.UpToDate = false
 		case zookeeper.ConnectionLoss:
-			l.Xid = 0
+			d.Xid = 0
 		case zookeeper.SessionExpiry:
-			l.Xid, l.UpToDate = 0, false
+			d.Xid, d.UpToDate = 0, false
 		}
 	}
-	if !l.UpToDate && l.Xid == 0 {
+	if !d.UpToDate && d.Xid == 0 {
 		operation := tree.Operation{Op: tree.Create, Path: registryPath, ACL: tree.OpenACL()}
 		switch {
-		case l.RootExists && isProxy:
+		case d.RootExists && isProxy:
 			operation = tree.Operation{Op: tree.GetChildren, Path: registryPath}
-		case l.RootExists: // The name includes the session, because an older session's znode may still exist.
-			operation.Path += fmt.Sprintf("/%d-%016x", l.Session.Self, l.Session.ID)
+		case d.RootExists: // The name includes the session, because an older session's znode may still exist.
+			operation.Path += fmt.Sprintf("/%d-%016x", d.Session.Self, d.Session.ID)
 			operation.Flags = tree.Ephemeral
 		}
-		l.Xid, _ = l.Session.Submit(now, operation, operation.Op == tree.GetChildren, out)
+		d.Xid, _ = d.Session.Submit(now, operation, operation.Op == tree.GetChildren, out)
 	}
 	if !consumed {
-		l.Node.Step(now, event, out)
+		d.Node.Step(now, event, out)
 	}
 }
 
@@ -105,15 +107,15 @@ func parseInstances(names []string) (instances []protocols.NodeID) {
 
 // withDiscovery wraps a web server or a load balancer so that it registers itself, or finds its
 // backends, in ZooKeeper. It returns the node unchanged if the parameter "registry" is off.
-func (p *Environment) withDiscovery(node protocols.Node) protocols.Node {
-	registry := p.Parameters["registry"]
+func (env *Environment) withDiscovery(node protocols.Node) protocols.Node {
+	registry := env.Parameters["registry"]
 	if registry == "off" {
 		return node
 	}
-	if !p.IsZooKeeper || p.Parameters["sessions"] == "central" {
-		p.Fail("registry", "off, because a registry needs the protocol zookeeper and sessions=sticky or sessions=replicated")
+	if !env.IsZooKeeper || env.Parameters["sessions"] == "central" {
+		env.Fail("registry", "off, because a registry needs the protocol zookeeper and sessions=sticky or sessions=replicated")
 	}
-	return &ServiceDiscovery{Node: node, Session: p.newSession(20 * p.Tick), KeepLastList: registry == "keep-last"}
+	return &ServiceDiscovery{Node: node, Session: env.newSession(20 * env.Tick), KeepLastList: registry == "keep-last"}
 }
 
 // registryParameter is the setting that says whether web servers register in ZooKeeper and load

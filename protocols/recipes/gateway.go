@@ -29,27 +29,27 @@ type Gateway struct {
 }
 
 // Unwrap returns the node that the gateway wraps.
-func (d *Gateway) Unwrap() protocols.Node { return d.Service }
+func (g *Gateway) Unwrap() protocols.Node { return g.Service }
 
 // Step passes an event to the wrapped node. It turns an application's request message into a client
 // request, and the node's reply into a message to that application.
-func (d *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+func (g *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
 		if ask, ok := e.Message.(ServiceRequest); ok {
-			put(&d.Applications, ask.Client, e.From)
+			put(&g.Applications, ask.Client, e.From)
 			event = protocols.Requested(ask)
 		}
 	case protocols.Disconnected:
-		if e.Peer > d.Servers {
+		if e.Peer > g.Servers {
 			return
 		}
 	}
 	first := len(*out)
-	d.Service.Step(now, event, out)
+	g.Service.Step(now, event, out)
 	for i, effect := range (*out)[first:] {
-		if reply, ok := effect.(protocols.Reply); ok && d.Applications[reply.Client] != 0 {
-			(*out)[first+i] = protocols.Send{To: d.Applications[reply.Client], Message: ServiceResponse(reply)}
+		if reply, ok := effect.(protocols.Reply); ok && g.Applications[reply.Client] != 0 {
+			(*out)[first+i] = protocols.Send{To: g.Applications[reply.Client], Message: ServiceResponse(reply)}
 		}
 	}
 }
@@ -64,7 +64,8 @@ type ServiceClient struct {
 	// Timeout is how long the client waits for a response before it sends the command again.
 	Timeout time.Duration
 
-	// Incarnation counts the application's boots, and is part of its client ID.
+	// Incarnation counts the application's boots. It is part of the application's client ID, so
+	// each boot is a new client.
 	Incarnation uint32
 	// Ready is true once Incarnation is on disk, so that commands may be sent.
 	Ready bool
@@ -94,9 +95,9 @@ type IncarnationRecord struct {
 // timerRetry fires when a ServiceClient must send its command again.
 var timerRetry = protocols.Timer{Name: "retry"}
 
-// Step handles an event of the application's node. It reports whether this client of the replicated
-// store has just become ready to send a command. It then also returns the result of the previous
-// command, which is nil if the node has just started.
+// Step handles an event of the application's node. ready is true if the event has made the client
+// ready to send a command to the replicated store. result is then the result of the previous
+// command, or nil if the node has just started.
 func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	if fired, ok := event.(protocols.TimerFired); ok && fired.Timer == timerRetry && c.InFlight {
 		c.send(out)
@@ -125,9 +126,9 @@ func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *prot
 	return nil, ready
 }
 
-// stepZooKeeper handles an event when the servers run ZooKeeper. It passes the event to the
-// embedded ZooKeeper client, and returns the command's result if that client has produced it. It
-// also reports whether a new command may now be submitted.
+// stepZooKeeper handles an event when the servers run ZooKeeper, by passing it to the embedded
+// ZooKeeper client. ready is true if the event has made it possible to submit a new command. result
+// is then the result of the previous command, or nil if the node has just started.
 func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	c.Now = now
 	ready, c.Ready = !c.Ready, true
@@ -153,13 +154,13 @@ func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, 
 // it to disk. If the disk has been replaced, the count is lost. Counting then resumes far above any
 // value that the earlier disks can have held.
 func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
-	lives, known := disk.Meta.(IncarnationRecord)
+	record, known := disk.Meta.(IncarnationRecord)
 	if !known {
-		lives.Count = uint32(disk.Serial) << 10
+		record.Count = uint32(disk.Serial) << 10
 	}
-	lives.Count++
-	c.Incarnation = lives.Count
-	out.Persist(1, protocols.SetMeta{Meta: lives})
+	record.Count++
+	c.Incarnation = record.Count
+	out.Persist(1, protocols.SetMeta{Meta: record})
 }
 
 // clientID returns the client ID under which the application sends its commands to the replicated

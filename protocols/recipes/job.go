@@ -28,42 +28,47 @@ import (
 // by the worker's own clock, and coordinates with other workers through one record ("row") per
 // shard of the job in a replicated store.
 type Worker struct {
-	// Client reads and writes the shards' rows in the service.
+	// Client reads and writes the state of the job's shards in the replicated store.
 	Client ServiceClient
-	// Name identifies the worker in rows.
+	// Name identifies the worker as the owner of a shard in the replicated store.
 	Name string
 	// Target is the node that executes the job when it receives a RunRequest.
 	Target protocols.NodeID
-	// Shards are the parts of the job. Each has its own row, and any idle worker may take it.
+	// Shards are the independent parts of the job. Any idle worker may claim any of them.
 	Shards []Shard
 	// Schedule says when the job is due.
 	Schedule Schedule
-	// RunTime is how long the worker works on a shard before it sends the RunRequest.
+	// RunTime is how long the worker works on a shard before it asks Target to make the run take
+	// effect.
 	RunTime time.Duration
 	// Tick is the interval between polls of the service.
 	Tick time.Duration
-	// TTL is how long a row may be without a heartbeat before another worker takes over. A worker
-	// that cannot write a heartbeat stops before then.
+	// TTL is how long a shard's owner may write no heartbeat before another worker takes over. An
+	// owner that cannot write a heartbeat stops before then.
 	TTL time.Duration
 	// AlertAfter is how long after its due time an unfinished run raises an alert, or 0 for never.
 	AlertAfter time.Duration
 	// Uncoordinated is true if the worker runs every job without consulting the service, like cron.
 	Uncoordinated bool
-	// SkipMissed is true if, of several missed instants, the worker runs only the last.
+	// SkipMissed is true if, of several missed due times, the worker runs the job only for the
+	// last.
 	SkipMissed bool
-	// TrustClocks is true if the worker compares another worker's heartbeat with its own clock,
-	// instead of timing how long the row has been unchanged.
+	// TrustClocks is true if the worker compares the timestamp of another worker's heartbeat with
+	// its own clock. Otherwise it times how long the shard's stored state has been unchanged.
 	TrustClocks bool
 
-	// BootedAt is when the worker started. For an empty row, earlier instants are not run.
+	// BootedAt is when the worker started. If a shard has never been run, earlier due times are
+	// skipped.
 	BootedAt time.Duration
 	// Shard is the index of the shard that the worker is checking or running.
 	Shard int
-	// Running is the scheduled instant of the current run, or 0 if the worker is idle.
+	// Running is the due time of the run in progress, or 0 if the worker is idle.
 	Running time.Duration
-	// Finished is true if the current run has ended, but the row does not say so yet.
+	// Finished is true if the current run has ended, but the replicated store does not record that
+	// yet.
 	Finished bool
-	// LeaseExpired is true if the worker's last write to the row is too old to keep the shard.
+	// LeaseExpired is true if the worker's last write of the shard's state is so old that it must
+	// give the shard up.
 	LeaseExpired bool
 	// Alerted is true if the current run needs no further alert for being late.
 	Alerted bool
@@ -77,24 +82,24 @@ type Worker struct {
 
 // Schedule determines the instants at which a job is due.
 type Schedule interface {
-	// Next returns the first due instant after the given time.
-	Next(after time.Duration) time.Duration
+	// Next returns the first time after t at which the job is due.
+	Next(t time.Duration) time.Duration
 }
 
 // FixedInterval is a Schedule that is due at every positive multiple of a duration.
 type FixedInterval time.Duration
 
-// Next returns the first positive multiple of the interval after the given time.
-func (e FixedInterval) Next(after time.Duration) time.Duration {
-	return (max(after, 0)/time.Duration(e) + 1) * time.Duration(e)
+// Next returns the first positive multiple of the interval that is later than t.
+func (f FixedInterval) Next(t time.Duration) time.Duration {
+	return (max(t, 0)/time.Duration(f) + 1) * time.Duration(f)
 }
 
 // Shard is a worker's view of one part of a scheduled job: the record in the replicated store that
 // says who runs that part, as the worker last saw it.
 type Shard struct {
-	// Key is the key of the shard's row in the service.
+	// Key is the key under which the replicated store holds the shard's state.
 	Key string
-	// Text is the last value of that key that the worker has seen.
+	// Text is the shard's stored state, as JSON, when the worker last saw it.
 	Text string
 	// Row is the parsed form of Text.
 	Row Row
@@ -105,17 +110,17 @@ type Shard struct {
 // Row is the record through which workers coordinate one shard of a scheduled job: who runs it, for
 // which due time, and how recent runs ended. The replicated store holds it as JSON.
 type Row struct {
-	// Instant is the last scheduled instant that a worker has claimed.
+	// Instant is the latest due time of the job that a worker has claimed.
 	Instant time.Duration `json:"instant"`
 	// Worker is the name of the worker that is running the shard, or "" if none is.
 	Worker string `json:"worker,omitempty"`
-	// Running is the scheduled instant of the current or most recent run.
+	// Running is the due time of the current or most recent run.
 	Running time.Duration `json:"running,omitempty"`
 	// Heartbeat is when a worker last wrote the row, by that worker's clock.
 	Heartbeat time.Duration `json:"heartbeat"`
 	// Paused is true if an operator has suspended the schedule.
 	Paused bool `json:"paused,omitempty"`
-	// Rerun is a scheduled instant that an operator wants to be run again, or 0.
+	// Rerun is the due time of a run that an operator wants repeated, or 0.
 	Rerun time.Duration `json:"rerun,omitempty"`
 	// Runs holds the most recent runs, oldest first.
 	Runs []Run `json:"runs,omitempty"`
@@ -154,10 +159,10 @@ func (r *Row) Text() string {
 // shard of a scheduled job. It returns false for any other command. "trigger" requests a repeat of
 // the latest scheduled execution that failed and has not succeeded since, or else of the latest
 // scheduled execution.
-func (r *Row) ApplyCommand(order string) (known bool) {
-	switch order {
+func (r *Row) ApplyCommand(command string) (known bool) {
+	switch command {
 	case "pause", "resume":
-		r.Paused = order == "pause"
+		r.Paused = command == "pause"
 	case "trigger":
 		r.Rerun = r.Instant
 		for i, run := range r.Runs {
@@ -173,7 +178,7 @@ func (r *Row) ApplyCommand(order string) (known bool) {
 }
 
 // endRun records that the current execution of a scheduled job's shard has ended, and frees the
-// shard for any worker. The last argument says why the execution failed, and is "" if it succeeded.
+// shard for any worker. failure says why the execution failed, and is "" if it succeeded.
 func (r *Row) endRun(now time.Duration, failure string) {
 	r.Runs = append(r.Runs, Run{r.Running, now, r.Worker, failure})
 	r.Runs, r.Worker = r.Runs[max(len(r.Runs)-maxRuns, 0):], ""
@@ -208,9 +213,9 @@ const (
 	CommandApplied protocols.NoteKind = "command-applied"
 )
 
-// shardName returns the name of a job's shard, such as "job 1". It is also the key under which the
-// shard's state is stored.
-func shardName(shard int) string { return fmt.Sprint("job ", shard+1) }
+// shardName returns the name of the job's shard with the given index, such as "job 1" for index 0.
+// It is also the key under which the shard's state is stored.
+func shardName(index int) string { return fmt.Sprint("job ", index+1) }
 
 // timerRun fires when a worker must send, or resend, its request to execute one shard of a
 // scheduled job. The request goes to the node on which the job takes effect.
@@ -307,10 +312,10 @@ func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	w.replaceRow(row, out)
 }
 
-// dueInstant returns the scheduled time for which the job must be run now, or 0 if none is due. The
-// first argument is the latest scheduled time for which some worker has already taken on the job.
-func (w *Worker) dueInstant(last, now time.Duration) (due time.Duration) {
-	for next := w.Schedule.Next(cmp.Or(last, w.BootedAt)); next <= now && (due == 0 || w.SkipMissed); next = w.Schedule.Next(next) {
+// dueInstant returns the scheduled time for which the job must be run now, or 0 if none is due.
+// lastClaimed is the latest scheduled time for which some worker has already taken on the job.
+func (w *Worker) dueInstant(lastClaimed, now time.Duration) (due time.Duration) {
+	for next := w.Schedule.Next(cmp.Or(lastClaimed, w.BootedAt)); next <= now && (due == 0 || w.SkipMissed); next = w.Schedule.Next(next) {
 		due = next
 	}
 	return due
@@ -386,10 +391,10 @@ func (r *Row) describeRuns() string {
 	return strings.Join(runs, ", ")
 }
 
-// start begins to execute the current shard of the scheduled job. The first argument is the time at
-// which this execution was due.
-func (w *Worker) start(instant time.Duration, out *protocols.Effects) {
-	w.Running, w.Alerted = instant, false
+// start begins to execute the current shard of the scheduled job. dueTime is when this execution
+// was due.
+func (w *Worker) start(dueTime time.Duration, out *protocols.Effects) {
+	w.Running, w.Alerted = dueTime, false
 	out.SetTimer(timerRun, w.RunTime, w.RunTime)
 }
 
@@ -402,10 +407,10 @@ func (w *Worker) stop(out *protocols.Effects) {
 	out.CancelTimer(timerLeaseExpiry)
 }
 
-// alert reports that the current execution of the scheduled job is late or has failed. The first
-// argument says what is wrong.
-func (w *Worker) alert(wrong string, out *protocols.Effects) {
-	out.Note(protocols.Note{Kind: Alerted, Term: uint64(w.Shard) + 1, Slot: uint64(w.Running.Milliseconds()), Text: wrong})
+// alert reports that the current execution of the scheduled job is late or has failed. problem says
+// what is wrong.
+func (w *Worker) alert(problem string, out *protocols.Effects) {
+	out.Note(protocols.Note{Kind: Alerted, Term: uint64(w.Shard) + 1, Slot: uint64(w.Running.Milliseconds()), Text: problem})
 }
 
 // JobTarget is a node that models the external system on which scheduled jobs take effect. It
@@ -417,11 +422,11 @@ type JobTarget struct {
 	Interval FixedInterval
 	// Idempotent is true if repeating a successful run has no effect.
 	Idempotent bool
-	// FailEvery makes the first attempt fail at every n-th instant. If it is 0, none fails.
+	// FailEvery, if not 0, makes the first attempt fail for every FailEvery-th due time of the job.
 	FailEvery uint64
 	// Shards is the number of shards of the job.
 	Shards int
-	// Instant is the last instant that was due.
+	// Instant is the latest time at which the job was due.
 	Instant time.Duration
 	// Attempts holds every run that was attempted, and whether it succeeded.
 	Attempts map[RunRequest]bool
@@ -435,40 +440,40 @@ var timerDue = protocols.Timer{Name: "due"}
 
 // Step handles one event. The simulated external system reports each time at which the job becomes
 // due, and executes and answers the workers' requests to run it, failing some if configured to.
-func (o *JobTarget) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	if e, boots := event.(protocols.Recovered); boots && (o.Idempotent || o.FailEvery != 0) {
-		if o.Halted = !e.Disk.IsEmpty(); o.Halted {
+func (t *JobTarget) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if e, boots := event.(protocols.Recovered); boots && (t.Idempotent || t.FailEvery != 0) {
+		if t.Halted = !e.Disk.IsEmpty(); t.Halted {
 			out.Note(protocols.Note{Kind: protocols.Halted, Text: "the job target models an external system and cannot survive a crash"})
 		}
 		out.Persist(1, protocols.SetMeta{Meta: IncarnationRecord{1}})
 	}
-	if o.Halted {
+	if t.Halted {
 		return
 	}
 	switch e := event.(type) {
 	case protocols.Recovered, protocols.TimerFired:
-		next := o.Interval.Next(now)
-		if due := next - time.Duration(o.Interval); due > o.Instant {
-			o.Instant = due
-			for shard := range o.Shards {
+		next := t.Interval.Next(now)
+		if due := next - time.Duration(t.Interval); due > t.Instant {
+			t.Instant = due
+			for shard := range t.Shards {
 				out.Note(protocols.Note{Kind: notes.JobDue, Text: shardName(shard), Slot: uint64(due.Milliseconds())})
 			}
 		}
-		next = o.Interval.Next(max(now, o.Instant)) - now
+		next = t.Interval.Next(max(now, t.Instant)) - now
 		out.SetTimer(timerDue, next, next)
 	case protocols.Received:
 		do, ok := e.Message.(RunRequest)
 		if !ok {
 			return
 		}
-		done, tried := o.Attempts[do]
+		done, tried := t.Attempts[do]
 		failure := ""
-		if !tried && o.FailEvery != 0 && uint64(do.Instant/time.Duration(o.Interval))%o.FailEvery == 0 {
+		if !tried && t.FailEvery != 0 && uint64(do.Instant/time.Duration(t.Interval))%t.FailEvery == 0 {
 			failure = "the job failed"
-		} else if !o.Idempotent || !done {
+		} else if !t.Idempotent || !done {
 			out.Note(protocols.Note{Kind: notes.JobDone, Text: shardName(do.Shard), Slot: uint64(do.Instant.Milliseconds())})
 		}
-		put(&o.Attempts, do, failure == "")
+		put(&t.Attempts, do, failure == "")
 		out.Send(e.From, RunResult{do, failure})
 	}
 }

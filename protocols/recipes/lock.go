@@ -69,35 +69,35 @@ const lockName = "lock"
 // Step handles one event. The client acquires a distributed lock and, while it holds the lock,
 // periodically writes to the nodes that the lock protects. It releases the lock after a while, and
 // waits before it acquires it again.
-func (h *LockClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	h.Lock.Step(now, event, out)
+func (c *LockClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	c.Lock.Step(now, event, out)
 	switch e := event.(type) {
 	case protocols.Recovered:
-		h.Lock.SetWanted(true, now, out)
+		c.Lock.SetWanted(true, now, out)
 	case protocols.TimerFired:
 		switch e.Timer {
 		case timerWork:
-			h.writeResources(out)
+			c.writeResources(out)
 		case timerHold:
-			h.Lock.SetWanted(!h.HasLock || h.HoldTime == 0, now, out)
+			c.Lock.SetWanted(!c.HasLock || c.HoldTime == 0, now, out)
 		}
 	}
-	token, holds := h.Lock.Status()
-	if holds == h.HasLock && token == h.Token {
+	token, holds := c.Lock.Status()
+	if holds == c.HasLock && token == c.Token {
 		return
 	}
-	if h.HasLock {
+	if c.HasLock {
 		out.Note(protocols.Note{Kind: notes.LockReleased, Text: lockName})
 		out.CancelTimer(timerWork)
-		out.SetTimer(timerHold, h.RestTime, h.RestTime)
+		out.SetTimer(timerHold, c.RestTime, c.RestTime)
 	}
-	if h.HasLock, h.Token = holds, token; holds {
+	if c.HasLock, c.Token = holds, token; holds {
 		out.Note(protocols.Note{Kind: notes.LockAcquired, Text: lockName, Term: token})
-		if h.HoldTime != 0 {
-			out.SetTimer(timerHold, h.HoldTime, h.HoldTime)
+		if c.HoldTime != 0 {
+			out.SetTimer(timerHold, c.HoldTime, c.HoldTime)
 		}
-		if len(h.Resources) > 0 {
-			out.SetTimer(timerWork, h.Tick, h.Tick)
+		if len(c.Resources) > 0 {
+			out.SetTimer(timerWork, c.Tick, c.Tick)
 		}
 	}
 }
@@ -105,11 +105,11 @@ func (h *LockClient) Step(now time.Duration, event protocols.Event, out *protoco
 // writeResources sends a write with the client's fencing token to every node that the lock
 // protects. Checking the lock first would not help, because the client may pause right after the
 // check.
-func (h *LockClient) writeResources(out *protocols.Effects) {
-	for _, id := range h.Resources {
-		out.Send(id, Write{Token: h.Token})
+func (c *LockClient) writeResources(out *protocols.Effects) {
+	for _, id := range c.Resources {
+		out.Send(id, Write{Token: c.Token})
 	}
-	out.SetTimer(timerWork, h.Tick, h.Tick)
+	out.SetTimer(timerWork, c.Tick, c.Tick)
 }
 
 // Lease is a distributed lock that is stored in one key of a replicated store. The value holds the
@@ -246,8 +246,8 @@ func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 
 // leaseValue returns the text that is stored under a lease's key. It consists of the owner's ID,
 // its fencing token and its count of heartbeats.
-func leaseValue(owner protocols.NodeID, token, beat uint64) string {
-	return fmt.Sprint(uint64(owner), " ", token, " ", beat)
+func leaseValue(owner protocols.NodeID, token, heartbeats uint64) string {
+	return fmt.Sprint(uint64(owner), " ", token, " ", heartbeats)
 }
 
 // parseLease returns the owner and the latest fencing token from the text that is stored under a
@@ -343,8 +343,8 @@ func (l *ZnodeLock) SetWanted(wanted bool, now time.Duration, out *protocols.Eff
 func (l *ZnodeLock) Status() (token uint64, held bool) { return l.Token, l.HasLock }
 
 // advance sends the next ZooKeeper request, unless the client is waiting for a response or a watch.
-// If the application wants the lock, the request lists the contenders' znodes. Otherwise it deletes
-// this client's znode.
+// If the application wants the lock, the request lists the znodes with which clients queue for it.
+// Otherwise it deletes this client's znode.
 func (l *ZnodeLock) advance(now time.Duration, out *protocols.Effects) {
 	switch {
 	case l.Xid != 0 || l.WatchedPath != "" && l.Wanted:
@@ -362,7 +362,8 @@ func (l *ZnodeLock) submit(now time.Duration, operation tree.Operation, watch bo
 	l.Xid, _ = l.Session.Submit(now, operation, watch, out)
 }
 
-// onResponse continues acquiring the lock with the result of the last request.
+// onResponse continues acquiring the lock with r, ZooKeeper's response to the client's last
+// request.
 func (l *ZnodeLock) onResponse(now time.Duration, r *tree.Result, out *protocols.Effects) {
 	switch {
 	case r.Op == tree.GetChildren && r.Code == tree.NoNode:
@@ -407,9 +408,9 @@ func (l *ZnodeLock) onChildren(now time.Duration, names []string, out *protocols
 	l.submit(now, tree.Operation{Op: tree.Exists, Path: l.WatchedPath}, true, out)
 }
 
-// queuePosition returns a number that orders a znode among the contenders for a ZooKeeper lock: the
-// sequence number in its name, plus one. It returns 0 if the name has no sequence number, and so is
-// not a contender's.
+// queuePosition returns a number that orders a znode in the queue for a ZooKeeper lock: the
+// sequence number at the end of name, plus one. It returns 0 if name has no sequence number, and so
+// is not part of the queue.
 func queuePosition(name string) uint64 {
 	number, err := strconv.ParseUint(name[max(0, len(name)-10):], 10, 64)
 	if err != nil || len(name) <= 10 {
@@ -446,19 +447,19 @@ func lockRecipe() Recipe {
 
 // newLock returns the kind of lock that the parameters "lock" and "ttl" ask for: an in-memory
 // mutex, a ZooKeeper lock, or a lease in a key-value store.
-func (p *Environment) newLock() Lock {
-	ttl, kind := p.Ticks("ttl", 0), p.Parameters["lock"]
+func (env *Environment) newLock() Lock {
+	ttl, kind := env.Ticks("ttl", 0), env.Parameters["lock"]
 	switch {
-	case ttl != 0 && ttl < 4*p.Tick:
-		p.Fail("ttl", "0, or at least 4, because the holder renews the lock once per tick")
+	case ttl != 0 && ttl < 4*env.Tick:
+		env.Fail("ttl", "0, or at least 4, because the holder renews the lock once per tick")
 	case kind == "mutex":
 		return &Mutex{}
-	case p.IsZooKeeper && ttl == 0:
-		p.Fail("ttl", "at least 4, because ZooKeeper sessions always expire")
-	case p.IsZooKeeper && kind != "renewed":
-		p.Fail("lock", "renewed or mutex, because a ZooKeeper client keeps its session alive and deletes only its own znode")
-	case p.IsZooKeeper:
-		return &ZnodeLock{Session: p.newSession(ttl), Path: "/lock", Kind: "lock"}
+	case env.IsZooKeeper && ttl == 0:
+		env.Fail("ttl", "at least 4, because ZooKeeper sessions always expire")
+	case env.IsZooKeeper && kind != "renewed":
+		env.Fail("lock", "renewed or mutex, because a ZooKeeper client keeps its session alive and deletes only its own znode")
+	case env.IsZooKeeper:
+		return &ZnodeLock{Session: env.newSession(ttl), Path: "/lock", Kind: "lock"}
 	}
-	return &Lease{Client: p.newClient(), TTL: ttl, Tick: p.Tick, NoRenewal: kind != "renewed", SkipOwnerCheck: kind == "blind"}
+	return &Lease{Client: env.newClient(), TTL: ttl, Tick: env.Tick, NoRenewal: kind != "renewed", SkipOwnerCheck: kind == "blind"}
 }

@@ -42,27 +42,27 @@ const timerFailTimeout = "fail timeout"
 // Step handles one event. The proxy forwards a client's request to a backend and relays the
 // response. When a backend disconnects, the proxy avoids it for a while and sends its unanswered
 // requests to others.
-func (r *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+func (p *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:
-		r.forward(ServiceRequest(e), out)
+		p.forward(ServiceRequest(e), out)
 	case protocols.Received:
 		answer, ok := e.Message.(ServiceResponse)
-		if ok && r.InFlight[answer.Client].Request.Request == answer.Request {
-			delete(r.InFlight, answer.Client)
+		if ok && p.InFlight[answer.Client].Request.Request == answer.Request {
+			delete(p.InFlight, answer.Client)
 			*out = append(*out, protocols.Reply(answer))
 		}
 	case protocols.TimerFired:
-		delete(r.Down, protocols.NodeID(e.Timer.Key))
+		delete(p.Down, protocols.NodeID(e.Timer.Key))
 	case protocols.Disconnected:
-		if !slices.Contains(r.Backends, e.Peer) {
+		if !slices.Contains(p.Backends, e.Peer) {
 			return
 		}
-		put(&r.Down, e.Peer, true)
-		out.SetTimer(protocols.Timer{Name: timerFailTimeout, Key: uint64(e.Peer)}, r.FailTimeout, r.FailTimeout)
-		for _, client := range slices.Sorted(maps.Keys(r.InFlight)) {
-			if open := r.InFlight[client]; open.To == e.Peer && len(r.Down) < len(r.Backends) {
-				r.forward(open.Request, out)
+		put(&p.Down, e.Peer, true)
+		out.SetTimer(protocols.Timer{Name: timerFailTimeout, Key: uint64(e.Peer)}, p.FailTimeout, p.FailTimeout)
+		for _, client := range slices.Sorted(maps.Keys(p.InFlight)) {
+			if open := p.InFlight[client]; open.To == e.Peer && len(p.Down) < len(p.Backends) {
+				p.forward(open.Request, out)
 			}
 		}
 	}
@@ -70,10 +70,10 @@ func (r *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effe
 
 // forward sends a request to the backend that its client ID selects, skipping backends that are
 // down.
-func (r *Proxy) forward(request ServiceRequest, out *protocols.Effects) {
-	isDown := func(id protocols.NodeID) bool { return r.Down[id] && len(r.Down) < len(r.Backends) } // If all are down, try any.
-	list, at := r.Backends, int(request.Client)+len(r.Backends)-1                                   // Client 1 uses the first backend.
-	if r.Rehash {
+func (p *Proxy) forward(request ServiceRequest, out *protocols.Effects) {
+	isDown := func(id protocols.NodeID) bool { return p.Down[id] && len(p.Down) < len(p.Backends) } // If all are down, try any.
+	list, at := p.Backends, int(request.Client)+len(p.Backends)-1                                   // Client 1 uses the first backend.
+	if p.Rehash {
 		list = slices.DeleteFunc(slices.Clone(list), isDown)
 	}
 	if len(list) == 0 {
@@ -82,13 +82,13 @@ func (r *Proxy) forward(request ServiceRequest, out *protocols.Effects) {
 	for isDown(list[at%len(list)]) {
 		at++
 	}
-	put(&r.InFlight, request.Client, ForwardedRequest{list[at%len(list)], request})
+	put(&p.InFlight, request.Client, ForwardedRequest{list[at%len(list)], request})
 	out.Send(list[at%len(list)], request)
 }
 
 // newProxy returns a Proxy that forwards to the given backends.
-func (p *Environment) newProxy(behind []protocols.NodeID) *Proxy {
-	return &Proxy{Backends: behind, FailTimeout: 5 * p.Tick}
+func (env *Environment) newProxy(backends []protocols.NodeID) *Proxy {
+	return &Proxy{Backends: backends, FailTimeout: 5 * env.Tick}
 }
 
 // balancerRecipe returns the definition of the application "balancer", whose nodes are load
@@ -134,30 +134,30 @@ const Degraded protocols.NoteKind = "degraded"
 var timerServed = protocols.Timer{Name: "served"}
 
 // Unwrap returns the node that the throttle wraps.
-func (g *Throttle) Unwrap() protocols.Node { return g.Service }
+func (t *Throttle) Unwrap() protocols.Node { return t.Service }
 
 // Step queues a client's request, or answers a read with an empty result if the queue is full. It
 // passes queued requests to the wrapped node at a fixed rate, and all other events at once.
-func (g *Throttle) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+func (t *Throttle) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:
-		if command, ok := e.Command.(kv.Command); ok && command.Op == kv.Get && g.MaxQueue != 0 && len(g.Waiting) >= g.MaxQueue {
+		if command, ok := e.Command.(kv.Command); ok && command.Op == kv.Get && t.MaxQueue != 0 && len(t.Waiting) >= t.MaxQueue {
 			out.Reply(e.Client, e.Request, kv.Result{})
 			out.Note(protocols.Note{Kind: Degraded})
 			return
 		}
-		if g.Waiting = append(g.Waiting, e); len(g.Waiting) == 1 {
-			out.SetTimer(timerServed, g.ServiceTime, g.ServiceTime)
+		if t.Waiting = append(t.Waiting, e); len(t.Waiting) == 1 {
+			out.SetTimer(timerServed, t.ServiceTime, t.ServiceTime)
 		}
 		return
 	case protocols.TimerFired:
 		if e.Timer != timerServed {
 			break
 		}
-		event, g.Waiting = g.Waiting[0], g.Waiting[1:]
-		if len(g.Waiting) > 0 {
-			out.SetTimer(timerServed, g.ServiceTime, g.ServiceTime)
+		event, t.Waiting = t.Waiting[0], t.Waiting[1:]
+		if len(t.Waiting) > 0 {
+			out.SetTimer(timerServed, t.ServiceTime, t.ServiceTime)
 		}
 	}
-	g.Service.Step(now, event, out)
+	t.Service.Step(now, event, out)
 }

@@ -63,10 +63,9 @@ func Names() (names []string) {
 	return names
 }
 
-// WithApplications extends a protocol with application nodes, such as lock clients, that use it as
-// a service. The map gives the number of nodes for each kind of application. The servers of the
-// original protocol have the lowest node IDs, and the applications follow in alphabetical order of
-// their kinds.
+// WithApplications extends the protocol service with application nodes, such as lock clients, that
+// use it. counts gives the number of nodes for each kind of application. The servers of service
+// have the lowest node IDs, and the applications follow in alphabetical order of their kinds.
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
@@ -101,23 +100,23 @@ func isZooKeeper(service protocols.Protocol) bool {
 	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
-// newNode creates the node with the ID config.Self, which is a server of the given protocol or an
-// application that uses those servers. Applications have the highest IDs. The map gives their
-// number for each kind of application, and the third argument their total.
-func newNode(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
-	place := Environment{
-		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
+// newNode creates the node with the ID config.Self, which is a server of the protocol service or an
+// application that uses those servers. Applications have the highest IDs. counts gives the number
+// of nodes for each kind of application, and total is their sum.
+func newNode(service protocols.Protocol, counts map[string]int, total int, config protocols.Config) (protocols.Node, error) {
+	env := Environment{
+		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-total]),
 		IsZooKeeper: isZooKeeper(service),
 	}
-	if slices.Contains(place.Servers, config.Self) {
-		return newServiceNode(service, config, place.Servers, place.IsZooKeeper)
+	if slices.Contains(env.Servers, config.Self) {
+		return newServiceNode(service, config, env.Servers, env.IsZooKeeper)
 	}
 	var mine Recipe
-	next := len(place.Servers)
+	next := len(env.Servers)
 	for _, r := range All() {
 		all := config.Nodes[next : next+counts[r.Name]]
 		next += len(all)
-		place.Applications[r.Name] = all
+		env.Applications[r.Name] = all
 		if slices.Contains(all, config.Self) {
 			mine = r
 		}
@@ -125,18 +124,18 @@ func newNode(service protocols.Protocol, counts map[string]int, count int, confi
 	switch {
 	case mine.New == nil:
 		return nil, fmt.Errorf("node %d is neither a node of the service nor an application", config.Self)
-	case len(place.Servers) == 0 && !mine.Standalone:
+	case len(env.Servers) == 0 && !mine.Standalone:
 		return nil, fmt.Errorf("the application %s needs a service, but the cluster has no service nodes", mine.Name)
 	}
-	place.ParameterReader = *config.ReadParameters(mine.Parameters)
-	node := mine.New(&place)
-	return node, place.Err
+	env.ParameterReader = *config.ReadParameters(mine.Parameters)
+	node := mine.New(&env)
+	return node, env.Err
 }
 
-// newServiceNode creates a server of the given protocol, which sees only the listed servers as its
-// cluster. It wraps the server so that application nodes can be its clients. The last argument is
-// true for a ZooKeeper server, which accepts such clients itself and is not wrapped.
-func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, znodes bool) (protocols.Node, error) {
+// newServiceNode creates a server of the protocol service, whose cluster consists only of the nodes
+// in servers. It wraps the server so that application nodes can be its clients. If isZooKeeper is
+// true, the server accepts such clients itself and is not wrapped.
+func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, isZooKeeper bool) (protocols.Node, error) {
 	config.Nodes = servers
 	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })
 	switch {
@@ -146,7 +145,7 @@ func newServiceNode(service protocols.Protocol, config protocols.Config, servers
 		return nil, fmt.Errorf("members are %v, but with %s every node votes", config.Members, service.Name)
 	}
 	node, err := service.New(config)
-	if err != nil || znodes {
+	if err != nil || isZooKeeper {
 		return node, err
 	}
 	return &Gateway{Service: node, Servers: slices.Max(servers)}, nil
@@ -169,25 +168,26 @@ func Types() protocols.Types {
 
 // newClient returns the client through which an application sends key-value commands to the
 // replicated store.
-func (p *Environment) newClient() ServiceClient {
-	c := ServiceClient{Self: p.Self, Servers: p.Servers, Timeout: 3 * p.Tick}
-	if p.IsZooKeeper {
-		c.ZooKeeper, c.Timeout = &zookeeper.Client{Session: p.newSession(20 * p.Tick)}, 10*p.Tick
+func (env *Environment) newClient() ServiceClient {
+	c := ServiceClient{Self: env.Self, Servers: env.Servers, Timeout: 3 * env.Tick}
+	if env.IsZooKeeper {
+		c.ZooKeeper, c.Timeout = &zookeeper.Client{Session: env.newSession(20 * env.Tick)}, 10*env.Tick
 	}
 	return c
 }
 
-// newSession returns a ZooKeeper client session with the given timeout. The timeout is raised to
-// the servers' minimum, because it also limits the wait for the first connection.
-func (p *Environment) newSession(lasts time.Duration) zookeeper.Session {
-	if p.IsZooKeeper {
-		lasts = max(lasts, p.Ticks("minSessionTimeout", 1))
+// newSession returns a ZooKeeper client session with the given timeout, or with the servers'
+// minimum session timeout if that is longer. The client also uses the timeout to limit the wait for
+// its first connection.
+func (env *Environment) newSession(timeout time.Duration) zookeeper.Session {
+	if env.IsZooKeeper {
+		timeout = max(timeout, env.Ticks("minSessionTimeout", 1))
 	}
-	return zookeeper.Session{Self: p.Self, Servers: p.Servers, Timeout: int32(lasts.Milliseconds())}
+	return zookeeper.Session{Self: env.Self, Servers: env.Servers, Timeout: int32(timeout.Milliseconds())}
 }
 
 // firstNode returns the ID of the first node that runs the named kind of application, or 0 if there
 // is none.
-func (p *Environment) firstNode(recipe string) protocols.NodeID {
-	return cmp.Or(p.Applications[recipe]...)
+func (env *Environment) firstNode(recipe string) protocols.NodeID {
+	return cmp.Or(env.Applications[recipe]...)
 }

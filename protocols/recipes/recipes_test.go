@@ -33,7 +33,7 @@ func sent[T any](t *testing.T, out protocols.Effects) (to protocols.NodeID, mess
 // even with a new disk, and ignores responses to earlier incarnations.
 func TestRestartedApplicationIsNewClient(t *testing.T) {
 	disk, last := protocols.Disk{}, protocols.ClientID(0)
-	for life, kept := range []bool{true, true, false, true} {
+	for boot, kept := range []bool{true, true, false, true} {
 		if !kept {
 			disk = protocols.Disk{Serial: disk.Serial + 1}
 		}
@@ -42,16 +42,16 @@ func TestRestartedApplicationIsNewClient(t *testing.T) {
 		c.Step(0, protocols.Recovered{Disk: disk}, &out)
 		disk.Apply(out[0].(protocols.Persist).Writes[0])
 		if _, ready := c.Step(0, protocols.Persisted{Mark: 1}, &out); !ready || !c.IsIdle() {
-			t.Fatal("it is not ready when its life is on the disk")
+			t.Fatal("the client is not ready although its incarnation is on disk")
 		}
 		out = nil
 		c.Submit(kv.Command{Op: kv.Get, Key: "x"}, &out)
 		first, ask := sent[ServiceRequest](t, out)
 		if ask.Client <= last || ask.Client <= protocols.MaxClientID {
-			t.Errorf("life %d asks as client %d, the one before was %d", life, ask.Client, last)
+			t.Errorf("boot %d uses client ID %d, the previous boot used %d", boot, ask.Client, last)
 		}
 		if _, ready := c.Step(0, protocols.Received{From: 1, Message: ServiceResponse{Client: last, Request: ask.Request}}, &out); ready {
-			t.Error("it takes the answer to an earlier life")
+			t.Error("the client accepts a response to an earlier incarnation")
 		}
 		out = nil
 		c.Step(0, protocols.TimerFired{Timer: timerRetry}, &out)

@@ -34,8 +34,8 @@ func transferInvariants() []protocols.Invariant {
 // BookedOnceWatcher checks that a transfer debits or credits an account at most once, and never
 // after the transfer was cancelled.
 type BookedOnceWatcher struct {
-	// Cancelled is the set of cancelled postings. A key is the transfer ID, a space and the
-	// account.
+	// Cancelled is the set of cancelled debits and credits. A key is the transfer ID, a space and
+	// the account.
 	Cancelled map[string]bool
 }
 
@@ -67,8 +67,8 @@ func signed(amount int64) string { return fmt.Sprintf("%+d", amount) }
 // SettlementWatcher checks that the debit and the credit of each transfer eventually sum to zero,
 // and that no amount stays reserved.
 type SettlementWatcher struct {
-	// Postings holds the latest state of each posting. A key is the transfer ID, a space and the
-	// account.
+	// Postings holds the latest state of each debit and credit. A key is the transfer ID, a space
+	// and the account.
 	Postings map[string]TimedPosting
 }
 
@@ -77,7 +77,7 @@ type SettlementWatcher struct {
 type TimedPosting struct {
 	// Posting is the posting in its latest state.
 	Posting
-	// Since is when the posting entered that state.
+	// Since is when the debit or credit entered its latest state.
 	Since time.Duration
 }
 

@@ -13,14 +13,15 @@ import (
 // Teller is a node that executes clients' transfers between accounts at different banks, without a
 // distributed transaction.
 type Teller struct {
-	// Strategy selects how the two postings of a transfer are coordinated.
+	// Strategy selects how the debit and the credit of a transfer are coordinated.
 	Strategy Strategy
 	// Banks maps each account to the bank that stores it.
 	Banks map[string]protocols.NodeID
-	// Timeout is how long a durable teller waits for the banks before it cancels or retries.
+	// Timeout is how long the teller waits for the banks before it cancels or retries. It applies
+	// only if Strategy.Durable is true.
 	Timeout time.Duration
-	// Broker is the node through which a teller that is not durable sends credits (a dual write),
-	// or 0 to send them directly.
+	// Broker is the message broker through which the teller sends credits (a dual write), or 0 to
+	// send them directly. It is not used if Strategy.Durable is true.
 	Broker protocols.NodeID
 
 	// Transfers holds the transfers in progress.
@@ -32,12 +33,14 @@ type Teller struct {
 // Strategy describes how a Teller coordinates a money transfer between two banks. With the zero
 // value, it requests the debit and then the credit, and records neither on disk.
 type Strategy struct {
-	// Reserves is true if both amounts are reserved before either is booked (TCC).
+	// Reserves is true if the debit and the credit are both reserved before either is applied
+	// (try-confirm-cancel).
 	Reserves bool
 	// Durable is true if the teller logs its transfers and decisions, retries unanswered requests,
 	// and compensates transfers that cannot finish (TCC and sagas).
 	Durable bool
-	// Outbox is true if the first bank books its posting and delivers the second one.
+	// Outbox is true if the first bank applies its half of the transfer, and sends the other half
+	// to the second bank through a transactional outbox.
 	Outbox bool
 	// CreditFirst is true if the amount is credited before it is debited.
 	CreditFirst bool
@@ -51,7 +54,7 @@ type Transfer struct {
 	Client protocols.ClientID
 	// Request is the client's number for the request.
 	Request uint64
-	// Legs are the two postings, in the order of execution.
+	// Legs are the debit and the credit, in the order of execution.
 	Legs [2]Leg
 	// Outcome is Booked or Cancelled once the teller has decided, and Unknown before.
 	Outcome PostingState
@@ -139,19 +142,19 @@ func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
 }
 
 // find returns the index of a transfer in t.Transfers, or -1 if it is not in progress.
-func (t *Teller) find(number TransferID) int {
-	return slices.IndexFunc(t.Transfers, func(x Transfer) bool { return x.ID == number })
+func (t *Teller) find(id TransferID) int {
+	return slices.IndexFunc(t.Transfers, func(x Transfer) bool { return x.ID == id })
 }
 
-// persist writes the transfers in progress to disk; the given transfer proceeds after the fsync. If
-// the teller's strategy keeps nothing on disk, the transfer proceeds at once.
-func (t *Teller) persist(number TransferID, out *protocols.Effects) {
+// persist writes the transfers in progress to disk. The transfer with the given id proceeds after
+// the fsync, or at once if the teller's strategy keeps nothing on disk.
+func (t *Teller) persist(id TransferID, out *protocols.Effects) {
 	if !t.Strategy.Durable {
-		t.proceed(number, out)
+		t.proceed(id, out)
 		return
 	}
 	t.Mark++
-	t.Transfers[t.find(number)].Mark = t.Mark
+	t.Transfers[t.find(id)].Mark = t.Mark
 	out.Persist(t.Mark, protocols.SetMeta{Meta: TellerRecord{slices.Clone(t.Transfers)}})
 }
 
@@ -164,32 +167,32 @@ func (t *Teller) decide(x *Transfer, outcome PostingState, out *protocols.Effect
 
 // proceed continues a transfer whose state is on disk. It replies to the client if the outcome is
 // decided, and sends the banks any requests that remain.
-func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
-	x := &t.Transfers[t.find(number)]
+func (t *Teller) proceed(id TransferID, out *protocols.Effects) {
+	x := &t.Transfers[t.find(id)]
 	x.Mark = 0
 	switch x.Outcome {
 	case Unknown:
 		banks := []protocols.NodeID{x.Legs[0].Bank, x.Legs[1].Bank}
 		slices.Sort(banks)
-		out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(number), Value: notes.TxnInfo{Client: x.Client, Request: x.Request, Participants: slices.Compact(banks)}})
+		out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: notes.TxnInfo{Client: x.Client, Request: x.Request, Participants: slices.Compact(banks)}})
 	case Cancelled:
-		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(number), Text: notes.Abort})
+		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(id), Text: notes.Abort})
 		out.Refuse(x.Client, x.Request, protocols.Aborted)
 	default:
-		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(number), Text: notes.Commit})
+		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(id), Text: notes.Commit})
 		out.Reply(x.Client, x.Request, kv.TransactionResult{Results: []kv.Result{{Swapped: true}, {Swapped: true}}})
 	}
 	if x.Outcome == Cancelled && !t.Strategy.Durable || x.Outcome == Booked && !t.Strategy.Reserves {
-		t.forget(number, out)
+		t.forget(id, out)
 		return
 	}
 	t.sendRequests(x, out)
 }
 
 // targetState returns the state (reserved, applied or cancelled) into which the banks must next
-// move a transfer's debit and credit. The second result is the state that the teller assumes them
-// to have now.
-func (t *Teller) targetState(x *Transfer) (state, presumed PostingState) {
+// move the debit and the credit of transfer x. assumed is the state that the teller assumes both to
+// have now.
+func (t *Teller) targetState(x *Transfer) (target, assumed PostingState) {
 	switch {
 	case x.Outcome != Unknown && t.Strategy.Reserves:
 		return x.Outcome, Reserved
@@ -225,14 +228,14 @@ func (t *Teller) sendRequests(x *Transfer, out *protocols.Effects) {
 
 // retry resumes a transfer after a restart or a timeout. It cancels an undecided transfer, and
 // repeats the requests of a decided one.
-func (t *Teller) retry(number TransferID, out *protocols.Effects) {
-	at := t.find(number)
+func (t *Teller) retry(id TransferID, out *protocols.Effects) {
+	at := t.find(id)
 	switch {
 	case at < 0 || t.Transfers[at].Mark != 0: // The transfer is finished, or waits for an fsync.
 	case t.Transfers[at].Outcome == Unknown:
 		t.decide(&t.Transfers[at], Cancelled, out)
 	default:
-		t.proceed(number, out)
+		t.proceed(id, out)
 	}
 }
 
@@ -267,13 +270,13 @@ func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 
 // forget removes a finished transfer from the teller's memory and disk. If a crash loses the disk
 // write, the teller merely repeats its last requests to the banks.
-func (t *Teller) forget(number TransferID, out *protocols.Effects) {
-	at := t.find(number)
+func (t *Teller) forget(id TransferID, out *protocols.Effects) {
+	at := t.find(id)
 	t.Transfers = slices.Delete(slices.Clone(t.Transfers), at, at+1)
 	if t.Strategy.Durable {
 		t.Mark++
 		out.Persist(t.Mark, protocols.SetMeta{Meta: TellerRecord{slices.Clone(t.Transfers)}})
-		out.CancelTimer(protocols.Timer{Name: timerTransfer, Key: uint64(number)})
+		out.CancelTimer(protocols.Timer{Name: timerTransfer, Key: uint64(id)})
 	}
 }
 

@@ -23,7 +23,8 @@ type Entry struct {
 	Command protocols.Command
 }
 
-// Origin implements protocols.ClientRequest: it tells the lab whose request this is.
+// Origin returns the client and the number of its request, so that the checkers can match the entry
+// with the clients' history. It implements protocols.ClientRequest.
 func (e Entry) Origin() (protocols.ClientID, uint64) { return e.Client, e.Request }
 
 // Append replicates entries from the leader to a follower.
@@ -42,8 +43,8 @@ type Ack struct {
 	Durable uint64
 }
 
-// CheckDurable implements protocols.DurableClaim. The invariant force-order fails if an Ack is sent
-// before the entries are on disk.
+// CheckDurable returns an empty message if the acknowledged entries are on disk, and otherwise says
+// which is missing. The checker calls it whenever an Ack is sent (the invariant force-order).
 func (a Ack) CheckDurable(disk protocols.Disk) i18n.Message {
 	if a.Durable >= disk.NextIndex() {
 		return i18n.Plain(fmt.Sprintf("entry %d is not on the disk", a.Durable))

@@ -10,8 +10,10 @@ import (
 // quorumlab/protocols/mutant helps to write their rules.
 type mutantList struct{}
 
+// Mutants returns the bugs that can be planted in this protocol to test the checkers.
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
+// mutants lists the bugs that can be planted in this protocol to test the checkers.
 var mutants = []protocols.Mutant{{
 	Name: "skeleton-local-reads", Property: "linearizable",
 	Bug:      "every node answers reads from its own copy, which may be stale",

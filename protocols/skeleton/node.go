@@ -35,6 +35,7 @@ type Node struct {
 	Halted bool
 }
 
+// resend is the timer on which the leader resends unacknowledged entries, once per tick.
 var resend = protocols.Timer{Name: "resend"}
 
 // Step processes one event and appends the effects to out. It must be deterministic: it may not
@@ -71,6 +72,7 @@ func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 // can compare the replicas.
 func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine }
 
+// leader returns the ID of the fixed leader, which is the first node.
 func (n *Node) leader() protocols.NodeID { return n.Nodes[0] }
 
 // onRecovered handles the first boot and every restart alike.
@@ -100,13 +102,15 @@ func (n *Node) onEntry(entry Entry, out *protocols.Effects) {
 	}
 }
 
-// append adds an entry to the log and starts to write it. The entry is durable only when Persisted
-// arrives with its index as the mark.
+// append adds entry to the log and starts to write it to disk. The entry is durable only when a
+// Persisted event arrives whose Mark is at least the entry's index.
 func (n *Node) append(entry Entry, out *protocols.Effects) {
 	n.Log = append(n.Log, entry)
 	out.Persist(uint64(len(n.Log)), protocols.Append{Record: entry})
 }
 
+// onPersisted records that the log is durable up to index mark. A follower then acknowledges those
+// entries, and the leader replicates them.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	n.Durable = mark
 	if n.Self != n.leader() {
@@ -127,6 +131,7 @@ func (n *Node) sendAll(out *protocols.Effects) {
 	}
 }
 
+// onAppend adds the leader's new entries to a follower's log, and applies those that are committed.
 func (n *Node) onAppend(m Append, out *protocols.Effects) {
 	before := len(n.Log)
 	for i, entry := range m.Entries {
@@ -140,6 +145,8 @@ func (n *Node) onAppend(m Append, out *protocols.Effects) {
 	n.apply(min(m.Committed, uint64(len(n.Log))), out)
 }
 
+// onAck records on the leader how many entries a follower has on disk, and commits what a majority
+// has.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	n.Acked[from] = max(n.Acked[from], m.Durable)
 	n.commit(out)
@@ -156,7 +163,8 @@ func (n *Node) commit(out *protocols.Effects) {
 	n.apply(durable[len(durable)-majority], out)
 }
 
-// apply executes the log up to an index. The leader answers the clients.
+// apply executes the log entries up to and including index on the state machine. The leader also
+// answers their clients.
 func (n *Node) apply(index uint64, out *protocols.Effects) {
 	for n.Committed < index {
 		entry := n.Log[n.Committed]

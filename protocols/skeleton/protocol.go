@@ -76,6 +76,7 @@ var parameters = []protocols.Parameter{
 	{Name: "batch", Default: "64", SwarmValues: []string{"2"}, Help: "the most entries in one message"},
 }
 
+// newNode creates a node from its configuration, or returns an error if a parameter is invalid.
 func newNode(config protocols.Config) (protocols.Node, error) {
 	read := config.ReadParameters(parameters)
 	return read.Result(&Node{
@@ -84,8 +85,8 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	})
 }
 
-// SameOrder checks the invariant same-order against the notes of all nodes. Like a node, it is
-// exported plain data.
+// SameOrder checks that all nodes apply the same request at the same index of the log (the
+// invariant same-order). Like a node, it is exported plain data.
 type SameOrder struct {
 	// First holds, for each index of the log, the request that was first applied there.
 	First map[uint64]RequestID
@@ -99,7 +100,8 @@ type RequestID struct {
 	Request uint64
 }
 
-// Observe implements protocols.Watcher.
+// Observe checks a node's report that it has applied a log entry. It returns a violation if another
+// request was applied at that index before. exercised is true if the index had been applied before.
 func (w *SameOrder) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	var now RequestID
 	now.Client, now.Request = note.Value.(Entry).Origin()

@@ -66,18 +66,18 @@ func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.E
 // onResponse continues the key-value command to which a ZooKeeper server's response belongs. A
 // command first reads its znodes, and then writes any changes. It starts over if another client has
 // changed the znodes in between. When it is complete, the user gets the reply.
-func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effects) {
-	at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == a.Xid })
+func (c *Client) onResponse(now time.Duration, response *Response, out *protocols.Effects) {
+	at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Xid == response.Xid })
 	if at < 0 {
 		return
 	}
 	e := &c.Pending[at]
 	if e.Writing {
-		if e.Writing = false; slices.ContainsFunc(a.Result.Parts, func(part tree.Result) bool { return IsConflict(part.Code) }) {
+		if e.Writing = false; slices.ContainsFunc(response.Result.Parts, func(part tree.Result) bool { return IsConflict(part.Code) }) {
 			e.Xid = 0
 			return
 		}
-		if a.Result.Failed() { // A retry would fail too: the key is not a valid path.
+		if response.Result.Failed() { // A retry would fail too: the key is not a valid path.
 			out.Refuse(e.Client, e.Request, protocols.Unsupported)
 			c.Pending = slices.Delete(c.Pending, at, at+1)
 			return
@@ -85,7 +85,7 @@ func (c *Client) onResponse(now time.Duration, a *Response, out *protocols.Effec
 	} else {
 		var write tree.Operation
 		var changes bool
-		if write, e.Result, changes = WriteOperation(e.Command, a.Result.Parts); changes {
+		if write, e.Result, changes = WriteOperation(e.Command, response.Result.Parts); changes {
 			e.Xid, e.Writing = c.Session.Submit(now, write, false, out)
 			return
 		}

@@ -10,7 +10,7 @@ import "quorumlab/protocols"
 // own that begins at the last zxid that the client reported. The observer does not track watches,
 // and assumes that each client watches all changes.
 type ClientObserver struct {
-	// connections maps each open connection to its number.
+	// connections maps each open connection to a serial number that the observer gave it.
 	connections map[connectionKey]uint64
 	// connectionCount is the number of the latest connection.
 	connectionCount uint64
@@ -24,21 +24,21 @@ type connectionKey struct{ server, client protocols.NodeID }
 // returns the notes (events for the invariants to check) that a simulated client would report for
 // that message. Each note's Term field, which normally holds the session ID, holds a number that
 // identifies the connection.
-func (a *ClientObserver) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
+func (o *ClientObserver) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
 	at := connectionKey{server, client}
 	switch m := message.(type) {
 	case ConnectRequest:
-		a.connectionCount++
-		put(&a.connections, at, a.connectionCount)
+		o.connectionCount++
+		put(&o.connections, at, o.connectionCount)
 		return []protocols.Note{
-			{Kind: RecursiveWatchSet, Term: a.connectionCount},
-			{Kind: ResponseReceived, Term: a.connectionCount, Slot: uint64(max(m.LastZxid, 0))},
+			{Kind: RecursiveWatchSet, Term: o.connectionCount},
+			{Kind: ResponseReceived, Term: o.connectionCount, Slot: uint64(max(m.LastZxid, 0))},
 		}
 	case Response:
-		return []protocols.Note{{Kind: ResponseReceived, Term: a.connections[at], Slot: uint64(max(m.Zxid, 0))}}
+		return []protocols.Note{{Kind: ResponseReceived, Term: o.connections[at], Slot: uint64(max(m.Zxid, 0))}}
 	case WatchEvent:
 		return []protocols.Note{{
-			Kind: WatchTriggered, Term: a.connections[at], Slot: uint64(max(m.Zxid, 0)), Text: m.Change.Path, Value: m.Change.Kind,
+			Kind: WatchTriggered, Term: o.connections[at], Slot: uint64(max(m.Zxid, 0)), Text: m.Change.Path, Value: m.Change.Kind,
 		}}
 	}
 	return nil

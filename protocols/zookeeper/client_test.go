@@ -41,9 +41,9 @@ func TestSessionWaitsAfterAllServersFail(t *testing.T) {
 	s.Step(0, protocols.Recovered{}, &out)
 	s.Step(0, protocols.Received{From: s.Server, Message: ConnectResponse{Secret: s.secret(), Timeout: 2000, Session: 7}}, &out)
 	for i := range 4 {
-		told, _ := s.Step(0, protocols.Disconnected{Peer: s.Server}, &out)
-		if first := len(told) == 1; first != (i == 0) {
-			t.Errorf("after loss %d the client is told %v", i+1, told)
+		events, _ := s.Step(0, protocols.Disconnected{Peer: s.Server}, &out)
+		if first := len(events) == 1; first != (i == 0) {
+			t.Errorf("after loss %d the client gets the events %v", i+1, events)
 		}
 		if waits := s.Server == 0; waits != (i == 3) {
 			t.Errorf("after loss %d it waits: %v", i+1, waits)

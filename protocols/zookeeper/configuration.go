@@ -134,42 +134,42 @@ func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 	return voters
 }
 
-// apply returns the list of servers that results from applying this membership change to the given
-// list. It returns BadArguments if the request is malformed, reuses a port, or leaves fewer than
-// two voters.
-func (m *ReconfigRequest) apply(all []ServerSpec) ([]ServerSpec, tree.Code) {
+// apply returns the list of servers that results from applying this membership change to servers.
+// It returns BadArguments if the request is malformed, reuses a port, or leaves fewer than two
+// voters.
+func (m *ReconfigRequest) apply(servers []ServerSpec) ([]ServerSpec, tree.Code) {
 	if m.Members != "" {
-		all, ok := parseSpecs(m.Members)
-		if !ok || len(votersOf(all)) < 2 {
+		servers, ok := parseSpecs(m.Members)
+		if !ok || len(votersOf(servers)) < 2 {
 			return nil, tree.BadArguments
 		}
-		return all, tree.OK
+		return servers, tree.OK
 	}
-	all = slices.Clone(all)
+	servers = slices.Clone(servers)
 	for id := range strings.FieldsFuncSeq(m.Leaving, func(c rune) bool { return c == ',' }) {
 		number, err := strconv.ParseInt(id, 10, 64)
 		if err != nil {
 			return nil, tree.BadArguments
 		}
-		all = slices.DeleteFunc(all, func(s ServerSpec) bool { return int64(s.ID) == number })
+		servers = slices.DeleteFunc(servers, func(s ServerSpec) bool { return int64(s.ID) == number })
 	}
 	joining, ok := parseSpecs(m.Joining)
 	if !ok {
 		return nil, tree.BadArguments
 	}
 	for _, s := range joining {
-		all = slices.DeleteFunc(all, func(other ServerSpec) bool { return other.ID == s.ID })
+		servers = slices.DeleteFunc(servers, func(other ServerSpec) bool { return other.ID == s.ID })
 		taken := func(other ServerSpec) bool {
 			return slices.ContainsFunc(other.ports(), func(port string) bool { return slices.Contains(s.ports(), port) })
 		}
-		if s.Client == "" || slices.ContainsFunc(all, taken) {
+		if s.Client == "" || slices.ContainsFunc(servers, taken) {
 			return nil, tree.BadArguments
 		}
-		at, _ := slices.BinarySearchFunc(all, s.ID, func(s ServerSpec, id protocols.NodeID) int { return cmp.Compare(s.ID, id) })
-		all = slices.Insert(all, at, s)
+		at, _ := slices.BinarySearchFunc(servers, s.ID, func(s ServerSpec, id protocols.NodeID) int { return cmp.Compare(s.ID, id) })
+		servers = slices.Insert(servers, at, s)
 	}
-	if len(votersOf(all)) < 2 {
+	if len(votersOf(servers)) < 2 {
 		return nil, tree.BadArguments
 	}
-	return all, tree.OK
+	return servers, tree.OK
 }

@@ -38,74 +38,74 @@ func (s *Server) onClientMessage(now time.Duration, from protocols.NodeID, messa
 // onConnectRequest opens a connection and queues the operation that creates or reopens its session.
 // It refuses the client if there is no leader, or if the client has seen a newer zxid than this
 // server.
-func (s *Server) onConnectRequest(now time.Duration, id protocols.NodeID, connect ConnectRequest, out *protocols.Effects) {
-	s.removeConnection(id)
+func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, connect ConnectRequest, out *protocols.Effects) {
+	s.removeConnection(client)
 	connect.Timeout = min(max(connect.Timeout, s.Options.MinSessionTimeout), s.Options.MaxSessionTimeout)
 	reads := connect.ReadOnly && s.isReadOnly(now)
 	switch {
 	case s.Leader == 0 && !reads:
-		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
+		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
 	case connect.LastZxid > s.tree().Zxid:
-		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonClientAhead})
+		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonClientAhead})
 		return
 	case reads:
-		s.connectReadOnly(now, id, &connect, out)
+		s.connectReadOnly(now, client, &connect, out)
 		return
 	}
-	put(&s.ConnectionBySecret, connect.Secret, id)
+	put(&s.ConnectionBySecret, connect.Secret, client)
 	timeout := time.Duration(connect.Timeout) * time.Millisecond
-	put(&s.Connections, id, Connection{Secret: connect.Secret, ConnectRequest: connect, Timeout: timeout, ConnectedAt: now, LastHeard: now})
+	put(&s.Connections, client, Connection{Secret: connect.Secret, ConnectRequest: connect, Timeout: timeout, ConnectedAt: now, LastHeard: now})
 	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
 }
 
 // enqueueConnect queues for replication the operation that creates or reopens a client's session. A
-// session's successive connections are numbered, and the second argument is the latest number that
-// this server knows. Reopening fails if a newer connection has taken over the session in the
-// meantime.
-func (s *Server) enqueueConnect(connect ConnectRequest, attachment uint64) {
+// session's successive connections are numbered, and lastConnection is the latest number that this
+// server knows. Reopening fails if a newer connection has taken over the session in the meantime.
+func (s *Server) enqueueConnect(connect ConnectRequest, lastConnection uint64) {
 	operation := tree.Operation{
 		Op: tree.CreateSession, Secret: connect.Secret, Timeout: connect.Timeout, Identities: connect.Identities,
 	}
 	if connect.Session > 0 {
-		operation.Op, operation.Session, operation.Password, operation.Attachment = tree.ReopenSession, connect.Session, connect.Password, attachment
+		operation.Op, operation.Session, operation.Password, operation.Attachment = tree.ReopenSession, connect.Session, connect.Password, lastConnection
 	}
 	s.Queue = append(s.Queue, tree.Entry{Operation: operation})
 }
 
-// finishConnect sends a client the ConnectResponse once its CreateSession or ReopenSession
-// operation has been applied.
-func (s *Server) finishConnect(id protocols.NodeID, o *tree.Outcome, out *protocols.Effects) {
-	c := s.Connections[id]
-	r := &o.Result
+// finishConnect sends the ConnectResponse to client once its CreateSession or ReopenSession
+// operation has been applied, with the result in outcome. If another connection has taken the
+// session in the meantime, it queues the operation again instead.
+func (s *Server) finishConnect(client protocols.NodeID, outcome *tree.Outcome, out *protocols.Effects) {
+	c := s.Connections[client]
+	r := &outcome.Result
 	if r.Code == tree.SessionMoved { // Another connection came first, or this server's tree was behind.
 		s.enqueueConnect(c.ConnectRequest, r.Attachment)
 		return
 	}
-	delete(s.ConnectionBySecret, o.Secret)
+	delete(s.ConnectionBySecret, outcome.Secret)
 	if r.Code != tree.OK {
-		out.Send(id, ConnectResponse{Secret: o.Secret})
-		s.closeConnection(id, refusalReason(r.Code), out)
+		out.Send(client, ConnectResponse{Secret: outcome.Secret})
+		s.closeConnection(client, refusalReason(r.Code), out)
 		return
 	}
 	if before, here := s.ConnectionBySession[r.Session]; here {
 		s.closeConnection(before, ReasonSessionMoved, out)
 	}
-	out.Send(id, ConnectResponse{Secret: o.Secret, Timeout: r.Timeout, Session: r.Session, Password: r.Password})
-	s.Connections[id] = Connection{
+	out.Send(client, ConnectResponse{Secret: outcome.Secret, Timeout: r.Timeout, Session: r.Session, Password: r.Password})
+	s.Connections[client] = Connection{
 		Session: r.Session, Attachment: r.Attachment, Timeout: c.Timeout, ConnectedAt: c.ConnectedAt, LastHeard: c.LastHeard, Pending: c.Pending,
 	}
-	put(&s.ConnectionBySession, r.Session, id)
+	put(&s.ConnectionBySession, r.Session, client)
 }
 
 // processRequest handles a client's Request: it queues a write for replication, answers a read from
 // the local tree, or makes the request wait for earlier ones.
-func (s *Server) processRequest(now time.Duration, id protocols.NodeID, c *Connection, message protocols.Message, out *protocols.Effects) {
+func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *Connection, message protocols.Message, out *protocols.Effects) {
 	request := message.(Request)
 	w := PendingRequest{Request: message, Op: request.Operation.Op}
 	switch {
 	case c.ReadOnly:
-		s.processReadOnlyRequest(id, c, &request, out)
+		s.processReadOnlyRequest(client, c, &request, out)
 		return
 	case c.Session == 0, slices.ContainsFunc(c.Pending, func(w PendingRequest) bool { return isServerOp(w.Op) || w.Op.IsListing() }):
 		c.Pending = append(c.Pending, w)
@@ -119,14 +119,14 @@ func (s *Server) processRequest(now time.Duration, id protocols.NodeID, c *Conne
 	case len(c.Pending) > 0:
 		c.Pending = append(c.Pending, w)
 	case w.Op == tree.Reconfigure:
-		s.onReconfigRequest(now, id, c, &request, out)
+		s.onReconfigRequest(now, client, c, &request, out)
 		return
 	default:
-		s.Connections[id] = *c
-		s.respondLocally(id, c, &request, out)
+		s.Connections[client] = *c
+		s.respondLocally(client, c, &request, out)
 		return
 	}
-	s.Connections[id] = *c
+	s.Connections[client] = *c
 }
 
 // IsWrite reports whether a request with this opcode is queued for the replicated log. It is false
@@ -148,41 +148,41 @@ func (s *Server) IsExpensive(op tree.Op, path string) bool {
 
 // enqueue queues a client's request for replication. It gives the request the connection's next
 // sequence number, by which the replicated state machine detects duplicates and gaps.
-func (s *Server) enqueue(c *Connection, w *PendingRequest) {
+func (s *Server) enqueue(c *Connection, request *PendingRequest) {
 	c.Number++
-	w.Number = c.Number
+	request.Number = c.Number
 	s.Queue = append(s.Queue, tree.Entry{
-		Session: c.Session, Attachment: c.Attachment, Number: w.Number, Operation: w.Request.(Request).Operation,
+		Session: c.Session, Attachment: c.Attachment, Number: request.Number, Operation: request.Request.(Request).Operation,
 	})
 }
 
-// respondToCommitted sends a client the result of a committed operation, given as o, if that
+// respondToCommitted sends client the result of a committed operation, given in outcome, if that
 // operation is the client's oldest unanswered request.
-func (s *Server) respondToCommitted(id protocols.NodeID, o *tree.Outcome, out *protocols.Effects) {
-	c := s.Connections[id]
-	if c.Attachment != o.Attachment || len(c.Pending) == 0 || c.Pending[0].Number != o.Number {
+func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outcome, out *protocols.Effects) {
+	c := s.Connections[client]
+	if c.Attachment != outcome.Attachment || len(c.Pending) == 0 || c.Pending[0].Number != outcome.Number {
 		return
 	}
 	request := c.Pending[0].Request.(Request)
-	c.Pending, c.Number = c.Pending[1:], max(c.Number, o.Number)
-	s.Connections[id] = c
-	s.respond(id, &c, &request, o.Zxid, o.Result, out)
+	c.Pending, c.Number = c.Pending[1:], max(c.Number, outcome.Number)
+	s.Connections[client] = c
+	s.respond(client, &c, &request, outcome.Zxid, outcome.Result, out)
 }
 
 // processPending processes the requests that a client's connection has waiting, once none of its
 // earlier requests is being replicated. It must be called after the watch events for newly applied
 // changes have been sent, so that a client is notified of a change before it can read it.
-func (s *Server) processPending(now time.Duration, id protocols.NodeID, out *protocols.Effects) {
-	c, connected := s.Connections[id]
+func (s *Server) processPending(now time.Duration, client protocols.NodeID, out *protocols.Effects) {
+	c, connected := s.Connections[client]
 	if !connected || len(c.Pending) == 0 || c.Pending[0].Number != 0 {
 		return
 	}
 	waiting := c.Pending
 	c.Pending = nil
-	s.Connections[id] = c
+	s.Connections[client] = c
 	for _, w := range waiting {
-		if c, connected := s.Connections[id]; connected {
-			s.processRequest(now, id, &c, w.Request, out)
+		if c, connected := s.Connections[client]; connected {
+			s.processRequest(now, client, &c, w.Request, out)
 		}
 	}
 }
@@ -191,7 +191,7 @@ func (s *Server) processPending(now time.Duration, id protocols.NodeID, out *pro
 // requests. Even in a healthy cluster, a commit may take longer than a client waits to hear from
 // its server. The server calls this only once per tick, so pings are still answered in order if
 // commits are fast.
-func (s *Server) respondToHeartbeats(id protocols.NodeID, c *Connection, out *protocols.Effects) {
+func (s *Server) respondToHeartbeats(client protocols.NodeID, c *Connection, out *protocols.Effects) {
 	isHeartbeat := func(w PendingRequest) bool {
 		return w.Op == Ping && w.Number == 0 && w.Request.(Request).Xid == HeartbeatXid
 	}
@@ -200,30 +200,30 @@ func (s *Server) respondToHeartbeats(id protocols.NodeID, c *Connection, out *pr
 	}
 	for _, w := range c.Pending {
 		if isHeartbeat(w) {
-			s.respondLocally(id, c, new(w.Request.(Request)), out)
+			s.respondLocally(client, c, new(w.Request.(Request)), out)
 		}
 	}
 	c.Pending = slices.DeleteFunc(c.Pending, isHeartbeat)
-	s.Connections[id] = *c
+	s.Connections[client] = *c
 }
 
 // respondLocally executes a read or a watch request on this server, without the log, and responds
 // to it.
-func (s *Server) respondLocally(id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
+func (s *Server) respondLocally(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	var result tree.Result
 	if isServerOp(request.Operation.Op) {
-		result = s.processWatchRequest(id, c, request, out)
+		result = s.processWatchRequest(client, c, request, out)
 	} else {
 		result = s.tree().Read(c.Session, request.Operation)
 	}
-	s.respond(id, c, request, s.tree().Zxid, result, out)
+	s.respond(client, c, request, s.tree().Zxid, result, out)
 }
 
 // respond sends the response to a request and sets the watch that the request asked for. It closes
 // the connection if the result requires that.
-func (s *Server) respond(id protocols.NodeID, c *Connection, request *Request, zxid int64, result tree.Result, out *protocols.Effects) {
+func (s *Server) respond(client protocols.NodeID, c *Connection, request *Request, zxid int64, result tree.Result, out *protocols.Effects) {
 	if kind := request.watchKind(result.Code); kind != 0 {
-		s.Watches.add(id, request.Operation.Path, kind)
+		s.Watches.add(client, request.Operation.Path, kind)
 	}
 	switch { // ZooKeeper sends these zxids, because neither case touches the tree.
 	case request.Operation.Op == tree.Authenticate:
@@ -231,25 +231,25 @@ func (s *Server) respond(id protocols.NodeID, c *Connection, request *Request, z
 	case result.Code == tree.Unimplemented:
 		zxid = -1
 	}
-	out.Send(id, Response{Xid: request.Xid, Zxid: zxid, Result: result})
+	out.Send(client, Response{Xid: request.Xid, Zxid: zxid, Result: result})
 	if reason := closingReason(request.Operation.Op, result.Code); reason != "" {
-		s.closeConnection(id, reason, out)
+		s.closeConnection(client, reason, out)
 	}
 }
 
 // closeConnection tells a client why its connection ends, and removes the connection.
-func (s *Server) closeConnection(id protocols.NodeID, reason Reason, out *protocols.Effects) {
-	if c, connected := s.Connections[id]; connected {
-		out.Send(id, CloseConnection{Secret: c.Secret, Reason: reason})
-		s.removeConnection(id)
+func (s *Server) closeConnection(client protocols.NodeID, reason Reason, out *protocols.Effects) {
+	if c, connected := s.Connections[client]; connected {
+		out.Send(client, CloseConnection{Secret: c.Secret, Reason: reason})
+		s.removeConnection(client)
 	}
 }
 
-// closeConnections closes every connection for which the given function returns true. The clients
-// then reconnect, to this server or another.
-func (s *Server) closeConnections(which func(Connection) bool, reason Reason, out *protocols.Effects) {
+// closeConnections closes every connection for which shouldClose returns true, and tells its client
+// the reason. The clients then reconnect, to this server or another.
+func (s *Server) closeConnections(shouldClose func(Connection) bool, reason Reason, out *protocols.Effects) {
 	for _, id := range sortedKeys(s.Connections) {
-		if which(s.Connections[id]) {
+		if shouldClose(s.Connections[id]) {
 			s.closeConnection(id, reason, out)
 		}
 	}
@@ -257,15 +257,15 @@ func (s *Server) closeConnections(which func(Connection) bool, reason Reason, ou
 
 // removeConnection forgets a connection and its watches. Operations that were queued for the
 // connection may still take effect.
-func (s *Server) removeConnection(id protocols.NodeID) {
-	c, connected := s.Connections[id]
+func (s *Server) removeConnection(client protocols.NodeID) {
+	c, connected := s.Connections[client]
 	if !connected {
 		return
 	}
-	delete(s.Connections, id)
+	delete(s.Connections, client)
 	delete(s.ConnectionBySecret, c.Secret)
-	if s.ConnectionBySession[c.Session] == id {
+	if s.ConnectionBySession[c.Session] == client {
 		delete(s.ConnectionBySession, c.Session)
 	}
-	s.Watches.removeConnection(id)
+	s.Watches.removeConnection(client)
 }

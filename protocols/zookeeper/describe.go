@@ -13,19 +13,19 @@ import (
 // descriptions never contain passwords.
 
 // Describe returns a short description of the session that the client requests.
-func (h ConnectRequest) Describe() string {
-	if h.Session == 0 {
-		return "open a session with timeout " + formatMillis(h.Timeout)
+func (r ConnectRequest) Describe() string {
+	if r.Session == 0 {
+		return "open a session with timeout " + formatMillis(r.Timeout)
 	}
-	return fmt.Sprintf("resume session %#x, last zxid %#x", h.Session, h.LastZxid)
+	return fmt.Sprintf("resume session %#x, last zxid %#x", r.Session, r.LastZxid)
 }
 
 // Describe returns the session ID and timeout, or says that the session has expired.
-func (w ConnectResponse) Describe() string {
-	if w.Session == 0 {
+func (r ConnectResponse) Describe() string {
+	if r.Session == 0 {
 		return "the session has expired"
 	}
-	return fmt.Sprintf("session %#x, timeout %s", w.Session, formatMillis(w.Timeout))
+	return fmt.Sprintf("session %#x, timeout %s", r.Session, formatMillis(r.Timeout))
 }
 
 // formatMillis formats a number of milliseconds as a duration, such as "1.5s".
@@ -42,21 +42,21 @@ func (CloseConnection) Describe() string { return "close the connection" }
 func (Backlogged) Describe() string { return "the client's requests are being throttled" }
 
 // Describe returns a short description of the requested operation.
-func (c Request) Describe() string {
-	switch c.Operation.Op {
+func (r Request) Describe() string {
+	switch r.Operation.Op {
 	case Ping:
 		return "ping"
 	case SetWatches, SetWatches2:
 		return "restore all watches"
 	case AddWatch:
-		return "add a persistent watch on " + c.WatchRequest.Path
+		return "add a persistent watch on " + r.WatchRequest.Path
 	case RemoveWatches:
-		return "stop watching " + c.WatchRequest.Path
+		return "stop watching " + r.WatchRequest.Path
 	case CheckWatches:
-		return "check for a watch on " + c.WatchRequest.Path
+		return "check for a watch on " + r.WatchRequest.Path
 	}
-	text := describeOperation(&c.Operation)
-	if c.Watch {
+	text := describeOperation(&r.Operation)
+	if r.Watch {
 		text += ", and watch it"
 	}
 	return text
@@ -106,7 +106,7 @@ func describeOperation(o *tree.Operation) string {
 }
 
 // Describe returns a short description of the result.
-func (a Response) Describe() string { return describeResult(&a.Result) }
+func (r Response) Describe() string { return describeResult(&r.Result) }
 
 // codeNames holds the descriptions of the common error codes.
 var codeNames = map[tree.Code]string{

@@ -105,25 +105,25 @@ type OrderWatcher struct {
 // Observe checks the zxid of a response or watch event that a client has received against the zxids
 // that its session saw before. It reports whether the ordering rule applied, and describes any
 // violation.
-func (s *OrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	lastResponse, lastEvent := s.ResponseZxid[note.Term], s.EventZxid[note.Term]
+func (w *OrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	lastResponse, lastEvent := w.ResponseZxid[note.Term], w.EventZxid[note.Term]
 	switch {
 	case note.Slot == 0:
 		return false, i18n.Message{}
 	case note.Kind == WatchMissed:
 		return true, i18n.New("zookeeper.watch-missed", "Client", note.Name, "Path", note.Text, "Zxid", note.Slot)
 	case note.Kind == ResponseReceived:
-		put(&s.ResponseZxid, note.Term, max(lastResponse, note.Slot))
-		if last := max(lastResponse, lastEvent); !s.ChecksEvents && note.Slot < last {
+		put(&w.ResponseZxid, note.Term, max(lastResponse, note.Slot))
+		if last := max(lastResponse, lastEvent); !w.ChecksEvents && note.Slot < last {
 			return true, i18n.New("zookeeper.older-state", "Client", note.Name, "Zxid", note.Slot, "Last", last)
 		}
-		return !s.ChecksEvents && lastResponse > 0, i18n.Message{}
+		return !w.ChecksEvents && lastResponse > 0, i18n.Message{}
 	}
-	put(&s.EventZxid, note.Term, max(lastEvent, note.Slot))
-	if s.ChecksEvents && (note.Slot <= lastResponse || note.Slot < lastEvent) {
+	put(&w.EventZxid, note.Term, max(lastEvent, note.Slot))
+	if w.ChecksEvents && (note.Slot <= lastResponse || note.Slot < lastEvent) {
 		return true, i18n.New("zookeeper.late-event", "Client", note.Name, "Zxid", note.Slot, "Path", note.Text, "Last", max(lastResponse, lastEvent))
 	}
-	return s.ChecksEvents, i18n.Message{}
+	return w.ChecksEvents, i18n.Message{}
 }
 
 // OneTimeWatcher checks that a one-time watch fires at most once: every watch event must use up a
@@ -167,12 +167,12 @@ type VersionWatcher struct {
 // Observe advances a znode's expected version when a client receives a watch event, and compares it
 // with the actual version when the client reads the znode. It reports whether it made a comparison,
 // and describes any mismatch.
-func (f *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	versions := f.Versions[note.Term]
+func (w *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	versions := w.Versions[note.Term]
 	version, known := versions[note.Text]
 	switch {
 	case note.Kind == RecursiveWatchSet: // Changes before the watch was set had no events.
-		delete(f.Versions, note.Term)
+		delete(w.Versions, note.Term)
 		return false, i18n.Message{}
 	case note.Kind == VersionRead && known && version != note.Slot:
 		return true, i18n.New("zookeeper.version-mismatch", "Client", note.Name, "Version", int64(note.Slot)-1, "Path", note.Text, "Expected", int64(version)-1)
@@ -188,7 +188,7 @@ func (f *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 		return false, i18n.Message{}
 	}
 	put(&versions, note.Text, version)
-	put(&f.Versions, note.Term, versions)
+	put(&w.Versions, note.Term, versions)
 	return known && note.Kind == VersionRead, i18n.Message{}
 }
 
@@ -210,8 +210,8 @@ type SequenceNumber struct {
 // Observe records the creation of a sequential znode, and checks that its number lies between those
 // of the siblings created before and after it. It reports whether there was a sibling to compare
 // with, and describes any violation.
-func (s *SequenceWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	given := s.Assigned[note.Text]
+func (w *SequenceWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	given := w.Assigned[note.Text]
 	at, _ := slices.BinarySearchFunc(given, note.Slot, func(g SequenceNumber, zxid uint64) int { return cmp.Compare(g.Zxid, zxid) })
 	for i := max(at-1, 0); i < min(at+1, len(given)); i++ {
 		if other := given[i]; i < at && other.Number >= note.Term || i == at && other.Number <= note.Term {
@@ -219,7 +219,7 @@ func (s *SequenceWatcher) Observe(note protocols.NoteEvent) (exercised bool, vio
 				"Zxid", note.Slot, "OtherNumber", other.Number, "OtherZxid", other.Zxid)
 		}
 	}
-	put(&s.Assigned, note.Text, slices.Insert(given, at, SequenceNumber{note.Slot, note.Term}))
+	put(&w.Assigned, note.Text, slices.Insert(given, at, SequenceNumber{note.Slot, note.Term}))
 	return len(given) > 0, i18n.Message{}
 }
 
@@ -233,14 +233,14 @@ type EphemeralWatcher struct {
 // Observe records that a client has learned of its session's expiry, or checks that a lock owner
 // that the client sees is not that expired session. It reports whether the check applied, and
 // describes any violation.
-func (g *EphemeralWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+func (w *EphemeralWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == ExpiryLearned {
-		put(&g.Expired, note.Term, note.Node)
+		put(&w.Expired, note.Term, note.Node)
 		return false, i18n.Message{}
 	}
 	// Other clients may still read a state from before the expiry.
-	if g.Expired[note.Term] == note.Node {
+	if w.Expired[note.Term] == note.Node {
 		return true, i18n.New("zookeeper.ephemeral-survived", "Client", note.Name, "Session", SessionID(note.Term), "Path", note.Text)
 	}
-	return len(g.Expired) > 0, i18n.Message{}
+	return len(w.Expired) > 0, i18n.Message{}
 }

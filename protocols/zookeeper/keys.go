@@ -13,10 +13,11 @@ import (
 // znode has changed since the read; otherwise it fails with a conflict (see IsConflict) and the
 // client starts over. Simulated and real clients both work this way.
 
-// guardPath is a znode that every ensemble has, and whose version serves key-value clients as a
-// counter of deletions. A znode that is deleted and created again can have the same version as
-// before, which ZooKeeper's version checks cannot detect. Every conditional write therefore also
-// checks the version of guardPath. Deletions by other programs are not counted.
+// guardPath is a znode that every ensemble has. Clients that store key-value data in znodes write
+// to it whenever they delete a key, so its version counts deletions. A znode that is deleted and
+// created again can have the same version as before, which ZooKeeper's version checks cannot
+// detect. Every conditional write therefore also checks the version of guardPath. Deletions by
+// other programs are not counted.
 const guardPath = "/zookeeper"
 
 // keyPath returns the path of the znode that stores a key.
@@ -62,23 +63,23 @@ func ReadOperation(command protocols.Command) tree.Operation {
 }
 
 // WriteOperation returns the second of the two requests that execute a key-value command on znodes.
-// From the znodes that the first request read, it computes the command's result and a Multi that
-// stores the changes if those znodes are still unchanged. The last result is false if the Multi
-// writes nothing and only verifies versions. A client that read all znodes atomically can then skip
-// it.
-func WriteOperation(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
+// readResults holds the results of the first request, ReadOperation. write is a Multi that stores
+// the command's changes if those znodes are still unchanged. result is the command's result if
+// write succeeds. hasChanges is false if write only verifies versions; a client that read all
+// znodes atomically can then skip it.
+func WriteOperation(command protocols.Command, readResults []tree.Result) (write tree.Operation, result protocols.Result, hasChanges bool) {
 	w := multiBuilder{exists: map[string]bool{"/": true}}
 	before, after := kv.NewKV(), kv.NewKV()
 	names := commandKeys(command)
-	parts, guarded := ReadOperation(command).Parts, read[0]
+	parts, guarded := ReadOperation(command).Parts, readResults[0]
 	if len(parts) > len(names) {
 		w.parts = []tree.Operation{{Op: tree.Check, Path: guardPath, Version: guarded.Stat.Version}}
-		parts, read = parts[1:], read[1:]
+		parts, readResults = parts[1:], readResults[1:]
 	}
 	for i, part := range parts {
-		w.exists[part.Path] = read[i].Code != tree.NoNode
+		w.exists[part.Path] = readResults[i].Code != tree.NoNode
 		if i < len(names) && w.exists[part.Path] {
-			before.Values[names[i]] = read[i].Data
+			before.Values[names[i]] = readResults[i].Data
 		}
 	}
 	deletes := false
@@ -87,14 +88,14 @@ func WriteOperation(command protocols.Command, read []tree.Result) (write tree.O
 	for i, key := range names {
 		old, was := before.Values[key]
 		value, is := after.Values[key]
-		part := tree.Operation{Op: tree.Check, Path: keyPath(key), Version: read[i].Stat.Version}
+		part := tree.Operation{Op: tree.Check, Path: keyPath(key), Version: readResults[i].Stat.Version}
 		switch {
 		case !was && !is:
 			w.checkAbsent(part.Path)
 			continue
 		case !w.exists[part.Path]:
 			w.create(part.Path, value)
-			changes = true
+			hasChanges = true
 			continue
 		case !is:
 			part.Op, w.exists[part.Path] = tree.Delete, false
@@ -102,13 +103,13 @@ func WriteOperation(command protocols.Command, read []tree.Result) (write tree.O
 		case !was || old != value: // If !was, this Multi created the znode as an ancestor.
 			part.Op, part.Data = tree.SetData, value
 		}
-		changes = changes || part.Op != tree.Check
+		hasChanges = hasChanges || part.Op != tree.Check
 		w.parts = append(w.parts, part)
 	}
 	if deletes {
 		w.parts = append(w.parts, tree.Operation{Op: tree.SetData, Path: guardPath, Data: guarded.Data, Version: -1})
 	}
-	return tree.Operation{Op: tree.Multi, Parts: w.parts}, result, changes
+	return tree.Operation{Op: tree.Multi, Parts: w.parts}, result, hasChanges
 }
 
 // multiBuilder builds the list of operations of a Multi, ZooKeeper's atomic transaction. It tracks
@@ -128,7 +129,7 @@ func (w *multiBuilder) create(path, value string) {
 }
 
 // checkAbsent adds operations that make the Multi, ZooKeeper's atomic transaction, fail if a znode
-// exists at the given path. ZooKeeper has no such check, so they create and then delete that znode,
+// exists at path. ZooKeeper has no such check, so the operations create and then delete that znode,
 // or its highest missing ancestor.
 func (w *multiBuilder) checkAbsent(path string) {
 	if w.exists[path] {

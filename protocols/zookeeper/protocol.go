@@ -97,9 +97,10 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 	return all
 }
 
-// latencies returns a function that says how long each timeout must be for a healthy cluster to
-// stay stable. The unit is the commit latency, a round trip plus two fsyncs. The result covers the
-// consensus protocol's own timeouts and the session timeouts.
+// latencies returns a function that maps the name of each timeout parameter to the least value with
+// which a healthy cluster stays stable. The unit is the commit latency, a round trip plus two
+// fsyncs. The map covers the session timeouts and those of the consensus protocol replicator.
+// latencies returns nil if replicator states no such values.
 //
 // A client that sends a write just before its next ping is due waits only a third of its session
 // timeout for the response. That write may have to wait for the previous batch of writes, and a

@@ -28,29 +28,29 @@ func (s *Server) isReadOnly(now time.Duration) bool {
 
 // connectReadOnly handles a client's request for a session while the server has no leader and
 // serves only reads. Nothing is replicated.
-func (s *Server) connectReadOnly(now time.Duration, id protocols.NodeID, connect *ConnectRequest, out *protocols.Effects) {
+func (s *Server) connectReadOnly(now time.Duration, client protocols.NodeID, connect *ConnectRequest, out *protocols.Effects) {
 	session, password := connect.Session, connect.Password
 	if known, open := s.tree().Sessions[session]; session <= 0 {
 		s.RequestCount++
 		session, password = -int64(s.RequestCount), connect.Secret
 	} else if !open || len(s.ephemerals(session)) > 0 { // Another server may accept the session.
-		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
+		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
 	} else if known.Password != password {
-		out.Send(id, ConnectResponse{Secret: connect.Secret})
-		out.Send(id, CloseConnection{Secret: connect.Secret, Reason: ReasonAuthFailed})
+		out.Send(client, ConnectResponse{Secret: connect.Secret})
+		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonAuthFailed})
 		return
 	}
-	put(&s.Connections, id, Connection{
+	put(&s.Connections, client, Connection{
 		Session: session, Timeout: time.Duration(connect.Timeout) * time.Millisecond, LastHeard: now,
 		ReadOnly: true, Identities: slices.Clone(connect.Identities),
 	})
-	out.Send(id, ConnectResponse{Secret: connect.Secret, Timeout: connect.Timeout, Session: session, Password: password, ReadOnly: true})
+	out.Send(client, ConnectResponse{Secret: connect.Secret, Timeout: connect.Timeout, Session: session, Password: password, ReadOnly: true})
 }
 
 // processReadOnlyRequest responds to a request on a read-only connection. Writes fail with
 // NotReadOnly.
-func (s *Server) processReadOnlyRequest(id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
+func (s *Server) processReadOnlyRequest(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	result := tree.Result{Op: request.Operation.Op}
 	switch op := request.Operation.Op; {
 	case op == tree.Authenticate:
@@ -59,11 +59,11 @@ func (s *Server) processReadOnlyRequest(id protocols.NodeID, c *Connection, requ
 	case op == tree.Reconfigure, IsWrite(op):
 		result.Code = tree.NotReadOnly
 	case isServerOp(op):
-		result = s.processWatchRequest(id, c, request, out)
+		result = s.processWatchRequest(client, c, request, out)
 	default:
 		request.Operation.Identities = c.Identities
 		result = s.tree().Read(0, request.Operation)
 	}
-	s.Connections[id] = *c
-	s.respond(id, c, request, s.tree().Zxid, result, out)
+	s.Connections[client] = *c
+	s.respond(client, c, request, s.tree().Zxid, result, out)
 }

@@ -65,7 +65,7 @@ var codeByRefusal = map[string]tree.Code{
 
 // onReconfigRequest passes a client's reconfig request to the leader, or rejects it if
 // reconfiguration is disabled. The connection must have no other pending requests.
-func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
+func (s *Server) onReconfigRequest(now time.Duration, client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	code := tree.OK
 	if !s.Options.ReconfigEnabled {
 		code = tree.ReconfigDisabled
@@ -73,17 +73,17 @@ func (s *Server) onReconfigRequest(now time.Duration, id protocols.NodeID, c *Co
 		code = tree.Unimplemented // A standalone ZooKeeper responds in the same way.
 	}
 	if code != tree.OK {
-		s.respond(id, c, request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
+		s.respond(client, c, request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
 		return
 	}
 	c.Pending = append(c.Pending, PendingRequest{Request: *request, Op: tree.Reconfigure, Number: c.Number + 1})
-	s.Connections[id] = *c
+	s.Connections[client] = *c
 	change := ForwardReconfig{
 		Entry: tree.Entry{Session: c.Session, Attachment: c.Attachment, Number: c.Number + 1}, Change: request.Reconfig,
 	}
 	switch s.Leader {
 	case 0:
-		s.closeConnection(id, ReasonNoLeader, out)
+		s.closeConnection(client, ReasonNoLeader, out)
 	case s.Self:
 		s.startReconfig(now, s.Self, &change, out)
 	default:
@@ -142,29 +142,28 @@ func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 	s.proposeBatch(now, []tree.Entry{c.Entry}, out)
 }
 
-// rejectReconfig tells the server that forwarded a client's membership change that the change
-// failed with the given code. The second argument is that server, and the third identifies the
-// client's request.
-func (s *Server) rejectReconfig(now time.Duration, from protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
-	if rejection := (ReconfigRejected{Entry: entry, Code: code}); from == s.Self {
+// rejectReconfig reports that a client's membership change failed with code. origin is the server
+// that the client is connected to, which may be this one. entry identifies the client's request.
+func (s *Server) rejectReconfig(now time.Duration, origin protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
+	if rejection := (ReconfigRejected{Entry: entry, Code: code}); origin == s.Self {
 		s.onReconfigRejected(now, &rejection, out)
 	} else {
-		out.Send(from, rejection)
+		out.Send(origin, rejection)
 	}
 }
 
 // onReconfigRejected responds with an error to the client whose reconfig request the leader has
 // rejected.
-func (s *Server) onReconfigRejected(now time.Duration, u *ReconfigRejected, out *protocols.Effects) {
-	id, here := s.ConnectionBySession[u.Entry.Session]
+func (s *Server) onReconfigRejected(now time.Duration, rejection *ReconfigRejected, out *protocols.Effects) {
+	id, here := s.ConnectionBySession[rejection.Entry.Session]
 	c := s.Connections[id]
-	if !here || c.Attachment != u.Entry.Attachment || !c.awaitsReconfig() {
+	if !here || c.Attachment != rejection.Entry.Attachment || !c.awaitsReconfig() {
 		return
 	}
 	request := c.Pending[0].Request.(Request)
 	c.Pending = c.Pending[1:]
 	s.Connections[id] = c
-	s.respond(id, &c, &request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: u.Code}, out)
+	s.respond(id, &c, &request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: rejection.Code}, out)
 	s.processPending(now, id, out)
 }
 
@@ -205,8 +204,8 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// Voters returns the IDs of the current voters, in increasing order. If the given membership change
-// is valid, the voters that it would add are included.
+// Voters returns the IDs of the current voters, in increasing order. If change is a valid
+// membership change, the result also includes the voters that it would add.
 func (s *Server) Voters(change ReconfigRequest) []protocols.NodeID {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)

@@ -53,18 +53,18 @@ func (b *fixture) change(client protocols.NodeID, change ReconfigRequest) tree.R
 func TestClientsChangeMembers(t *testing.T) {
 	const four = "server.4=d:1:2:participant;d:9"
 	for _, c := range []struct {
-		name    string
-		user    bool
-		change  ReconfigRequest
-		refuses string
-		code    tree.Code
-		voters  []protocols.NodeID
-		told    string
+		name     string
+		user     bool
+		change   ReconfigRequest
+		refuses  string
+		code     tree.Code
+		voters   []protocols.NodeID
+		wantData string
 	}{
-		{name: "joining", change: ReconfigRequest{Joining: four, FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3, 4}, told: "server.3=c:1:2:participant\n" + four + "\nversion="},
-		{name: "leaving", change: ReconfigRequest{Leaving: "3", FromVersion: -1}, voters: []protocols.NodeID{1, 2}, told: "server.2=b:1:2:participant\nversion="},
-		{name: "observer", change: ReconfigRequest{Joining: "server.9=d:1:2:observer;9", FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3}, told: "server.9=d:1:2:observer;0.0.0.0:9\n"},
-		{name: "all", change: ReconfigRequest{Members: "server.3=c:1:2\nserver.2=b:1:2", FromVersion: -1}, voters: []protocols.NodeID{2, 3}, told: "server.2=b:1:2:participant\nserver.3"},
+		{name: "joining", change: ReconfigRequest{Joining: four, FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3, 4}, wantData: "server.3=c:1:2:participant\n" + four + "\nversion="},
+		{name: "leaving", change: ReconfigRequest{Leaving: "3", FromVersion: -1}, voters: []protocols.NodeID{1, 2}, wantData: "server.2=b:1:2:participant\nversion="},
+		{name: "observer", change: ReconfigRequest{Joining: "server.9=d:1:2:observer;9", FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3}, wantData: "server.9=d:1:2:observer;0.0.0.0:9\n"},
+		{name: "all", change: ReconfigRequest{Members: "server.3=c:1:2\nserver.2=b:1:2", FromVersion: -1}, voters: []protocols.NodeID{2, 3}, wantData: "server.2=b:1:2:participant\nserver.3"},
 		{name: "user", user: true, change: ReconfigRequest{Leaving: "3", FromVersion: -1}, code: tree.NoAuth},
 		{name: "version", change: ReconfigRequest{Leaving: "3", FromVersion: 99}, code: tree.BadVersion},
 		{name: "nonsense", change: ReconfigRequest{Joining: "some thing", FromVersion: -1}, code: tree.BadArguments},
@@ -83,7 +83,7 @@ func TestClientsChangeMembers(t *testing.T) {
 			b.next(6)
 			b.log.Refuses = c.refuses
 			result := b.change(5, c.change)
-			if result.Code != c.code || !strings.Contains(result.Data, c.told) {
+			if result.Code != c.code || !strings.Contains(result.Data, c.wantData) {
 				t.Errorf("%+v", result)
 			}
 			if c.code != tree.OK {
@@ -91,7 +91,7 @@ func TestClientsChangeMembers(t *testing.T) {
 					t.Errorf("refused, and it is %q", after)
 				}
 			} else if event := b.next(6).(WatchEvent); event.Change.Kind != tree.DataChanged || !slices.Equal(b.server.Members, c.voters) {
-				t.Errorf("the members are %v, and who watches is told %+v", b.server.Members, event)
+				t.Errorf("the members are %v, and the watcher gets %+v", b.server.Members, event)
 			}
 			b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
 			b.commit()
@@ -106,14 +106,14 @@ func TestClientsChangeMembers(t *testing.T) {
 // changed them.
 func TestClientsAreNotifiedOfMembers(t *testing.T) {
 	b := newReconfigFixture(t)
-	told := func() string { text, _ := b.server.tree().Configuration(); return text }
-	if want := "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nserver.3=c:1:2:participant\n"; told() != want {
-		t.Errorf("%q, want %q", told(), want)
+	configText := func() string { text, _ := b.server.tree().Configuration(); return text }
+	if want := "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nserver.3=c:1:2:participant\n"; configText() != want {
+		t.Errorf("%q, want %q", configText(), want)
 	}
 	b.step(protocols.Requested{Client: 7, Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 3}}})
 	b.tick()
-	if want := "server.1=a:1:2:participant\nserver.3=c:1:2:participant\n"; told() != want {
-		t.Errorf("%q, want %q", told(), want)
+	if want := "server.1=a:1:2:participant\nserver.3=c:1:2:participant\n"; configText() != want {
+		t.Errorf("%q, want %q", configText(), want)
 	}
 	zxid := b.server.tree().Zxid
 	if b.tick(); b.server.tree().Zxid != zxid {

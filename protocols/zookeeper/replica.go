@@ -52,10 +52,10 @@ func (r *Replica) onStateReplaced() {
 // next batch instead of being left to the garbage collector.
 const minReusedOutcomes = 16
 
-// recycle keeps the given slice, whose operation results have been delivered to clients, as the
-// buffer for the next results. The caller must not use the slice afterwards.
-func (r *Replica) recycle(done tree.Outcomes) {
-	if clear(done); r.Outcomes == nil && cap(done) >= minReusedOutcomes {
-		r.Outcomes = done[:0]
+// recycle keeps outcomes, whose operation results have been delivered to clients, as the buffer for
+// the next results. The caller must not use the slice afterwards.
+func (r *Replica) recycle(outcomes tree.Outcomes) {
+	if clear(outcomes); r.Outcomes == nil && cap(outcomes) >= minReusedOutcomes {
+		r.Outcomes = outcomes[:0]
 	}
 }

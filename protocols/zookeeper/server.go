@@ -192,9 +192,9 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 // replicated as one log entry.
 const maxBatchBytes = 1 << 20
 
-// batchLength returns how many of the given operations, counted from the first, fit into the next
-// batch that is replicated as one log entry. That is at least one, if there are any. The caller
-// must submit the remaining operations, at the latest when that batch is committed.
+// batchLength returns how many leading operations of entries fit into the next batch, which is
+// replicated as one log entry. The result is at least 1 unless entries is empty. The caller must
+// submit the remaining operations, at the latest when that batch is committed.
 func (s *Server) batchLength(entries []tree.Entry) int {
 	length := 0
 	for bytes := 0; length < min(len(entries), s.Options.MaxBatchLength) && bytes < maxBatchBytes; length++ {

@@ -71,9 +71,9 @@ type SessionExpiry struct{}
 // timerSession fires when a Session must ping its server, give up on it, or reconnect.
 var timerSession = protocols.Timer{Name: "session"}
 
-// Step handles an event of the node that owns this ZooKeeper session. It returns, in order, what
+// Step handles an event of the node that owns this ZooKeeper session. events lists, in order, what
 // the application must learn: responses, watch events, and the loss of the connection or the
-// session. The second result is false if the application must handle the event itself.
+// session. consumed is false if the application must handle event itself.
 func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (events []SessionEvent, consumed bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -270,8 +270,8 @@ func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *p
 
 // noteResponse reports to the invariant checkers what a response showed the client: its zxid, the
 // watches it set, and any versions, sequence numbers or missed watch events.
-func (s *Session) noteResponse(request *Request, a *Response, out *protocols.Effects) {
-	saw := protocols.Note{Kind: ResponseReceived, Term: uint64(s.ID), Slot: uint64(a.Zxid)}
+func (s *Session) noteResponse(request *Request, response *Response, out *protocols.Effects) {
+	saw := protocols.Note{Kind: ResponseReceived, Term: uint64(s.ID), Slot: uint64(response.Zxid)}
 	if request.Watch {
 		saw.Text = request.Operation.Path
 	}
@@ -279,21 +279,21 @@ func (s *Session) noteResponse(request *Request, a *Response, out *protocols.Eff
 	switch op := &request.Operation; {
 	case op.Op == SetWatches2 && s.RecursiveWatch != "":
 		out.Note(protocols.Note{Kind: RecursiveWatchSet, Term: uint64(s.ID), Text: s.RecursiveWatch})
-	case op.Op == tree.Create && op.Flags == tree.EphemeralSequential && a.Result.Code == tree.OK:
-		_, name, _ := strings.Cut(a.Result.Path, op.Path)
+	case op.Op == tree.Create && op.Flags == tree.EphemeralSequential && response.Result.Code == tree.OK:
+		_, name, _ := strings.Cut(response.Result.Path, op.Path)
 		number, _ := strconv.ParseUint(name, 10, 64)
-		out.Note(protocols.Note{Kind: SequentialCreated, Term: number, Slot: uint64(a.Zxid), Text: parent(op.Path)})
-	case op.Op == tree.GetChildren && a.Result.Code == tree.OK:
+		out.Note(protocols.Note{Kind: SequentialCreated, Term: number, Slot: uint64(response.Zxid), Text: parent(op.Path)})
+	case op.Op == tree.GetChildren && response.Result.Code == tree.OK:
 		for _, kind := range []WatchKinds{0, DataWatch} {
 			for _, path := range sortedKeys(s.Watches[kind]) {
-				there := slices.Contains(a.Result.Children, path[strings.LastIndexByte(path, '/')+1:])
+				there := slices.Contains(response.Result.Children, path[strings.LastIndexByte(path, '/')+1:])
 				if parent(path) == op.Path && there != (kind == DataWatch) {
-					out.Note(protocols.Note{Kind: WatchMissed, Term: uint64(s.ID), Slot: uint64(a.Zxid), Text: path})
+					out.Note(protocols.Note{Kind: WatchMissed, Term: uint64(s.ID), Slot: uint64(response.Zxid), Text: path})
 				}
 			}
 		}
 	case op.Op == tree.MultiRead && s.RecursiveWatch != "":
-		for i, part := range a.Result.Parts {
+		for i, part := range response.Result.Parts {
 			version := uint64(0)
 			if part.Code == tree.OK {
 				version = uint64(part.Stat.Version) + 1
@@ -303,9 +303,9 @@ func (s *Session) noteResponse(request *Request, a *Response, out *protocols.Eff
 	}
 }
 
-// registerWatch records the watch that a request has set, so that it can be restored after
-// reconnecting. A watch on a missing znode is recorded separately from data and child watches,
-// under the key 0.
+// registerWatch records in s.Watches any watch that request has set, so that it can be restored
+// after reconnecting. code is the request's result code. A watch on a missing znode is recorded
+// under the key 0, separately from data and child watches.
 func (s *Session) registerWatch(request *Request, code tree.Code) {
 	kind := request.watchKind(code)
 	if kind == 0 {

@@ -185,8 +185,7 @@ func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// put sets a key in a map, and allocates the map first if it is nil. Decoding or cloning turns an
-// empty map into nil.
+// put sets a key in a map, and allocates the map first if it is nil.
 func put[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}

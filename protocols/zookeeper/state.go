@@ -48,7 +48,8 @@ type Server struct {
 	// Queue holds the operations of this server's clients that wait to be replicated and applied,
 	// in order.
 	Queue []tree.Entry
-	// InFlight is the number of leading entries of Queue that are in the submitted batch.
+	// InFlight is the number of leading entries of Queue that have been submitted to the leader as
+	// one batch, and are not applied yet.
 	InFlight int
 	// ResubmitAt is when the batch in flight is presumed lost and submitted again.
 	ResubmitAt time.Duration

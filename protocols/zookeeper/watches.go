@@ -72,25 +72,25 @@ func isServerOp(op tree.Op) bool {
 }
 
 // add sets the given kinds of watch on a path for a connection, in addition to those it has.
-func (w *WatchManager) add(id protocols.NodeID, path string, kinds WatchKinds) {
+func (w *WatchManager) add(client protocols.NodeID, path string, kinds WatchKinds) {
 	list := w.ByPath[path]
-	if w.ByConnection[id][path] {
-		list[slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id })].Kinds |= kinds
+	if w.ByConnection[client][path] {
+		list[slices.IndexFunc(list, func(x Watch) bool { return x.Connection == client })].Kinds |= kinds
 		return
 	}
 	path = strings.Clone(path) // Do not keep a large request alive through this substring.
-	watched := w.ByConnection[id]
+	watched := w.ByConnection[client]
 	put(&watched, path, true)
-	put(&w.ByConnection, id, watched)
-	put(&w.Bytes, id, w.Bytes[id]+watchBytes+len(path))
-	put(&w.ByPath, path, append(list, Watch{Connection: id, Kinds: kinds}))
+	put(&w.ByConnection, client, watched)
+	put(&w.Bytes, client, w.Bytes[client]+watchBytes+len(path))
+	put(&w.ByPath, path, append(list, Watch{Connection: client, Kinds: kinds}))
 }
 
 // remove removes the given kinds of watch that a connection has on a path, and returns the kinds
 // that were removed.
-func (w *WatchManager) remove(id protocols.NodeID, path string, kinds WatchKinds) WatchKinds {
+func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchKinds) WatchKinds {
 	list := w.ByPath[path]
-	at := slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id })
+	at := slices.IndexFunc(list, func(x Watch) bool { return x.Connection == client })
 	if at < 0 {
 		return 0
 	}
@@ -98,16 +98,16 @@ func (w *WatchManager) remove(id protocols.NodeID, path string, kinds WatchKinds
 	if list[at].Kinds &^= kinds; list[at].Kinds != 0 {
 		return had
 	}
-	w.release(id, path)
+	w.release(client, path)
 	w.setWatchers(path, slices.Delete(list, at, at+1))
 	return had
 }
 
 // release removes a path from the set that a connection watches, and subtracts the watch's memory
 // from the connection's total. The caller updates the path's list of watches.
-func (w *WatchManager) release(id protocols.NodeID, path string) {
-	delete(w.ByConnection[id], path)
-	w.Bytes[id] -= watchBytes + len(path)
+func (w *WatchManager) release(client protocols.NodeID, path string) {
+	delete(w.ByConnection[client], path)
+	w.Bytes[client] -= watchBytes + len(path)
 }
 
 // setWatchers replaces the list of watches on a path. An empty list removes the path.
@@ -120,12 +120,12 @@ func (w *WatchManager) setWatchers(path string, list []Watch) {
 }
 
 // removeConnection removes all watches of a connection.
-func (w *WatchManager) removeConnection(id protocols.NodeID) {
-	for _, path := range sortedKeys(w.ByConnection[id]) {
-		w.remove(id, path, ^WatchKinds(0))
+func (w *WatchManager) removeConnection(client protocols.NodeID) {
+	for _, path := range sortedKeys(w.ByConnection[client]) {
+		w.remove(client, path, ^WatchKinds(0))
 	}
-	delete(w.ByConnection, id)
-	delete(w.Bytes, id)
+	delete(w.ByConnection, client)
+	delete(w.Bytes, client)
 }
 
 // limitWatches disconnects the clients whose watches use the most memory until the total is at most
@@ -150,9 +150,9 @@ func (s *Server) limitWatches(out *protocols.Effects) {
 
 // watchKind returns the kind of watch that the request sets if its result has the given code, or 0
 // if it sets none.
-func (c *Request) watchKind(code tree.Code) WatchKinds {
-	switch op := c.Operation.Op; {
-	case !c.Watch:
+func (r *Request) watchKind(code tree.Code) WatchKinds {
+	switch op := r.Operation.Op; {
+	case !r.Watch:
 	case op == tree.Exists && (code == tree.OK || code == tree.NoNode), op == tree.GetData && code == tree.OK:
 		return DataWatch
 	case (op == tree.GetChildren || op == tree.GetChildrenStat) && code == tree.OK:
@@ -178,19 +178,19 @@ func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 	}
 }
 
-// notifyWatchers sends a watch event for the change o.Changes[change] to the clients that watch the
-// given path, and removes the one-time watches that fired. The argument exact is true if that path
-// is the changed znode, and false if it is an ancestor. The first argument lists clients that
-// already have the event and are skipped. It is returned with the newly notified clients appended.
-func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, exact bool, o *tree.Outcome, change int, out *protocols.Effects) []protocols.NodeID {
+// notifyWatchers sends a watch event for o.Changes[changeIndex] to the clients that watch path, and
+// removes the one-time watches that fired. isExact is true if path is the changed znode, and false
+// if it is an ancestor. The clients in notified already have the event and are skipped. The result
+// is notified with the newly notified clients appended.
+func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, isExact bool, o *tree.Outcome, changeIndex int, out *protocols.Effects) []protocols.NodeID {
 	list := s.Watches.ByPath[path]
 	if len(list) == 0 {
 		return notified
 	}
-	c := o.Changes[change]
+	c := o.Changes[changeIndex]
 	triggered := RecursiveWatch
 	switch {
-	case !exact:
+	case !isExact:
 	case c.Kind == tree.ChildrenChanged:
 		triggered = ChildWatch | PersistentWatch
 	case c.Kind == tree.Deleted:
@@ -228,7 +228,7 @@ func parent(path string) string { return path[:max(1, strings.LastIndexByte(path
 
 // processWatchRequest executes a ping or a request that adds, checks, removes or restores watches,
 // and returns the result.
-func (s *Server) processWatchRequest(id protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) tree.Result {
+func (s *Server) processWatchRequest(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) tree.Result {
 	w := request.WatchRequest
 	result := tree.Result{Op: request.Operation.Op}
 	switch request.Operation.Op {
@@ -237,27 +237,27 @@ func (s *Server) processWatchRequest(id protocols.NodeID, c *Connection, request
 			result.Code = tree.MarshallingError
 			break
 		}
-		s.Watches.add(id, w.Path, kindsByMode[w.Kind])
+		s.Watches.add(client, w.Path, kindsByMode[w.Kind])
 	case CheckWatches, RemoveWatches:
 		if w.Kind < 1 || int(w.Kind) >= len(kindsByType) {
 			result.Code = tree.MarshallingError
 			break
 		}
-		had := s.Watches.remove(id, w.Path, kindsByType[w.Kind])
+		had := s.Watches.remove(client, w.Path, kindsByType[w.Kind])
 		if had == 0 {
 			result.Code = tree.NoWatcher
 		} else if request.Operation.Op == CheckWatches {
-			s.Watches.add(id, w.Path, had)
+			s.Watches.add(client, w.Path, had)
 		}
 	case SetWatches, SetWatches2:
-		s.setWatches(id, c, &w, out)
+		s.setWatches(client, c, &w, out)
 	}
 	return result
 }
 
 // setWatches restores the watches of a client that has reconnected. A one-time watch on a znode
 // that changed in the meantime is triggered instead.
-func (s *Server) setWatches(id protocols.NodeID, c *Connection, w *WatchRequest, out *protocols.Effects) {
+func (s *Server) setWatches(client protocols.NodeID, c *Connection, w *WatchRequest, out *protocols.Effects) {
 	restore := func(paths []string, kinds WatchKinds, existed bool) {
 		for _, path := range paths {
 			change := tree.Change{Path: path}
@@ -273,9 +273,9 @@ func (s *Server) setWatches(id protocols.NodeID, c *Connection, w *WatchRequest,
 				change.Kind = tree.ChildrenChanged
 			}
 			if change.Kind == 0 {
-				s.Watches.add(id, path, kinds)
+				s.Watches.add(client, path, kinds)
 			} else if s.tree().MaySee(c.Session, change) {
-				out.Send(id, WatchEvent{Zxid: -1, Change: change}) // The event may stand for several changes.
+				out.Send(client, WatchEvent{Zxid: -1, Change: change}) // The event may stand for several changes.
 			}
 		}
 	}

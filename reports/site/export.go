@@ -42,18 +42,19 @@ func Formats() []Format {
 // Title returns a short, human-readable description of the export format.
 func (f Format) Title() i18n.Message { return i18n.New("page.format." + f.Name) }
 
-// MaxExportedSteps is the number of steps that are exported of a long run, unless the options
-// give both the first and the last step.
+// MaxExportedSteps is the maximum number of steps of a run that are exported, unless
+// ExportOptions.To is set together with ExportOptions.From.
 const MaxExportedSteps = 1500
 
 // ExportOptions selects the part of a run that is exported.
 type ExportOptions struct {
-	// From is the first step. If it is 0, the excerpt is placed around At or ends at To.
+	// From is the first step to export. If it is 0, the exported steps end at To or, without To,
+	// surround At.
 	From int
-	// To is the last step. If it is 0, the excerpt has MaxExportedSteps steps.
+	// To is the last step to export. If it is 0, at most MaxExportedSteps steps are exported.
 	To int
-	// At is the step at which a page opens. If it is 0, the most telling step of the run is used,
-	// such as its first violation.
+	// At is the step at which an exported web page opens. If it is 0, the run's most important step
+	// is used, such as its first violation.
 	At int
 	// Reason, if not empty, is shown as the violation at step At.
 	Reason i18n.Message

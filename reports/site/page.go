@@ -28,7 +28,7 @@ type Page struct {
 	Title string
 	// Lang is the code of the page's language, or "" for English.
 	Lang string
-	// Style follows the style sheet that all pages share.
+	// Style is the page's own CSS, which is appended to the style sheet that all pages share.
 	Style template.CSS
 	// Body is the content of the body element.
 	Body template.HTML
@@ -66,8 +66,8 @@ func (p Page) Write(w io.Writer) error {
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 
-// StepperPage returns the web page for stepping through runs. The arguments name the script files
-// that provide the simulator; a page that only shows an exported run needs none.
+// StepperPage returns the web page for stepping through runs. scriptFiles names the JavaScript
+// files that load the simulator; a page that only shows an exported run needs none.
 func StepperPage(scriptFiles ...string) Page {
 	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), ScriptFiles: scriptFiles, Script: template.JS(stepperScript)}
 }

@@ -25,9 +25,10 @@ type Link struct {
 	Run string `json:"run"`
 	// Seed is the simulator's seed.
 	Seed uint64 `json:"seed,string"`
-	// Step is the number of steps before the position.
+	// Step is the number of the step to show, where 0 is the start of the run.
 	Step int `json:"step,string"`
-	// Branch holds the user's interventions, as JSON in URL-safe base64. It is "" if there are none.
+	// Branch holds the user's manual actions in the run, such as crashing a node, as JSON in
+	// URL-safe base64. It is "" if there are none.
 	Branch string `json:"branch"`
 	// Lang is the code of the reader's language, or "" for English.
 	Lang string `json:"lang"`
@@ -42,7 +43,7 @@ const (
 	GetContents stepper.CommandName = "contents"
 	// GetLibrary is answered with the list of built-in scenarios.
 	GetLibrary stepper.CommandName = "library"
-	// OpenLink opens the position that Link identifies.
+	// OpenLink opens the run and the step that Request.Link identifies.
 	OpenLink stepper.CommandName = "open"
 	// ShowFullState adds the full state of the nodes to all later views, or removes it if Number is 0.
 	ShowFullState stepper.CommandName = "full-state"

@@ -116,7 +116,7 @@ func TestLinksThatAreCut(t *testing.T) {
 		if item.Kind == stepper.ItemMessage && len(item.Commands) > 0 && item.Commands[0] == stepper.Deliver {
 			next := mustSend(t, s, request(stepper.Command{Name: "deliver", Number: number}))
 			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.LastStep, item.Detail) {
-				t.Errorf("the message %s comes, and one is told %q", item.Label, next.LastStep)
+				t.Errorf("delivering the message %s is described as %q", item.Label, next.LastStep)
 			}
 			return
 		}

@@ -16,7 +16,7 @@ import (
 // View is everything that the debugger's web page shows at one step of a run, in the form in which
 // the page's script receives it. All texts are already in the reader's language.
 type View struct {
-	// Link identifies the position.
+	// Link identifies the run and the step being viewed, for the page's URL.
 	Link Link
 	// Title is the title of the scenario.
 	Title string
@@ -34,25 +34,26 @@ type View struct {
 
 	// StepCount is the number of steps in the current run.
 	StepCount int
-	// Time is the virtual time at the position.
+	// Time is the simulated time of the step being viewed.
 	Time string
 	// Hash is a short hash of the cluster's state. An exported page omits it for large states.
 	Hash string
 	// Landmarks lists the symbols that mark notable steps on the progress bar.
 	Landmarks []Symbol
 	// Targets gives the step to which each of the commands Next, Previous, NextViolation and
-	// PreviousViolation leads. An exported page, which has no controller, moves by these.
+	// PreviousViolation leads. An exported page has no simulator behind it, and navigates by this
+	// map.
 	Targets map[stepper.CommandName]int
-	// StopsPlayback is true if automatic playback pauses here.
+	// StopsPlayback is true if automatic playback pauses at this step.
 	StopsPlayback bool
 	// CanPreventFault is true if a planned fault has happened that the user can cancel.
 	CanPreventFault bool
 
-	// LastStep describes the step that led to the position.
+	// LastStep describes the step being viewed, which is the last one executed.
 	LastStep string
 	// Violations describes the properties that the last step violated.
 	Violations []string
-	// Narration is the scenario's text for the position.
+	// Narration is the scenario's commentary on the step being viewed.
 	Narration stepper.Narration
 	// GivenUp says, at the end of a run, which guarantees the run gave up.
 	GivenUp string
@@ -67,17 +68,19 @@ type View struct {
 	Summary []SummaryRow
 	// Cut lists the directed links that are cut.
 	Cut []network.Pair
-	// Inbox lists the first pending events.
+	// Inbox lists the pending events, such as messages in flight and timers, up to maxInboxItems.
 	Inbox []InboxItem
 	// Properties gives the state of every property.
 	Properties []Property
 	// Operations lists the clients' latest operations.
 	Operations []Operation
-	// Changes lists the first fields that the last step changed.
+	// Changes lists the fields of the nodes' state that the last step changed, up to maxChanges.
 	Changes []string
-	// Rows holds the rows of the diagram around the position. An exported page stores all rows once instead.
+	// Rows holds the rows of the space-time diagram around the step being viewed. An exported page
+	// stores all rows once instead.
 	Rows []Row
-	// CausalPast lists the steps among Rows that happened before the last step.
+	// CausalPast lists the steps among Rows that causally precede the step being viewed (Lamport's
+	// happened-before).
 	CausalPast []int
 }
 
@@ -203,7 +206,8 @@ type viewBuilder struct {
 	withFullState bool
 	// isExport is true if the views are built for an exported page, one step after the other.
 	isExport bool
-	// previous is the view of the previous step during an export. Its fields of unchanged nodes are reused.
+	// previous is the view of the previous step during an export. The formatted state of nodes that
+	// have not changed is copied from it.
 	previous *View
 }
 
@@ -289,8 +293,8 @@ func (b *viewBuilder) nodes() (nodes []Node) {
 	return nodes
 }
 
-// inbox returns the first of the events that are pending at the current step, in the web page's
-// form.
+// inbox returns the events that are pending at the current step, such as messages in flight and
+// timers, in the web page's form. It returns at most maxInboxItems.
 func (b *viewBuilder) inbox() (inbox []InboxItem) {
 	t, items := b.controller.Tree, b.controller.Inbox()
 	for _, item := range items[:min(len(items), maxInboxItems)] {

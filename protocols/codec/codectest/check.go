@@ -43,8 +43,8 @@ func Check(t *testing.T, named ...protocols.Types) {
 	}
 }
 
-// suite holds the codec's property tests, one per method. They run on random values of one type,
-// which is stored in the suite.
+// suite holds the codec's property tests, one per method. They run on random values of the type
+// root. Interfaces inside those values are filled with values of the types in the field types.
 type suite struct {
 	codec *codec.Codec
 	root  reflect.Type
@@ -91,9 +91,8 @@ func overwrite(p place) {
 	}
 }
 
-// canonical checks that the encoding is canonical, by comparing the given value with a second,
-// random one. Their encodings must be equal, and Diff must find nothing, if and only if the values
-// are equal.
+// canonical compares a with a second value, which is random or a slightly changed copy. It checks
+// that their encodings are equal, and that Diff finds nothing, if and only if the values are equal.
 func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
 	switch rapid.IntRange(0, 2).Draw(t, "other") {

@@ -17,11 +17,11 @@ func Draw(t *rapid.T, types ...reflect.Type) any {
 	return drawOf(t, rapid.SampledFrom(types).Draw(t, "type"), types)
 }
 
-// drawOf returns a random value of the type in the second argument. Interfaces inside the value are
-// filled with values of the listed types.
-func drawOf(t *rapid.T, root reflect.Type, types []reflect.Type) any {
+// drawOf returns a random value of type rootType. Interfaces inside the value are filled with
+// values of the types listed in types.
+func drawOf(t *rapid.T, rootType reflect.Type, types []reflect.Type) any {
 	d := drawer{t: t, types: types}
-	v := reflect.New(root).Elem()
+	v := reflect.New(rootType).Elem()
 	d.fill(v, 0)
 	return v.Interface()
 }

@@ -44,8 +44,8 @@ func IsService(name string) bool {
 	return name == "lin-kv" || name == "seq-kv" || name == "lww-kv" || name == "lin-tso"
 }
 
-// Abridge cuts text that an external program wrote to the given number of bytes plus an ellipsis,
-// so that it can be quoted to the user. The result is valid UTF-8 without control characters.
+// Abridge shortens text, which an external program wrote, to maxBytes bytes plus an ellipsis, so
+// that it can be quoted to the user. The result is valid UTF-8 without control characters.
 func Abridge(text string, maxBytes int) string {
 	if len(text) > maxBytes {
 		text = text[:maxBytes] + "…"
@@ -77,7 +77,8 @@ func (m Message) Line(id uint64) string {
 	return `{"id":` + strconv.FormatUint(id, 10) + `,"src":"` + m.Src + `","dest":"` + m.Dest + `","body":` + m.Body + "}\n"
 }
 
-// WithField appends a field to a non-empty JSON object. The argument value is JSON text.
+// WithField returns object, the text of a non-empty JSON object, with the field name added at the
+// end. value must be JSON text.
 func WithField(object, name, value string) string {
 	return object[:len(object)-1] + `,"` + name + `":` + value + "}"
 }
@@ -161,9 +162,9 @@ func ParseHeader(body string) (h Header) {
 	return h
 }
 
-// Refusal converts a Maelstrom error reply to the reason for which the client's request counts as
-// refused. It returns "" for errors that are regular results: a missing key in a read or cas, and a
-// failed comparison in a cas.
+// Refusal returns the reason to report for a request that failed with the Maelstrom error in reply,
+// such as "txn-conflict". It returns "" for errors that are regular results: a missing key in a
+// read or compare-and-swap, and a failed comparison.
 func Refusal(request, reply Header) string {
 	compares := request.Key != nil && request.Type == "cas"
 	reads := compares || request.Key != nil && request.Type == "read"
@@ -184,8 +185,8 @@ func Refusal(request, reply Header) string {
 // Maelstrom's default first.
 func topologies() []string { return []string{"grid", "line", "total", "tree"} }
 
-// Neighbours returns the neighbours of each node in a topology, which is "grid", "line", "total" or
-// "tree".
+// Neighbours maps each of the node names to the names of its neighbours in topology, which is
+// "grid", "line", "total" or "tree".
 func Neighbours(topology string, names []string) map[string][]string {
 	side := 1
 	for side*side < len(names) {

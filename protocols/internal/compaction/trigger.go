@@ -40,9 +40,9 @@ func (t *Trigger) Full(factor uint64) bool {
 }
 
 // Due reports whether the node should take a snapshot. That is so if the commands applied since the
-// last snapshot have reached their limit in bytes. It is also so if they have reached the caller's
-// limit on their number, as the argument says, unless their total size is small compared with the
-// last snapshot.
+// last snapshot have reached their limit in bytes. enoughCommands says whether they have reached
+// the caller's limit on their number. That also makes a snapshot due, unless their total size is
+// small compared with the last snapshot.
 func (t *Trigger) Due(enoughCommands bool) bool {
 	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
 }
@@ -61,9 +61,9 @@ func (t *Trigger) Reset(snapshot protocols.Record) {
 	}
 }
 
-// Stagger keeps nodes that apply the same commands from all writing their snapshots at once, by
-// starting each node's count of logged bytes at a different offset. The arguments are the node's
-// index in the list of nodes, and the length of that list.
-func (t *Trigger) Stagger(index, nodes int) {
-	t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodes * index
+// Stagger keeps nodes that apply the same commands from all writing their snapshots at once. It
+// starts the count of logged bytes at a different value on each node. nodeIndex is this node's
+// index, from 0, among nodeCount nodes.
+func (t *Trigger) Stagger(nodeIndex, nodeCount int) {
+	t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodeCount * nodeIndex
 }

@@ -38,17 +38,17 @@ const (
 // index of its group of pages, and its index in that group.
 type pageRef struct{ group, index int }
 
-// keyAt decodes the prefix-compressed key of the map entry at an offset in page, a string of packed
-// entries. It returns the length of the prefix shared with the previous key, the rest of the key,
-// and the offset at which the entry's value is encoded.
-func keyAt(page string, at int) (shared int, rest string, body int) {
-	shared, at = numberAt(page, at)
-	rest, body = textAt(page, at)
-	return shared, rest, body
+// keyAt decodes the prefix-compressed key of the map entry at byte offset in page, a string of
+// packed entries. It returns the number of leading bytes shared with the previous key, the rest of
+// the key, and the byte offset of the entry's value.
+func keyAt(page string, offset int) (shared int, rest string, valueOffset int) {
+	shared, offset = numberAt(page, offset)
+	rest, valueOffset = textAt(page, offset)
+	return shared, rest, valueOffset
 }
 
-// appendKey appends the prefix-compressed key of a map entry: the length of the prefix that it
-// shares with the previous key, and the rest of the key.
+// appendKey appends the prefix-compressed key of a map entry to dst. shared is the number of
+// leading bytes that the key shares with the previous key, and rest is the remainder of the key.
 func appendKey(dst []byte, shared int, rest string) []byte {
 	dst = binary.AppendUvarint(dst, uint64(shared))
 	dst = binary.AppendUvarint(dst, uint64(len(rest)))
@@ -64,27 +64,27 @@ func commonPrefix(a, b string) int {
 	return n
 }
 
-// numberAt decodes the varint at the given offset in page, a string of packed map entries. It
-// returns the number and the offset after it.
-func numberAt(page string, from int) (number, to int) {
+// numberAt decodes the varint that starts at page[start], where page is a string of packed map
+// entries. It returns the number and the byte offset of its end.
+func numberAt(page string, start int) (number, end int) {
 	shift := 0
 	for {
-		b := page[from]
-		from++
+		b := page[start]
+		start++
 		number |= int(b&0x7f) << shift
 		if b < 0x80 {
-			return number, from
+			return number, start
 		}
 		shift += 7
 	}
 }
 
-// textAt decodes the length-prefixed string at the given offset in page, a string of packed map
-// entries. It returns the string and the offset after it.
-func textAt(page string, from int) (text string, to int) {
-	length, from := numberAt(page, from)
-	to = from + length
-	return page[from:to], to
+// textAt decodes the length-prefixed string that starts at page[start], where page is a string of
+// packed map entries. It returns the string and the byte offset of its end.
+func textAt(page string, start int) (text string, end int) {
+	length, start := numberAt(page, start)
+	end = start + length
+	return page[start:end], end
 }
 
 // Copy returns a map with the same content. Later changes to either map do not affect the other.
@@ -112,22 +112,21 @@ func (p *Map) Size() int {
 // is in use.
 func (p *Map) All() iter.Seq2[string, string] { return p.From("") }
 
-// From returns an iterator over the keys and values in order, starting at the given key. The values
-// are substrings of the map's packed storage, so retaining a value also retains its neighbors'
-// memory.
-func (p *Map) From(from string) iter.Seq2[string, string] {
+// From returns an iterator over the entries whose key is at least start, in order. The values are
+// substrings of the map's packed storage, so retaining a value also retains its neighbors' memory.
+func (p *Map) From(start string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		if len(p.Groups) == 0 {
 			return
 		}
-		for at, more := p.findPage(from), true; more; at, more = p.next(at) {
+		for at, more := p.findPage(start), true; more; at, more = p.next(at) {
 			page := p.at(at)
 			var key []byte
 			for at := 0; at < len(page); {
 				shared, rest, body := keyAt(page, at)
 				value, next := textAt(page, body)
 				key, at = append(key[:shared], rest...), next
-				if string(key) >= from && !yield(string(key), value) {
+				if string(key) >= start && !yield(string(key), value) {
 					return
 				}
 			}
@@ -179,27 +178,27 @@ func (p *Map) findPage(key string) pageRef {
 	return pageRef{group, sort.Search(len(pages), func(i int) bool { return after(pages[i]) })}
 }
 
-// at returns the page, a string of packed map entries, at the location s.
-func (p *Map) at(s pageRef) string { return p.Groups[s.group][s.index] }
+// at returns the page, a string of packed map entries, that ref locates.
+func (p *Map) at(ref pageRef) string { return p.Groups[ref.group][ref.index] }
 
-// next returns the location of the page of map entries that follows s in key order, and reports
+// next returns the location of the page of map entries that follows ref in key order, and reports
 // whether there is one.
-func (p *Map) next(s pageRef) (pageRef, bool) {
-	if s.index++; s.index == len(p.Groups[s.group]) {
-		s = pageRef{s.group + 1, 0}
+func (p *Map) next(ref pageRef) (pageRef, bool) {
+	if ref.index++; ref.index == len(p.Groups[ref.group]) {
+		ref = pageRef{ref.group + 1, 0}
 	}
-	return s, s.group < len(p.Groups)
+	return ref, ref.group < len(p.Groups)
 }
 
-// previous returns the location of the page of map entries that precedes s in key order, and
+// previous returns the location of the page of map entries that precedes ref in key order, and
 // reports whether there is one.
-func (p *Map) previous(s pageRef) (pageRef, bool) {
-	if s.index > 0 {
-		return pageRef{s.group, s.index - 1}, true
-	} else if s.group == 0 {
-		return s, false
+func (p *Map) previous(ref pageRef) (pageRef, bool) {
+	if ref.index > 0 {
+		return pageRef{ref.group, ref.index - 1}, true
+	} else if ref.group == 0 {
+		return ref, false
 	}
-	return pageRef{s.group - 1, len(p.Groups[s.group-1]) - 1}, true
+	return pageRef{ref.group - 1, len(p.Groups[ref.group-1]) - 1}, true
 }
 
 // entryPosition is the result of searching for a key in a page, a string of packed map entries. The
@@ -213,10 +212,12 @@ type entryPosition struct {
 	shared int
 }
 
-// find searches page, a string of sorted and prefix-compressed map entries, for a key without
-// decompressing the keys. It tracks the prefix that the key shares with the previous entry. An
-// entry with a longer shared prefix is still smaller than the key, and one with a shorter prefix is
-// greater.
+// find searches page, a string of sorted and prefix-compressed map entries, for key. It returns the
+// byte range and value of the entry, or else where the entry would be inserted.
+//
+// It does not decompress the keys, but tracks how many leading bytes key shares with the previous
+// entry. An entry that shares more with the previous entry is still smaller than key, and one that
+// shares less is greater.
 func find(page, key string) entryPosition {
 	var p entryPosition
 	for p.from < len(page) {
@@ -290,29 +291,30 @@ func (p *Map) Set(key, value string) {
 	}
 }
 
-// replace replaces one page (a string of packed map entries) with zero or more pages. Pages are
-// stored in groups; it splits a group that becomes too large, and removes one that becomes empty.
-func (p *Map) replace(at pageRef, pages ...string) {
-	group := p.Groups[at.group]
+// replace replaces the page (a string of packed map entries) at ref with zero or more pages. Pages
+// are stored in groups; replace splits a group that becomes too large, and removes one that becomes
+// empty.
+func (p *Map) replace(ref pageRef, pages ...string) {
+	group := p.Groups[ref.group]
 	if cap(group) == len(group) {
 		group = append(make([]string, 0, len(group)+2), group...)
 	}
-	group = slices.Replace(group, at.index, at.index+1, pages...)
-	p.Groups[at.group] = group
+	group = slices.Replace(group, ref.index, ref.index+1, pages...)
+	p.Groups[ref.group] = group
 	if half := len(group) / 2; len(group) > maxGroupSize {
-		p.Groups = slices.Insert(p.Groups, at.group+1, group[half:])
-		p.Groups[at.group] = group[:half:half]
+		p.Groups = slices.Insert(p.Groups, ref.group+1, group[half:])
+		p.Groups[ref.group] = group[:half:half]
 	} else if len(group) == 0 {
-		p.Groups = slices.Delete(p.Groups, at.group, at.group+1)
+		p.Groups = slices.Delete(p.Groups, ref.group, ref.group+1)
 	}
 }
 
-// splitPage divides a page, a string of packed map entries, that has grown too large. It cuts in
-// the middle or, if this is the map's last page, near the end, which leaves full pages when keys
-// are inserted in order.
-func splitPage(page string, last bool) []string {
+// splitPage divides page, a string of packed map entries that has grown too large, into smaller
+// pages. It normally cuts in the middle. If isLastPage is true it cuts near the end, which leaves
+// full pages when keys are inserted in order.
+func splitPage(page string, isLastPage bool) []string {
 	middle := len(page) / 2
-	if last {
+	if isLastPage {
 		middle = maxPageSize * 7 / 8
 	}
 	var key []byte
@@ -323,7 +325,7 @@ func splitPage(page string, last bool) []string {
 		switch {
 		case at > 0 && (at >= middle || next == len(page)):
 			after := string(appendKey(nil, 0, string(key))) + page[body:]
-			return append(splitPage(strings.Clone(page[:at]), false), splitPage(after, last)...)
+			return append(splitPage(strings.Clone(page[:at]), false), splitPage(after, isLastPage)...)
 		case next == len(page):
 			return []string{page}
 		}
@@ -364,16 +366,16 @@ func (p *Map) Remove(key string) bool {
 	return true
 }
 
-// mergePages merges two adjacent pages (strings of packed map entries) if both are small, and
-// reports whether it did.
-func (p *Map) mergePages(at, next pageRef) bool {
-	one, two := p.at(at), p.at(next)
+// mergePages merges the adjacent pages (strings of packed map entries) at left and right if
+// together they are small, and reports whether it did.
+func (p *Map) mergePages(left, right pageRef) bool {
+	one, two := p.at(left), p.at(right)
 	if len(one)+len(two) >= maxPageSize/2 {
 		return false
 	}
 	_, first, body := keyAt(two, 0)
 	shared := find(one, first).shared
-	p.replace(at, one+string(appendKey(nil, shared, first[shared:]))+two[body:])
-	p.replace(next)
+	p.replace(left, one+string(appendKey(nil, shared, first[shared:]))+two[body:])
+	p.replace(right)
 	return true
 }

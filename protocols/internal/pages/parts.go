@@ -7,11 +7,14 @@ import (
 
 // Part is one piece of a Map that Split has divided for transfer.
 type Part struct {
-	// Groups holds consecutive pages of the map, by group.
+	// Groups holds a consecutive range of the map's pages (strings of packed entries), grouped as
+	// in Map.Groups.
 	Groups [][]string
-	// GroupContinues is true if the last group continues in the next part.
+	// GroupContinues is true if the last slice in Groups is incomplete, and continues in the next
+	// Part.
 	GroupContinues bool
-	// PageContinues is true if the last page continues in the next part.
+	// PageContinues is true if the last string in Groups is incomplete, and continues in the next
+	// Part.
 	PageContinues bool
 }
 
@@ -23,11 +26,11 @@ const (
 )
 
 // Split divides the map into one or more parts for transfer over the network. Equal maps give equal
-// parts. No encoded part exceeds the given size in bytes, provided that the size exceeds the
-// encoding overhead; a long entry is spread over several parts. The parts share memory with the
-// map, which must not be changed afterwards.
-func (p *Map) Split(size int) []Part {
-	most := max(size-partOverhead-pageOverhead, 1)
+// parts. No encoded part exceeds maxBytes, provided that maxBytes exceeds the encoding overhead; a
+// long entry is spread over several parts. The parts share memory with the map, which must not be
+// changed afterwards.
+func (p *Map) Split(maxBytes int) []Part {
+	most := max(maxBytes-partOverhead-pageOverhead, 1)
 	var parts []Part
 	var part Part
 	room := most

@@ -19,8 +19,8 @@ type CorruptionError struct {
 }
 
 // Error implements error.
-func (d *CorruptionError) Error() string {
-	return fmt.Sprintf("%s is damaged at byte %d: %s", d.File, d.Offset, d.Reason)
+func (e *CorruptionError) Error() string {
+	return fmt.Sprintf("%s is damaged at byte %d: %s", e.File, e.Offset, e.Reason)
 }
 
 // input decodes the fields of a ZooKeeper snapshot or log file, or of a part of one, from memory.
@@ -28,12 +28,13 @@ func (d *CorruptionError) Error() string {
 type input struct {
 	file string
 	rest []byte
-	// offset is the position of rest in the file.
+	// offset is the byte position in the file of rest, the bytes that have not been read yet.
 	offset int64
 	err    error
 }
 
-// fail records a CorruptionError at the given offset, unless an error is already recorded.
+// fail records that the file is corrupt at the given byte offset, for the formatted reason, unless
+// an error is already recorded.
 func (in *input) fail(offset int64, format string, args ...any) {
 	if in.err == nil {
 		in.err = &CorruptionError{File: in.file, Offset: offset, Reason: fmt.Sprintf(format, args...)}

@@ -30,17 +30,17 @@ func (d *Data) readLog(name string, content []byte) error {
 	return in.err
 }
 
-// checkLogEnd examines the remaining bytes of a log file, from an offset at which no valid
+// checkLogEnd examines rest, the end of the log file name from the byte offset at which no valid
 // transaction begins. If a valid transaction follows later, it returns a CorruptionError. Otherwise
 // the log ends here, and any nonzero bytes are recorded as a write that a crash left incomplete.
-func (d *Data) checkLogEnd(name string, at int64, rest []byte) error {
+func (d *Data) checkLogEnd(name string, offset int64, rest []byte) error {
 	for i, b := range rest {
 		if b == 'B' && startsWithTransaction(rest[i+1:]) {
-			return &CorruptionError{File: name, Offset: at, Reason: "an invalid transaction is followed by valid ones"}
+			return &CorruptionError{File: name, Offset: offset, Reason: "an invalid transaction is followed by valid ones"}
 		}
 	}
 	if bytes.Count(rest, []byte{0}) < len(rest) {
-		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Offset: at, Reason: "the last transaction is incomplete"})
+		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Offset: offset, Reason: "the last transaction is incomplete"})
 	}
 	return nil
 }

@@ -17,7 +17,8 @@ type coder struct {
 	writing bool
 	out     []byte
 	in      string
-	// length is the size of the packet being decoded, for the offsets in errors.
+	// length is the size in bytes of the whole packet being decoded. Errors use it to give a byte
+	// offset.
 	length int
 	err    error
 }
@@ -25,12 +26,12 @@ type coder struct {
 // newDecoder returns a coder that decodes a copy of packet.
 func newDecoder(packet []byte) coder { return coder{in: string(packet), length: len(packet)} }
 
-// newEncoder returns a coder that appends a packet to the given slice. It reserves four bytes for
-// the length, which finish fills in.
-func newEncoder(to []byte) coder { return coder{writing: true, out: append(to, 0, 0, 0, 0)} }
+// newEncoder returns a coder that appends a packet to dst. It reserves four bytes for the packet's
+// length, which finish fills in.
+func newEncoder(dst []byte) coder { return coder{writing: true, out: append(dst, 0, 0, 0, 0)} }
 
 // finish completes an encoded packet by filling in its length prefix, and returns the output
-// buffer. The argument is the offset at which the packet begins in that buffer.
+// buffer. start is the byte offset at which the packet begins in that buffer.
 func (c *coder) finish(start int) []byte {
 	binary.BigEndian.PutUint32(c.out[start:], uint32(len(c.out)-start-4))
 	return c.out
@@ -44,11 +45,11 @@ func (c *coder) fail(format string, args ...any) {
 	c.in = ""
 }
 
-// take consumes and returns the given number of bytes of input. If fewer remain, it returns "" and
-// records an error. The second argument names the field being decoded, for that error.
-func (c *coder) take(length int, what string) string {
+// take consumes and returns the next length bytes of input. If fewer remain, it returns "" and
+// records an error that names the value being decoded by description, such as "a number".
+func (c *coder) take(length int, description string) string {
 	if length > len(c.in) {
-		c.fail("%s of %d bytes, and only %d are left", what, length, len(c.in))
+		c.fail("%s of %d bytes, and only %d are left", description, length, len(c.in))
 		return ""
 	}
 	taken := c.in[:length]
@@ -90,7 +91,8 @@ func (c *coder) bool(v *bool) {
 	}
 }
 
-// buffer encodes or decodes a byte string with a length prefix. The length -1 stands for null.
+// buffer encodes or decodes the byte string *v with a length prefix. *null says whether the string
+// is Java's null, which has the length -1 on the wire.
 func (c *coder) buffer(v *string, null *bool) {
 	length := int32(len(*v))
 	if c.writing && *null {
@@ -178,9 +180,9 @@ func leadingSurrogate(text string) rune {
 	return 0xd000 | rune(text[1]&0x3f)<<6 | rune(text[2]&0x3f)
 }
 
-// list encodes or decodes the length of a list, and returns the slice whose items the caller must
-// then encode or decode. A length that the remaining input cannot hold, at minItemBytes per item,
-// is an error.
+// list encodes or decodes the length of the list *v, and returns the slice whose items the caller
+// must then encode or decode. When decoding, it allocates that slice. A length that the remaining
+// input cannot hold, at minItemBytes per item, is an error.
 func list[T any](c *coder, v *[]T, minItemBytes int) []T {
 	count := int32(len(*v))
 	switch c.int(&count); {

@@ -16,44 +16,45 @@ const DefaultMaxPacketBytes = 0xfffff
 const lengthBytes = 4
 
 // PeekLength waits until the next packet begins, and returns its length without consuming anything.
-func PeekLength(from *bufio.Reader) (int32, error) {
-	header, err := from.Peek(lengthBytes)
+func PeekLength(r *bufio.Reader) (int32, error) {
+	header, err := r.Peek(lengthBytes)
 	if err != nil {
 		return 0, err
 	}
 	return int32(binary.BigEndian.Uint32(header)), nil
 }
 
-// ReadPacket reads one packet of ZooKeeper's wire protocol, which must not exceed the given limit
-// in bytes, and returns it without its length prefix. The result may alias the reader's buffer, and
-// is valid until the next read. Memory is allocated only for bytes that have arrived.
-func ReadPacket(from *bufio.Reader, limit int32) ([]byte, error) {
-	length, err := PeekLength(from)
+// ReadPacket reads one packet of ZooKeeper's wire protocol from r, and returns it without its
+// length prefix. A packet longer than maxBytes is an error. The result may alias r's buffer, and is
+// valid until the next read. Memory is allocated only for bytes that have arrived.
+func ReadPacket(r *bufio.Reader, maxBytes int32) ([]byte, error) {
+	length, err := PeekLength(r)
 	if err != nil {
 		return nil, err
 	}
-	if length < 0 || length > limit {
-		return nil, fmt.Errorf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", length, limit)
+	if length < 0 || length > maxBytes {
+		return nil, fmt.Errorf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", length, maxBytes)
 	}
-	if total := lengthBytes + int(length); total <= from.Size() {
-		packet, err := from.Peek(total)
+	if total := lengthBytes + int(length); total <= r.Size() {
+		packet, err := r.Peek(total)
 		if err != nil {
 			return nil, err
 		}
-		from.Discard(total) // This cannot fail after Peek.
+		r.Discard(total) // This cannot fail after Peek.
 		return packet[lengthBytes:], nil
 	}
-	from.Discard(lengthBytes)
+	r.Discard(lengthBytes)
 	var packet bytes.Buffer
-	_, err = io.CopyN(&packet, from, int64(length))
+	_, err = io.CopyN(&packet, r, int64(length))
 	return packet.Bytes(), err
 }
 
-// HasPacket reports whether the next packet has fully arrived and needs no read.
-func HasPacket(from *bufio.Reader) bool {
-	if from.Buffered() < lengthBytes {
+// HasPacket reports whether the next packet is entirely in r's buffer, so that reading it will not
+// block.
+func HasPacket(r *bufio.Reader) bool {
+	if r.Buffered() < lengthBytes {
 		return false
 	}
-	header, _ := from.Peek(lengthBytes)
-	return uint64(from.Buffered()-lengthBytes) >= uint64(binary.BigEndian.Uint32(header))
+	header, _ := r.Peek(lengthBytes)
+	return uint64(r.Buffered()-lengthBytes) >= uint64(binary.BigEndian.Uint32(header))
 }

@@ -16,76 +16,76 @@ const passwordBytes = 16
 
 // AppendConnectRequest appends the packet for a client's ConnectRequest and returns the extended
 // slice.
-func AppendConnectRequest(to []byte, h zookeeper.ConnectRequest) []byte {
-	c := newEncoder(to)
-	c.connectRequest(&h)
-	c.bool(&h.ReadOnly)
-	return c.finish(len(to))
+func AppendConnectRequest(dst []byte, request zookeeper.ConnectRequest) []byte {
+	c := newEncoder(dst)
+	c.connectRequest(&request)
+	c.bool(&request.ReadOnly)
+	return c.finish(len(dst))
 }
 
 // DecodeConnectRequest decodes a client's first packet. The result omitsReadOnly is true for old
 // clients that send no read-only flag; their ConnectResponse must omit that flag too.
-func DecodeConnectRequest(packet []byte) (h zookeeper.ConnectRequest, omitsReadOnly bool, err error) {
+func DecodeConnectRequest(packet []byte) (request zookeeper.ConnectRequest, omitsReadOnly bool, err error) {
 	c := newDecoder(packet)
-	c.connectRequest(&h)
+	c.connectRequest(&request)
 	if omitsReadOnly = c.in == ""; !omitsReadOnly {
-		c.bool(&h.ReadOnly)
+		c.bool(&request.ReadOnly)
 	}
-	return h, omitsReadOnly, c.err
+	return request, omitsReadOnly, c.err
 }
 
 // connectRequest encodes or decodes a ConnectRequest without its optional read-only flag.
-func (c *coder) connectRequest(h *zookeeper.ConnectRequest) {
+func (c *coder) connectRequest(request *zookeeper.ConnectRequest) {
 	version, null := int32(0), false
 	c.int(&version)
-	c.long(&h.LastZxid)
-	c.int(&h.Timeout)
-	c.long(&h.Session)
-	c.buffer(&h.Password, &null)
+	c.long(&request.LastZxid)
+	c.int(&request.Timeout)
+	c.long(&request.Session)
+	c.buffer(&request.Password, &null)
 }
 
 // AppendConnectResponse appends the packet for a ConnectResponse and returns the extended slice. It
 // leaves out the read-only flag if omitsReadOnly is true.
-func AppendConnectResponse(to []byte, w zookeeper.ConnectResponse, omitsReadOnly bool) []byte {
-	if w.Session == 0 { // Client libraries detect expiry by different fields.
-		w.Timeout, w.Password = 0, string(make([]byte, passwordBytes))
+func AppendConnectResponse(dst []byte, response zookeeper.ConnectResponse, omitsReadOnly bool) []byte {
+	if response.Session == 0 { // Client libraries detect expiry by different fields.
+		response.Timeout, response.Password = 0, string(make([]byte, passwordBytes))
 	}
-	c := newEncoder(to)
-	c.connectResponse(&w)
+	c := newEncoder(dst)
+	c.connectResponse(&response)
 	if !omitsReadOnly {
-		c.bool(&w.ReadOnly)
+		c.bool(&response.ReadOnly)
 	}
-	return c.finish(len(to))
+	return c.finish(len(dst))
 }
 
 // DecodeConnectResponse decodes a server's first packet.
-func DecodeConnectResponse(packet []byte) (w zookeeper.ConnectResponse, err error) {
+func DecodeConnectResponse(packet []byte) (response zookeeper.ConnectResponse, err error) {
 	c := newDecoder(packet)
-	if c.connectResponse(&w); c.in != "" {
-		c.bool(&w.ReadOnly)
+	if c.connectResponse(&response); c.in != "" {
+		c.bool(&response.ReadOnly)
 	}
-	if w.Session == 0 {
-		w = zookeeper.ConnectResponse{ReadOnly: w.ReadOnly}
+	if response.Session == 0 {
+		response = zookeeper.ConnectResponse{ReadOnly: response.ReadOnly}
 	}
-	return w, c.err
+	return response, c.err
 }
 
 // connectResponse encodes or decodes a ConnectResponse without its optional read-only flag.
-func (c *coder) connectResponse(w *zookeeper.ConnectResponse) {
+func (c *coder) connectResponse(response *zookeeper.ConnectResponse) {
 	version, null := int32(0), false
 	c.int(&version)
-	c.int(&w.Timeout)
-	c.long(&w.Session)
-	c.buffer(&w.Password, &null)
+	c.int(&response.Timeout)
+	c.long(&response.Session)
+	c.buffer(&response.Password, &null)
 }
 
 // AppendRequest appends the packet for a client's request and returns the extended slice.
-func AppendRequest(to []byte, request *zookeeper.Request) []byte {
-	c := newEncoder(to)
+func AppendRequest(dst []byte, request *zookeeper.Request) []byte {
+	c := newEncoder(dst)
 	c.int(&request.Xid)
 	c.int((*int32)(&request.Operation.Op))
 	c.request(request)
-	return c.finish(len(to))
+	return c.finish(len(dst))
 }
 
 // ErrHeader is the error of DecodeRequest for a packet that is too short to hold an xid and an
@@ -200,8 +200,9 @@ func (c *coder) authentication(o *tree.Operation) {
 	c.buffer(&o.Identities[0].ID, &null)
 }
 
-// multiHeader encodes or decodes the header that precedes each part of a Multi request or response.
-// It returns true after an error, or for the final header, which has opcode -1 and the done flag.
+// multiHeader encodes or decodes the header that precedes each part of a Multi request or response:
+// an opcode, an error code and the flag done. A final header, with opcode -1 and done set, ends the
+// list of parts. multiHeader returns true for that header, or after an error.
 func (c *coder) multiHeader(op *tree.Op, code tree.Code, done bool) (last bool) {
 	c.int((*int32)(op))
 	c.bool(&done)

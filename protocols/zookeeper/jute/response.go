@@ -11,10 +11,10 @@ import (
 const stateConnected = 3
 
 // AppendResponse appends the packet for a response and returns the extended slice.
-func AppendResponse(to []byte, a *zookeeper.Response) []byte {
-	c := newEncoder(to)
-	c.response(a)
-	return c.finish(len(to))
+func AppendResponse(dst []byte, response *zookeeper.Response) []byte {
+	c := newEncoder(dst)
+	c.response(response)
+	return c.finish(len(dst))
 }
 
 // ResponseHeaderBytes is the size of a response's length, xid, zxid and error code. The bytes after
@@ -23,8 +23,8 @@ const ResponseHeaderBytes = 20
 
 // SplitDataResponse encodes a successful response to GetData, and returns the bytes that come
 // before and after the znode's data. A caller can thus write large data without copying it.
-func SplitDataResponse(a *zookeeper.Response) (head, tail []byte) {
-	empty, dataBytes := *a, len(a.Result.Data)
+func SplitDataResponse(response *zookeeper.Response) (head, tail []byte) {
+	empty, dataBytes := *response, len(response.Result.Data)
 	empty.Result.Data = ""
 	packet := AppendResponse(nil, &empty)
 	binary.BigEndian.PutUint32(packet, uint32(len(packet)-lengthBytes+dataBytes))
@@ -33,10 +33,10 @@ func SplitDataResponse(a *zookeeper.Response) (head, tail []byte) {
 }
 
 // AppendEvent appends the packet for a watch event and returns the extended slice.
-func AppendEvent(to []byte, e zookeeper.WatchEvent) []byte {
-	c := newEncoder(to)
+func AppendEvent(dst []byte, e zookeeper.WatchEvent) []byte {
+	c := newEncoder(dst)
 	c.event(&e)
-	return c.finish(len(to))
+	return c.finish(len(dst))
 }
 
 // IsEvent reports whether a packet that a server sent after the ConnectResponse is a WatchEvent
@@ -61,19 +61,19 @@ func DecodeEvent(packet []byte) (e zookeeper.WatchEvent, err error) {
 
 // DecodeResponse decodes the response to a request with the given opcode, which the packet itself
 // does not contain.
-func DecodeResponse(packet []byte, op tree.Op) (a zookeeper.Response, err error) {
+func DecodeResponse(packet []byte, op tree.Op) (response zookeeper.Response, err error) {
 	c := newDecoder(packet)
-	a.Result.Op = op
-	c.response(&a)
-	return a, c.err
+	response.Result.Op = op
+	c.response(&response)
+	return response, c.err
 }
 
 // response encodes or decodes a response. It has a body only if its code is OK.
-func (c *coder) response(a *zookeeper.Response) {
-	c.int(&a.Xid)
-	c.long(&a.Zxid)
-	if c.int((*int32)(&a.Result.Code)); a.Result.Code == tree.OK {
-		c.result(&a.Result)
+func (c *coder) response(response *zookeeper.Response) {
+	c.int(&response.Xid)
+	c.long(&response.Zxid)
+	if c.int((*int32)(&response.Result.Code)); response.Result.Code == tree.OK {
+		c.result(&response.Result)
 	}
 }
 

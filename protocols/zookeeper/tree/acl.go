@@ -29,14 +29,14 @@ func isAllowed(acl []ACL, wanted Permissions, identities []Identity) bool {
 	})
 }
 
-// matches reports whether i, an identity in an ACL, matches one identity of a client. In the "ip"
-// scheme, i may be a whole network.
-func (i Identity) matches(identities Identity) bool {
-	if i.Scheme != "ip" || identities.Scheme != "ip" {
-		return i == identities
+// matches reports whether i, an identity in an ACL, matches client, one of a client's identities.
+// In the "ip" scheme, i may be a whole network.
+func (i Identity) matches(client Identity) bool {
+	if i.Scheme != "ip" || client.Scheme != "ip" {
+		return i == client
 	}
 	network, ok := parseNetwork(i.ID)
-	address, err := netip.ParseAddr(identities.ID)
+	address, err := netip.ParseAddr(client.ID)
 	return ok && err == nil && network.Contains(address.WithZone(""))
 }
 

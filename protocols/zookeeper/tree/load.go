@@ -57,7 +57,7 @@ type Load struct {
 	Last bool
 	// Zxid is the highest zxid that the source cluster had assigned.
 	Zxid int64
-	// Time is the source tree's time in Unix milliseconds.
+	// Time is the latest timestamp of the source cluster's leader, in Unix milliseconds.
 	Time int64
 	// Nodes holds the znodes, each after its parent. It may include the built-in znodes.
 	Nodes []Znode
@@ -141,8 +141,8 @@ func (t *Tree) clear() {
 }
 
 // addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid,
-// lacks its parent, already exists, or has a higher zxid than the last argument allows.
-func (t *Tree) addZnodes(nodes []Znode, most int64) error {
+// lacks its parent, already exists, or has a zxid above maxZxid.
+func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 	above, parent := "", node{} // Siblings are adjacent, so their parent is written once.
 	end := func() {
 		if above != "" {
@@ -151,7 +151,7 @@ func (t *Tree) addZnodes(nodes []Znode, most int64) error {
 	}
 	for i := range nodes {
 		z := &nodes[i]
-		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > maxTTL || max(z.Czxid, z.Mzxid, z.Pzxid) > most {
+		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > maxTTL || max(z.Czxid, z.Mzxid, z.Pzxid) > maxZxid {
 			return fmt.Errorf("the znode %q has an invalid path, TTL or zxid", z.Path)
 		}
 		directory, _, _ := splitPath(z.Path)

@@ -94,7 +94,7 @@ func TestLoadRefuses(t *testing.T) {
 // TestMark checks that a Mark captures the tree's state at that time, and that equal trees give
 // equal entries.
 func TestMark(t *testing.T) {
-	told := func(s Snapshot) (all []string) {
+	entries := func(s Snapshot) (all []string) {
 		for key, value := range s.Entries() {
 			all = append(all, key, value)
 		}
@@ -106,10 +106,10 @@ func TestMark(t *testing.T) {
 	before := tree.Snapshot().(Snapshot)
 	tree.Apply(Mark{Name: "m"})
 	ann.do(create("/b", Persistent))
-	if tree.Marked.Name != "m" || !reflect.DeepEqual(told(tree.Marked.Snapshot), told(before)) {
+	if tree.Marked.Name != "m" || !reflect.DeepEqual(entries(tree.Marked.Snapshot), entries(before)) {
 		t.Errorf("%+v", tree.Marked)
 	}
-	if slices.Equal(told(tree.Snapshot().(Snapshot)), told(before)) {
+	if slices.Equal(entries(tree.Snapshot().(Snapshot)), entries(before)) {
 		t.Error("other trees tell the same")
 	}
 	for range maxMarkAge {

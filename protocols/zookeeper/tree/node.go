@@ -10,7 +10,8 @@ import (
 // bytes plus the data and the ACL.
 type node struct {
 	Czxid, Mzxid, Pzxid, Ctime, Mtime int64
-	// Creates counts the children ever created. It is the number of the next sequential child.
+	// Version counts the changes to the data, and Aversion those to the ACL. Creates counts the
+	// children ever created, and is the number of the next sequential child.
 	Version, Creates, Aversion int32
 	Children                   int32
 	// Owner is the session ID for an ephemeral znode, and 0 for a persistent one. As in ZooKeeper,
@@ -155,12 +156,11 @@ func (t *Tree) node(path string) (node, bool) {
 	return unpack(packed), true
 }
 
-// withPrefix returns an iterator over the entries of a sorted map whose keys begin with the given
-// prefix, with the prefix removed. The first argument is a function that iterates over the map,
-// starting at a given key.
-func withPrefix(from func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
+// withPrefix returns an iterator over the entries of a sorted map whose keys begin with prefix,
+// with prefix removed from each key. iterateFrom iterates over that map, starting at a given key.
+func withPrefix(iterateFrom func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
-		for key, value := range from(prefix) {
+		for key, value := range iterateFrom(prefix) {
 			rest, ok := strings.CutPrefix(key, prefix)
 			if !ok || !yield(rest, value) {
 				return

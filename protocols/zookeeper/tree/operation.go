@@ -285,9 +285,11 @@ type Probe struct{}
 type Entry struct {
 	// Session is the ID of the requesting session, or 0 for an operation that a server proposes.
 	Session int64
-	// Attachment identifies the session's connection on which the request arrived.
+	// Attachment is the number of the connection on which the request arrived. A session's
+	// successive connections are numbered from 1.
 	Attachment uint64
-	// Number counts the replicated operations of that connection, starting at 1.
+	// Number is the operation's sequence number among the replicated operations of its connection,
+	// starting at 1.
 	Number uint64
 	// Operation is the operation to execute.
 	Operation Operation

@@ -28,9 +28,9 @@ func (c *txn) quotaPath(path string) string {
 	return path
 }
 
-// withinQuota reports whether adding the given numbers of znodes and bytes at path stays within the
-// hard limits of its quota. It returns true if quotas are not enforced.
-func (c *txn) withinQuota(path string, nodes, bytes int) bool {
+// withinQuota reports whether adding nodeCount znodes and byteCount bytes of data at path stays
+// within the hard limits of the quota that covers path. It returns true if quotas are not enforced.
+func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 	if !c.enforceQuotas {
 		return true
 	}
@@ -41,7 +41,7 @@ func (c *txn) withinQuota(path string, nodes, bytes int) bool {
 		most := quotaValue(allows.Data, limit)
 		return more != 0 && most >= 0 && quotaValue(uses.Data, used)+int64(more) > most
 	}
-	return at == "" || !found || !exceeded("countHardLimit", "count", nodes) && !exceeded("byteHardLimit", "bytes", bytes)
+	return at == "" || !found || !exceeded("countHardLimit", "count", nodeCount) && !exceeded("byteHardLimit", "bytes", byteCount)
 }
 
 // quotaValue returns the named number from the data of a quota znode, such as
@@ -57,21 +57,21 @@ func quotaValue(text, name string) int64 {
 	return -1
 }
 
-// addUsage adds the given numbers of znodes and bytes to the recorded usage of the quota that
-// covers a path. If the path is a newly created zookeeper_stats znode, in which a quota's usage is
-// stored, it first counts the existing usage.
-func (c *txn) addUsage(path string, nodes, bytes int) {
-	if of, ok := strings.CutPrefix(path, quotaRoot); ok && nodes > 0 {
+// addUsage adds nodeCount znodes and byteCount bytes to the recorded usage of the quota that covers
+// path. Both may be negative. If path is a newly created zookeeper_stats znode, in which a quota's
+// usage is stored, addUsage first counts the existing usage.
+func (c *txn) addUsage(path string, nodeCount, byteCount int) {
+	if of, ok := strings.CutPrefix(path, quotaRoot); ok && nodeCount > 0 {
 		if of, ok = strings.CutSuffix(of, statsNode); ok {
 			c.recountUsage(of)
 		}
 	}
-	if nodes == 0 && bytes == 0 {
+	if nodeCount == 0 && byteCount == 0 {
 		return
 	}
 	if at := c.quotaPath(path); at != "" {
 		if n, found := c.node(quotaRoot + at + statsNode); found {
-			c.setUsage(at, n, quotaValue(n.Data, "count")+int64(nodes), quotaValue(n.Data, "bytes")+int64(bytes))
+			c.setUsage(at, n, quotaValue(n.Data, "count")+int64(nodeCount), quotaValue(n.Data, "bytes")+int64(byteCount))
 		}
 	}
 }
@@ -92,9 +92,9 @@ func (c *txn) recountUsage(path string) {
 	c.setUsage(path, n, int64(nodes), int64(bytes))
 }
 
-// setUsage stores the numbers of znodes and bytes as the usage of the quota on path. The argument n
-// is the quota's zookeeper_stats znode, which holds the usage.
-func (c *txn) setUsage(path string, n node, nodes, bytes int64) {
-	n.Data, n.NoData = fmt.Sprintf("count=%d,bytes=%d", nodes, bytes), false
-	c.update(quotaRoot+path+statsNode, n)
+// setUsage stores nodeCount znodes and byteCount bytes as the usage of the quota on path. stats is
+// the quota's zookeeper_stats znode, which holds the usage.
+func (c *txn) setUsage(path string, stats node, nodeCount, byteCount int64) {
+	stats.Data, stats.NoData = fmt.Sprintf("count=%d,bytes=%d", nodeCount, byteCount), false
+	c.update(quotaRoot+path+statsNode, stats)
 }

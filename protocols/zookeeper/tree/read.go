@@ -77,23 +77,24 @@ func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	return result
 }
 
-// childPrefix returns the prefix that the keys of all children of a znode share in the sorted map
-// that stores the znodes.
+// childPrefix returns the string with which the keys of all children of the znode at path begin, in
+// the sorted map that stores the znodes (Tree.Nodes).
 func childPrefix(path string) string { return strings.TrimSuffix(path, "/") + "\x00" }
 
 // maxNameBlockBytes is the maximum size of a block of memory that the names in a list of children
 // share.
 const maxNameBlockBytes = 16 << 10
 
-// children returns the sorted names of a znode's children. The second argument is their number. The
-// names share blocks of memory, because allocating each one would take most of the time.
-func (t *Tree) children(path string, count int) []string {
-	names := slices.Grow([]string(nil), count)
+// children returns the sorted names of the children of the znode at path. childCount is how many
+// there are. The names share blocks of memory, because allocating each one would take most of the
+// time.
+func (t *Tree) children(path string, childCount int) []string {
+	names := slices.Grow([]string(nil), childCount)
 	var block strings.Builder
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
 		if block.Cap()-block.Len() < len(name) {
 			block.Reset()
-			block.Grow(max(len(name), min(maxNameBlockBytes, len(name)*(count-len(names)))))
+			block.Grow(max(len(name), min(maxNameBlockBytes, len(name)*(childCount-len(names)))))
 		}
 		start := block.Len()
 		block.Write(name)
@@ -102,29 +103,29 @@ func (t *Tree) children(path string, count int) []string {
 	return names
 }
 
-// ListExceeds reports whether a result that lists the znode's children would be larger than the
-// given limit in bytes. Its running time depends on the limit, not on the number of children.
-func (t *Tree) ListExceeds(path string, limit int) bool {
+// ListExceeds reports whether a list of the children of the znode at path would be larger than
+// maxBytes. Its running time depends on maxBytes, not on the number of children.
+func (t *Tree) ListExceeds(path string, maxBytes int) bool {
 	n, _ := t.node(path)
 	bytes := int(n.Children) * stringBytes
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
-		if bytes += len(name); bytes > limit {
+		if bytes += len(name); bytes > maxBytes {
 			return true
 		}
 	}
 	return false
 }
 
-// walkDescendants calls the given function with the encoded form of every znode below path, and
-// returns the number of those znodes.
-func (t *Tree) walkDescendants(path string, each func(packed string)) int {
+// walkDescendants calls visit with the encoded form of every znode below path, and returns the
+// number of those znodes.
+func (t *Tree) walkDescendants(path string, visit func(packed string)) int {
 	if path == "/" {
 		path = ""
 	}
 	count := 0
 	for _, prefix := range []string{path + "\x00", path + "/"} {
 		for _, packed := range withPrefix(t.Nodes.From, prefix) {
-			each(packed)
+			visit(packed)
 			count++
 		}
 	}

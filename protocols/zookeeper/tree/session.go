@@ -48,7 +48,7 @@ func (c *txn) createSession(o Operation) Result {
 	if len(c.Sessions) >= maxSessions || !identitiesFit(o.Identities) {
 		return Result{Code: Throttled}
 	}
-	if c.Sessions == nil { // Decoding or cloning turns an empty map into nil.
+	if c.Sessions == nil { // A zero Tree has no map yet.
 		c.Sessions = map[int64]Session{}
 	}
 	s := Session{Password: o.Secret, Timeout: o.Timeout, Attachment: 1, Identities: slices.Clone(o.Identities)}
@@ -99,18 +99,17 @@ func (c *txn) authenticate(o Operation) (result Result) {
 	return result
 }
 
-// AddIdentities returns the union of a client's existing identities (the first argument) and its
-// newly verified ones (the second). If there are no new ones or the union is too large, it returns
-// the existing ones and AuthFailed.
-func AddIdentities(before, proved []Identity) ([]Identity, Code) {
-	identities := slices.Clone(before)
-	for _, identity := range proved {
+// AddIdentities returns the union of a client's existing identities and its newly verified ones. If
+// verified is empty or the union is too large, it returns existing and AuthFailed.
+func AddIdentities(existing, verified []Identity) ([]Identity, Code) {
+	identities := slices.Clone(existing)
+	for _, identity := range verified {
 		if !slices.Contains(identities, identity) {
 			identities = append(identities, identity)
 		}
 	}
-	if len(proved) == 0 || !identitiesFit(identities) {
-		return before, AuthFailed
+	if len(verified) == 0 || !identitiesFit(identities) {
+		return existing, AuthFailed
 	}
 	return identities, OK
 }

@@ -14,7 +14,7 @@ import (
 type Snapshot struct {
 	// Zxid is the zxid of the last operation in the snapshot.
 	Zxid int64
-	// Time is the tree's time in Unix milliseconds.
+	// Time is the latest timestamp that a leader gave a batch of operations, in Unix milliseconds.
 	Time int64
 	// Sessions holds the open sessions by ID.
 	Sessions map[int64]Session
@@ -32,7 +32,7 @@ type Snapshot struct {
 type SnapshotPart struct {
 	// Zxid is the zxid of the last operation in the whole snapshot.
 	Zxid int64
-	// Time is the tree's time in Unix milliseconds.
+	// Time is the latest timestamp that a leader gave a batch of operations, in Unix milliseconds.
 	Time int64
 	// NodeCount is the number of znodes in the whole snapshot.
 	NodeCount int

@@ -78,21 +78,21 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 const maxClockSkew = 60_000
 
 // Execute executes a batch of replicated operations on the tree of znodes. It appends their
-// outcomes to the given slice, and returns the extended slice.
-func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
+// outcomes to dst, and returns the extended slice.
+func (t *Tree) Execute(batch Batch, dst Outcomes) Outcomes {
 	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > maxClockSkew { // The bound keeps differences from overflowing.
 		t.Time = stamp
 	}
-	done = slices.Grow(done, len(batch.Entries))
+	dst = slices.Grow(dst, len(batch.Entries))
 	for _, entry := range batch.Entries {
-		if outcome, now := t.execute(entry, batch.EnforceQuotas); now {
-			done = append(done, outcome)
+		if outcome, executed := t.execute(entry, batch.EnforceQuotas); executed {
+			dst = append(dst, outcome)
 		}
 	}
 	if t.Marked.Name != "" && t.Zxid-t.Marked.Snapshot.Zxid > maxMarkAge {
 		t.Marked = MarkedSnapshot{}
 	}
-	return done
+	return dst
 }
 
 // Query answers a read-only command and reports whether it knows the command. It knows only Probe,
@@ -121,11 +121,13 @@ type txn struct {
 	changes         []Change
 	closedSessions  []int64
 	reopenedSession int64
-	// atomic is true during a Multi, whose changes are recorded in undo in case it fails.
+	// atomic is true during a Multi, ZooKeeper's atomic transaction, whose changes are recorded in
+	// undo in case it fails.
 	atomic bool
 	undo   []undoRecord
-	// large holds, by path, the large znodes that a Multi or the end of a session has changed. They
-	// may change thousands of times, so they are packed only once, by flush.
+	// large holds, by path, the large znodes that a Multi or the end of a session has changed. One
+	// such operation may change a znode thousands of times, so it is encoded for storage only once,
+	// by flush.
 	large map[string]node
 }
 
@@ -139,15 +141,15 @@ type undoRecord struct {
 
 // execute executes one replicated operation, and returns its outcome and true. It returns false,
 // and changes nothing, if the operation is a duplicate or an earlier one from the same connection
-// is missing. The second argument says whether hard quota limits are enforced.
-func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, executed bool) {
+// is missing. If enforceQuotas is true, a write beyond the hard limit of a quota fails.
+func (t *Tree) execute(e Entry, enforceQuotas bool) (outcome Outcome, executed bool) {
 	session, open := t.Sessions[e.Session]
 	isCurrent := open && e.Attachment == session.Attachment
 	if isCurrent && e.Number != session.Number+1 {
 		return outcome, false
 	}
 	t.Zxid++
-	c := txn{Tree: t, session: e.Session, identities: session.Identities, enforceQuotas: enforced}
+	c := txn{Tree: t, session: e.Session, identities: session.Identities, enforceQuotas: enforceQuotas}
 	outcome = Outcome{Session: e.Session, Attachment: e.Attachment, Number: e.Number, Zxid: t.Zxid}
 	switch {
 	case t.LoadStatus.InProgress():
@@ -213,18 +215,18 @@ func (c *txn) executeServerOp(o Operation) Result {
 	return Result{Code: SessionExpired} // A client's operation needs a session.
 }
 
-// set stores a value under a key in the given map, or removes the key if the last argument is
-// false. The map is the tree's table of znodes, or its index of ephemeral, container and TTL
-// znodes. During a Multi, set records the old value, so that the change can be undone.
-func (c *txn) set(of *pages.Map, key, value string, keep bool) {
+// set stores value under key in table, or removes key if exists is false. table is the tree's map
+// of znodes, or its index of ephemeral, container and TTL znodes. During a Multi, set records the
+// old value, so that the change can be undone.
+func (c *txn) set(table *pages.Map, key, value string, exists bool) {
 	if c.atomic {
-		before, found := of.Get(key)
-		c.undo = append(c.undo, undoRecord{table: of, key: key, value: before, found: found})
+		before, found := table.Get(key)
+		c.undo = append(c.undo, undoRecord{table: table, key: key, value: before, found: found})
 	}
-	if keep {
-		of.Set(key, value)
+	if exists {
+		table.Set(key, value)
 	} else {
-		of.Remove(key)
+		table.Remove(key)
 	}
 }
 

@@ -22,8 +22,8 @@ func (c *txn) checkAccess(path string, wanted Permissions) (n node, code Code) {
 	return n, code
 }
 
-// matchesVersion reports whether the operation's expected version is the given version, or -1 for
-// any.
+// matchesVersion reports whether a znode's version satisfies the operation's expected version,
+// o.Version. The expected version -1 matches any.
 func (o *Operation) matchesVersion(version int32) bool {
 	return o.Version == -1 || o.Version == version
 }
