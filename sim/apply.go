@@ -30,8 +30,7 @@ func (w *World) deliver(c Choice, step *Step) {
 }
 
 // applyNetworkFault carries out the network fault that c describes: it drops, duplicates or
-// corrupts a packet in flight, or breaks a connection. It writes what happened to the record of the
-// current simulation step.
+// corrupts a packet in flight, or breaks a connection. It records what happened in step.
 func (w *World) applyNetworkFault(c Choice, step *Step) {
 	switch c.Kind {
 	case Drop:
@@ -51,9 +50,8 @@ func (w *World) applyNetworkFault(c Choice, step *Step) {
 	}
 }
 
-// breakStream breaks the TCP-like connection between the two nodes that c names, if it is
-// established. In each direction, only as many of the packets in flight as c specifies still
-// arrive.
+// breakStream breaks the TCP-like connection between c.Node and c.Peer, if it is established. Of
+// the packets in flight, c.Keep still reach c.Peer and c.ID still reach c.Node.
 func (w *World) breakStream(c Choice, step *Step) {
 	if w.Network.Kind != protocols.Stream || !w.Network.Connection(c.Node, c.Peer).Established {
 		return
@@ -80,9 +78,8 @@ func (w *World) fire(c Choice, step *Step) {
 	w.handle(machine, protocols.TimerFired{Timer: timer}, step)
 }
 
-// sync completes the fsync in progress at the node that c names, tells the node, and starts the
-// next fsync if more writes are waiting. It does nothing if the node is not running or its disk is
-// faulty.
+// sync completes the fsync in progress at c.Node, tells the node, and starts the next fsync if more
+// writes are waiting. It does nothing if the node is down or paused, or its disk is faulty.
 func (w *World) sync(c Choice, step *Step) {
 	machine := w.machine(c.Node)
 	if !machine.Up || machine.Paused || machine.Disk.Syncing == 0 || machine.Disk.Full || machine.Disk.Failing || machine.Disk.Hung {
@@ -114,8 +111,9 @@ func (w *World) crash(c Choice, step *Step) {
 	}
 }
 
-// restart starts a node from its disk. Like a real server, the node refuses to start if the disk
-// belongs to another node or if its edited configuration conflicts with the cluster's.
+// restart starts c.Node from its disk. Like a real server, the node refuses to start if the disk
+// belongs to another node, or if a fault has changed its configuration to one that conflicts with
+// the cluster's.
 func (w *World) restart(c Choice, step *Step) {
 	machine := w.machine(c.Node)
 	if machine.Up {
@@ -163,11 +161,10 @@ func (w *World) handle(machine *Machine, event protocols.Event, step *Step) {
 	}
 }
 
-// FromNewer simulates a rolling upgrade. It takes the effects (outputs) with which a node responded
-// to an event, and returns those that a newer version of the program might have produced. Each
-// message is encoded with an extra field and decoded again. If the event is the node's start or a
-// timer, each message is also followed by one of an unknown type. FromNewer panics if a message
-// cannot be decoded.
+// FromNewer simulates a node that runs a newer version of the program, as in a rolling upgrade. It
+// returns a copy of effects, the node's response to event, in which each message has been encoded
+// with an extra field and decoded again. If event is the node's start or a timer, each message is
+// also followed by one of an unknown type. FromNewer panics if a message cannot be decoded.
 func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (newer protocols.Effects) {
 	for _, effect := range effects {
 		e, sends := effect.(protocols.Send)
@@ -188,8 +185,8 @@ func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (new
 	return newer
 }
 
-// send puts a node's outgoing message on the simulated link to its receiver. The record of the
-// current simulation step is updated to say whether the message is in flight or lost.
+// send puts a node's outgoing message on the simulated link to its receiver. It records in step
+// whether the message is in flight or lost.
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	if why := e.CheckAddress(from, len(w.Nodes)); why != "" {
 		panic(why)
@@ -206,9 +203,9 @@ func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	}
 }
 
-// setTimer starts a node's timer, replacing any earlier setting of the same timer. It lists the
-// timer in the record of the current simulation step, from which the scheduler learns of it. It
-// panics if the timer's range of delays is invalid.
+// setTimer starts a node's timer, replacing any earlier setting of the same timer. It appends the
+// timer to step.TimersSet, so that the simulator schedules its firing. It panics if e.Min and e.Max
+// are not a valid range of delays.
 func (w *World) setTimer(machine *Machine, e protocols.SetTimer, step *Step) {
 	if e.Min < 0 || e.Max < e.Min {
 		panic(fmt.Sprintf("sim: timer %q has the invalid range %v to %v", e.Timer.Name, e.Min, e.Max))
@@ -228,9 +225,8 @@ func (w *World) setTimer(machine *Machine, e protocols.SetTimer, step *Step) {
 	machine.Timers = append(machine.Timers, pending)
 }
 
-// recordMarkers adds markers to the list of packets sent in the current simulation step, so that
-// their delivery gets scheduled. A marker is a pseudo-packet that tells its receiver that the
-// connection has broken.
+// recordMarkers appends markers to step.Sent, so that the simulator schedules their delivery. A
+// marker is a pseudo-packet that tells its receiver that the connection has broken.
 func recordMarkers(markers []network.Marker, step *Step) {
 	for _, m := range markers {
 		step.Sent = append(step.Sent, PacketRef{From: m.From, To: m.To, ID: m.ID, Marker: true})

@@ -10,9 +10,14 @@ import (
 // auditor checks that nodes are deterministic. For a sample of the events that nodes handle, it
 // lets a copy of the node handle the same event, and compares the outputs and the resulting states.
 type auditor struct {
-	count   uint64
-	node    protocols.NodeID
-	copy    protocols.Node
+	// count is the number of events seen so far, and determines which are sampled.
+	count uint64
+	// node is the ID of the node that is being checked.
+	node protocols.NodeID
+	// copy is a copy of the checked node from before the current event, or nil if the event is not
+	// sampled.
+	copy protocols.Node
+	// failure is a *Failure once a node has been found not to be deterministic.
 	failure error
 }
 

@@ -15,44 +15,45 @@ type Kind uint8
 // These are the kinds of event that a scheduler can choose to happen next. In each comment, ID,
 // Node, Peer, Keep and Client are the fields of Choice that the kind uses.
 const (
-	// Deliver passes packet ID of the link from Node to Peer to its receiver. On a stream, ID must
-	// be the oldest packet in flight.
+	// Deliver passes the packet Choice.ID, sent by Choice.Node, to its receiver Choice.Peer. On a
+	// TCP-like link, it must be the oldest packet in flight.
 	Deliver Kind = iota + 1
-	// Drop loses packet ID of the link from Node to Peer: a datagram, or the remaining messages of
-	// a broken stream.
+	// Drop loses the packet Choice.ID on its way from Choice.Node to Choice.Peer. On a TCP-like
+	// link this is possible only after the connection has broken, and loses its remaining messages
+	// too.
 	Drop
-	// Duplicate copies packet ID of the datagram link Node→Peer.
+	// Duplicate copies the packet Choice.ID on the UDP-like link from Choice.Node to Choice.Peer.
 	Duplicate
-	// Corrupt flips bits of packet ID of the link Node→Peer. On delivery the receiver's
-	// checksum detects it: a datagram is discarded, a stream breaks.
+	// Corrupt flips bits of the packet Choice.ID on its way from Choice.Node to Choice.Peer. The
+	// receiver detects that on delivery: a datagram is discarded, and a TCP-like connection breaks.
 	Corrupt
-	// Break breaks the stream between Node and Peer. Of the packets in flight, Keep on
-	// Node→Peer and ID on Peer→Node still arrive.
+	// Break breaks the TCP-like connection between Choice.Node and Choice.Peer. Of the packets in
+	// flight, Choice.Keep still reach Peer, and Choice.ID (used as a count) still reach Node.
 	Break
-	// Fire fires the timer with the given ID on Node.
+	// Fire fires the timer Choice.ID of Choice.Node.
 	Fire
-	// Sync completes the fsync in progress on Node's disk.
+	// Sync completes the fsync in progress on the disk of Choice.Node.
 	Sync
-	// FailSync makes the fsync in progress on Node's disk fail, which stops the node. The first
-	// Keep unsynced writes still reach the disk. ID is as for Crash.
+	// FailSync makes the fsync in progress at Choice.Node fail, which stops the node. Its first
+	// Choice.Keep unsynced writes still reach the disk. Choice.ID is 0 or the flag SnapshotLost.
 	FailSync
-	// Crash stops Node. Its first Keep unsynced writes reach the disk. ID is the sum of the flags
-	// Torn and SnapshotLost that apply.
+	// Crash stops Choice.Node. Its first Choice.Keep unsynced writes still reach the disk.
+	// Choice.ID holds the flags Torn and SnapshotLost.
 	Crash
-	// Restart starts Node from its disk.
+	// Restart starts Choice.Node from its disk.
 	Restart
-	// Pause stops Node from handling events, like SIGSTOP.
+	// Pause stops Choice.Node from handling events, like SIGSTOP.
 	Pause
-	// Resume lets a paused Node handle events again.
+	// Resume lets the paused node Choice.Node handle events again.
 	Resume
-	// Invoke lets Client start the next of its scripted operations.
+	// Invoke lets Choice.Client start the next of its planned operations.
 	Invoke
-	// Arrive delivers a client's request to its node, or the node's reply to the client. ID
-	// identifies the call.
+	// Arrive delivers a client's request to its node, or the node's reply to the client. Choice.ID
+	// identifies the request.
 	Arrive
-	// Expire makes call ID of Client time out.
+	// Expire makes the request Choice.ID of Choice.Client time out.
 	Expire
-	// Lose loses the request or the reply of call ID.
+	// Lose drops the client request Choice.ID in transit, or the reply to it.
 	Lose
 )
 
@@ -109,18 +110,20 @@ type Choice struct {
 	Keep uint32 `json:"keep,omitzero"`
 	// Client is the affected client.
 	Client protocols.ClientID `json:"client,omitzero"`
-	// ID identifies a packet, a timer or a call.
+	// ID identifies the affected packet, timer or client request. For the kinds Break, Crash and
+	// FailSync it holds a count or flags instead.
 	ID uint64 `json:"id,omitzero"`
 }
 
-// Step records what happened in one step of a simulation, that is, when one event was delivered or
-// one fault injected. A caller may reuse a Step, whose slices are then overwritten.
+// Step records what happened in one step of a simulation, that is, when one event happened or one
+// fault was injected. A caller may reuse a Step, whose slices are then overwritten.
 type Step struct {
 	// Number counts the steps of a run from 1. The scheduler sets it.
 	Number uint64
 	// Time is the simulated time of the step. The scheduler sets it.
 	Time time.Duration
-	// Choice is the choice that was applied. Its Kind is 0 if Fault is set.
+	// Choice is the event that the scheduler chose for this step. It is zero if the step injects a
+	// fault instead.
 	Choice Choice
 	// Fault is the fault that was injected, or nil.
 	Fault *Fault
@@ -129,15 +132,16 @@ type Step struct {
 	Done bool
 	// Node is the node that handled Event, or 0 if no node was involved.
 	Node protocols.NodeID
-	// Clock is the reading of Node's own clock.
+	// Clock is the reading of the local clock of the node that handled Event.
 	Clock time.Duration
 	// Event is the event that Node handled.
 	Event protocols.Event
-	// Effects are Node's effects.
+	// Effects holds the node's outputs in response to Event, such as messages to send and disk
+	// writes.
 	Effects protocols.Effects
 	// Stopped is the node that crashed or refused to start in this step, or 0.
 	Stopped protocols.NodeID
-	// Refusal explains why Stopped refused to start, or is "".
+	// Refusal explains why the node Stopped refused to start. It is "" in all other steps.
 	Refusal string
 	// Lost counts the messages that were lost in this step, for any reason.
 	Lost int
@@ -147,12 +151,12 @@ type Step struct {
 	Sent []PacketRef
 	// TimersSet holds the timers that this step set.
 	TimersSet []PendingTimer
-	// Calls holds the IDs of the calls whose request or reply this step put in flight.
+	// Calls holds the IDs of the client requests that this step sent, or whose reply it sent.
 	Calls []uint64
 	// Syncing is true if an fsync began on Node's disk.
 	Syncing bool
-	// Words describes, in English, a step that the simulator did not make: a step of an abstract
-	// model without nodes, or of a client of real servers. The simulator leaves it empty.
+	// Words is an English description of a step that does not come from the simulator, but from an
+	// abstract model or from a client of real servers. The simulator leaves it empty.
 	Words string
 }
 
@@ -164,7 +168,8 @@ type PacketRef struct {
 	To protocols.NodeID
 	// ID is the ID of the packet in the network.
 	ID uint64
-	// Marker is true if the packet is not a message, but tells the receiver that the stream broke.
+	// Marker is true if the packet is not a message, but tells the receiver that the connection
+	// broke.
 	Marker bool
 }
 
@@ -172,7 +177,7 @@ type PacketRef struct {
 type PendingTimer struct {
 	// Node is the node that set the timer.
 	Node protocols.NodeID
-	// ID identifies this setting of the timer among all in the run.
+	// ID identifies this setting of the timer. It is unique within the simulation.
 	ID uint64
 	// Timer is the node's name for the timer.
 	Timer protocols.Timer

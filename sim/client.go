@@ -30,7 +30,7 @@ type Client struct {
 	Open bool
 	// Attempt counts the nodes that have been tried for the operation in flight.
 	Attempt int
-	// Call is the ID of the client's latest request to a node.
+	// Call is the ID of the client's latest request to a node. Every retry has a new ID.
 	Call uint64
 	// Unknown is true if an earlier attempt of the operation in flight may have been executed.
 	Unknown bool
@@ -54,13 +54,13 @@ type Call struct {
 	ID uint64
 	// Client is the caller.
 	Client protocols.ClientID
-	// Request is the request number, which all attempts of an operation share.
+	// Request is the client's sequence number of the operation. Retries have the same number.
 	Request uint64
 	// Node is the node that is called.
 	Node protocols.NodeID
 	// Command is the command of the request.
 	Command protocols.Command
-	// Waiting is true once the node has received the request.
+	// Waiting is true once the node has received the request. It stays true after the node replies.
 	Waiting bool
 	// Answered is true while the reply is in flight.
 	Answered bool
@@ -69,7 +69,8 @@ type Call struct {
 	Broken bool
 	// Result is the result in the reply.
 	Result protocols.Result
-	// Refusal is the refusal in the reply, or the reason why the connection broke.
+	// Refusal is the reason why the request did not succeed: the node's own reason, or Crashed if
+	// the node is down. It is "" after a success.
 	Refusal string
 }
 
@@ -98,7 +99,7 @@ const (
 type ClientStep struct {
 	// Client is the client, or 0 if no client took part in the step.
 	Client protocols.ClientID
-	// Operation is the Number of the operation.
+	// Operation identifies the client's operation among those of all clients, counted from 1.
 	Operation int
 	// Node is the node that the client contacted last.
 	Node protocols.NodeID

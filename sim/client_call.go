@@ -21,8 +21,8 @@ func (w *World) invoke(id protocols.ClientID, step *Step) {
 	step.Client.Invoked = true
 }
 
-// sendRequest sends the client's current operation to the next of the nodes that it tries in turn.
-// A retry carries the same request number, so that the nodes can recognize it.
+// sendRequest sends the client's current operation to the next node in client.Contacts. A retry
+// carries the same request number, so that the nodes can recognize it.
 func (w *World) sendRequest(client *Client, step *Step) {
 	operation := client.Script[client.Next-1]
 	node := client.Contacts[client.Attempt%len(client.Contacts)]
@@ -36,9 +36,9 @@ func (w *World) sendRequest(client *Client, step *Step) {
 	step.Client = ClientStep{Client: client.ID, Operation: operation.Number, Node: node, Command: operation.Command}
 }
 
-// arrive delivers a client's request to its node, or the node's reply to the client, whichever is
-// in flight. The ID identifies the pair of request and reply. If a partition separates the client
-// from the node, the message is lost instead.
+// arrive delivers the client request with the given ID to its node or, if the node has answered,
+// the reply to the client. If a partition separates the client from the node, the message is lost
+// instead.
 func (w *World) arrive(id uint64, step *Step) {
 	at := w.callIndex(id)
 	if at < 0 || (w.Calls[at].Waiting && !w.Calls[at].Answered) {
@@ -88,8 +88,8 @@ func (w *World) lose(id uint64, step *Step) {
 	}
 }
 
-// receiver returns the node to which the client request with the given call ID was sent, or 0 if
-// the request has been answered or has ended.
+// receiver returns the node to which the client request with the given ID was sent, or 0 if the
+// request has been answered or is no longer pending.
 func (w *World) receiver(id uint64) protocols.NodeID {
 	if at := w.callIndex(id); at >= 0 && !w.Calls[at].Answered {
 		return w.Calls[at].Node
@@ -108,9 +108,9 @@ func (w *World) callIndex(id uint64) int {
 	return -1
 }
 
-// reaches reports whether a message can pass between a client and a node, in the given direction.
-// Either end may be the client. Each client is located next to some node and shares its partitions,
-// so it is identified here by that node's ID, or by 0 if no partition affects it.
+// reaches reports whether a client's request or a reply can travel from node from to node to. A
+// client is represented by the node next to which it runs (Client.Place), or by 0 if no partition
+// affects it.
 func (w *World) reaches(from, to protocols.NodeID) bool {
 	return from == to || from == 0 || to == 0 || w.Network.Reachable(from, to)
 }
@@ -173,8 +173,7 @@ func (w *World) retry(client *Client, reason string, step *Step) {
 	step.Client.Reason = reason
 }
 
-// finish ends the client's current operation with the given outcome, and writes that to the record
-// of the current simulation step.
+// finish ends the client's current operation with the given outcome, and records that in step.
 func (w *World) finish(client *Client, outcome Outcome, step *Step) {
 	operation := client.Script[client.Next-1]
 	client.Open = false

@@ -49,7 +49,7 @@ func TestAllDownIsFail(t *testing.T) {
 	s.ask(10*ms, 1, order{Word: "q"})
 	s.boot()
 	for node := range protocols.NodeID(3) {
-		s.strike(5*ms, sim.Fault{Kind: sim.CrashNode, Node: node + 1})
+		s.injectAt(5*ms, sim.Fault{Kind: sim.CrashNode, Node: node + 1})
 	}
 	s.seen = nil
 	s.saw(time.Second, "10ms c1 asks n1 q", "14ms c1 retries n2", "18ms c1 retries n3", "22ms c1 fail crashed")
@@ -59,7 +59,7 @@ func TestAnotherContactAnswers(t *testing.T) {
 	s := newClients(t)
 	s.ask(10*ms, 1, order{Word: "q"})
 	s.boot()
-	s.strike(5*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
+	s.injectAt(5*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
 	s.saw(time.Second, "5ms n1 stopped", "10ms c1 asks n1 q", "14ms c1 retries n2", "18ms c1 ok q")
 }
 
@@ -69,7 +69,7 @@ func TestOneUnknownAttemptIsEnough(t *testing.T) {
 	s := newClients(t)
 	s.ask(0, 1, order{Word: "q", Refusal: protocols.NoQuorum})
 	s.boot()
-	s.strike(ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})))
+	s.injectAt(ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})))
 	s.saw(time.Second, // to n1, beside which it stands, it always gets
 		"0s c1 asks n1 q", "4ms c1 retries n2", "104ms c1 retries n3", "108ms c1 info no-quorum")
 }
@@ -79,7 +79,7 @@ func TestCrashWhileTheCallWaitsIsInfo(t *testing.T) {
 	s.setup.Clients[0].Contacts = []protocols.NodeID{2}
 	s.ask(0, 1, order{Word: "q", Silent: true})
 	s.boot()
-	s.strike(50*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
+	s.injectAt(50*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
 	s.saw(time.Second, "0s c1 asks n2 q", "50ms n2 stopped", "52ms c1 info crashed")
 }
 
@@ -89,7 +89,7 @@ func TestCrashBeforeTheCallArrives(t *testing.T) {
 	s.setup.Clients[0].Contacts = []protocols.NodeID{2}
 	s.ask(0, 1, order{Word: "q"})
 	s.boot()
-	s.strike(ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
+	s.injectAt(ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
 	s.saw(time.Second, "0s c1 asks n2 q", "1ms n2 stopped", "4ms c1 fail crashed")
 }
 
@@ -99,7 +99,7 @@ func TestCrashAfterTheAnswer(t *testing.T) {
 	s.setup.Clients[0].Contacts = []protocols.NodeID{2}
 	s.ask(0, 1, order{Word: "q"})
 	s.boot()
-	s.strike(3*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
+	s.injectAt(3*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
 	s.saw(time.Second, "0s c1 asks n2 q", "3ms n2 stopped", "4ms c1 ok q")
 }
 
@@ -108,7 +108,7 @@ func TestAnswerLostInACut(t *testing.T) {
 	s.setup.Clients[0].Contacts = []protocols.NodeID{2}
 	s.ask(0, 1, order{Word: "q"})
 	s.boot()
-	s.strike(3*ms, cut("cut", network.OneWay(2, 1)))
+	s.injectAt(3*ms, cut("cut", network.OneWay(2, 1)))
 	s.saw(time.Second, "0s c1 asks n2 q", "100ms c1 info timeout")
 	if len(s.World.Calls) != 0 {
 		t.Errorf("calls left: %+v", s.World.Calls)
@@ -125,8 +125,8 @@ func TestLateAnswersAreIgnored(t *testing.T) {
 			s.ask(0, 1, order{Word: "q", Do: protocols.Effects{write("q")}})
 			s.ask(105*ms, 1, order{Word: "next", Silent: true})
 			s.boot()
-			s.strike(ms, pause(1))
-			s.strike(late, resume(1))
+			s.injectAt(ms, pause(1))
+			s.injectAt(late, resume(1))
 			persisted := (late + 10*ms).String() + " n1 persisted 1"
 			want := []string{"0s c1 asks n1 q", "100ms c1 info timeout", "105ms c1 asks n1 next", persisted, "205ms c1 info timeout"}
 			s.saw(time.Second, want...)
@@ -143,11 +143,11 @@ func TestAnswerToAnEarlierAttempt(t *testing.T) {
 	s.setup.Clients[0].Contacts = []protocols.NodeID{1, 2}
 	s.ask(0, 1, order{Word: "q"})
 	s.boot()
-	s.strike(ms, pause(1))
-	s.strike(ms, pause(2))
-	s.strike(150*ms, resume(1)) // answers at 152 ms, to nobody
+	s.injectAt(ms, pause(1))
+	s.injectAt(ms, pause(2))
+	s.injectAt(150*ms, resume(1)) // answers at 152 ms, to nobody
 	s.saw(190*ms, "0s c1 asks n1 q", "100ms c1 retries n2")
-	s.strike(190*ms, resume(2))
+	s.injectAt(190*ms, resume(2))
 	s.saw(time.Second, "192ms c1 ok q")
 }
 
@@ -186,10 +186,10 @@ func TestRefusalOfAnEarlierAttempt(t *testing.T) {
 	s.setup.Clients[0].Contacts = []protocols.NodeID{1, 2}
 	s.ask(0, 1, order{Word: "q"})
 	s.boot()
-	s.strike(ms, pause(1))
-	s.strike(ms, pause(2))
-	s.strike(150*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
+	s.injectAt(ms, pause(1))
+	s.injectAt(ms, pause(2))
+	s.injectAt(150*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
 	s.saw(190*ms, "0s c1 asks n1 q", "100ms c1 retries n2", "150ms n1 stopped")
-	s.strike(190*ms, resume(2))
+	s.injectAt(190*ms, resume(2))
 	s.saw(time.Second, "192ms c1 ok q")
 }

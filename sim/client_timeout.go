@@ -7,42 +7,43 @@ import "time"
 // client. When that timeout is due and belongs to an earlier request, the latest request's timeout
 // is queued in its place.
 type clientTimeout struct {
+	// last is the timeout event of the client's latest request.
 	last scheduledChoice
-	// queued is the ID of the call whose timeout is in the queue, or 0. at is when that timeout is
-	// due.
+	// queued is the ID of the client request whose timeout is in the event queue, or 0.
 	queued uint64
-	at     time.Duration
+	// at is when the timeout in the event queue is due.
+	at time.Duration
 }
 
 // scheduleTimeout schedules the moment at which a client stops waiting for the reply to its latest
 // request.
 func (s *Simulator) scheduleTimeout(client *Client) {
 	s.scheduled++
-	p := &s.timeouts[client.ID-1]
-	p.last = scheduledChoice{
+	timeout := &s.timeouts[client.ID-1]
+	timeout.last = scheduledChoice{
 		at: s.World.Now + client.Timeout, number: s.scheduled,
 		choice: Choice{Kind: Expire, Client: client.ID, ID: client.Call},
 	}
-	if p.queued == 0 || p.last.at < p.at { // The queued timeout may have been postponed.
-		s.queueTimeout(p)
+	if timeout.queued == 0 || timeout.last.at < timeout.at { // The queued timeout may have been postponed.
+		s.queueTimeout(timeout)
 	}
 }
 
 // queueTimeout puts the timeout of a client's latest request into the simulator's event queue.
-func (s *Simulator) queueTimeout(p *clientTimeout) {
-	p.queued, p.at = p.last.choice.ID, p.last.at
-	s.queue.push(p.last)
+func (s *Simulator) queueTimeout(timeout *clientTimeout) {
+	timeout.queued, timeout.at = timeout.last.choice.ID, timeout.last.at
+	s.queue.push(timeout.last)
 }
 
 // timeoutIsStale reports whether c, a client timeout that has become due, belongs to an earlier
 // request than the client's latest. If so, it queues the latest request's timeout in its place.
 func (s *Simulator) timeoutIsStale(c Choice) bool {
-	p := &s.timeouts[c.Client-1]
-	over := c.ID != p.last.choice.ID
-	if p.queued == c.ID {
-		p.queued = 0
+	timeout := &s.timeouts[c.Client-1]
+	over := c.ID != timeout.last.choice.ID
+	if timeout.queued == c.ID {
+		timeout.queued = 0
 		if over {
-			s.queueTimeout(p)
+			s.queueTimeout(timeout)
 		}
 	}
 	return over
@@ -51,14 +52,14 @@ func (s *Simulator) timeoutIsStale(c Choice) bool {
 // postponeTimeout delays c, the timeout of a client's request, by the given duration. It reports
 // whether the timeout was pending, and whether it also has an entry in the event queue. The caller
 // must delay that entry itself.
-func (s *Simulator) postponeTimeout(c Choice, by time.Duration) (pending, inQueue bool) {
-	p := &s.timeouts[c.Client-1]
-	if p.queued == 0 || p.last.choice != c || p.last.at > Forever-by {
+func (s *Simulator) postponeTimeout(c Choice, delay time.Duration) (pending, inQueue bool) {
+	timeout := &s.timeouts[c.Client-1]
+	if timeout.queued == 0 || timeout.last.choice != c || timeout.last.at > Forever-delay {
 		return false, false
 	}
-	p.last.at += by
-	if inQueue = p.queued == c.ID; inQueue {
-		p.at = p.last.at
+	timeout.last.at += delay
+	if inQueue = timeout.queued == c.ID; inQueue {
+		timeout.at = timeout.last.at
 	}
 	return true, inQueue
 }

@@ -5,7 +5,7 @@ import "time"
 // Clock is a node's own clock. Compared with simulated time it may have an offset, run fast or
 // slow, and jump.
 type Clock struct {
-	// Base is the simulated time of the last change to the clock.
+	// Base is the simulated time of the clock's last jump or change of drift.
 	Base time.Duration
 	// Reading is what the clock showed at Base.
 	Reading time.Duration
@@ -39,10 +39,10 @@ func (c Clock) AdvanceIn(d time.Duration) time.Duration {
 	return d + (d/million)*time.Duration(c.Drift) + (d%million)*time.Duration(c.Drift)/million
 }
 
-// Jump moves a node's clock forward by a duration, or backward if the duration is negative. The
-// first argument is the current simulated time.
-func (c *Clock) Jump(now, by time.Duration) {
-	c.Base, c.Reading = now, c.Read(now)+by
+// Jump moves a node's clock forward by offset, or backward if offset is negative. now is the
+// current simulated time.
+func (c *Clock) Jump(now, offset time.Duration) {
+	c.Base, c.Reading = now, c.Read(now)+offset
 }
 
 // SetDrift makes a node's clock run fast or slow, starting at the given simulated time. The drift

@@ -102,7 +102,7 @@ func TestTimersRunOnTheOwnClock(t *testing.T) {
 		again := protocols.SetTimer{Timer: timer, Min: 10 * ms, Max: 20 * ms}
 		s.ask(ms, 1, order{Do: protocols.Effects{again}, Timers: map[string]protocols.Effects{"tick": {again}}})
 		s.boot()
-		s.strike(0, sim.Fault{Kind: sim.DriftClock, Node: 1, Drift: ppm})
+		s.injectAt(0, sim.Fault{Kind: sim.DriftClock, Node: 1, Drift: ppm})
 		var set []time.Duration
 		s.watched = func(step *sim.Step) bool {
 			if step.Node == 1 {
@@ -131,7 +131,7 @@ func TestDriftMovesTheInstant(t *testing.T) {
 		s := newScene(t, 1, protocols.Stream)
 		s.do(0, 1, protocols.SetTimer{Timer: protocols.Timer{Name: "tick"}, Min: 100 * ms, Max: 100 * ms})
 		s.boot()
-		s.strike(0, sim.Fault{Kind: sim.DriftClock, Node: 1, Drift: ppm})
+		s.injectAt(0, sim.Fault{Kind: sim.DriftClock, Node: 1, Drift: ppm})
 		s.saw(time.Second, want)
 	}
 }
@@ -149,8 +149,8 @@ func TestJumpShowsInReadings(t *testing.T) {
 		}
 		return false
 	}
-	s.strike(15*ms, sim.Fault{Kind: sim.JumpClock, Node: 1, By: time.Hour})
-	s.strike(25*ms, sim.Fault{Kind: sim.JumpClock, Node: 1, By: -2 * time.Hour})
+	s.injectAt(15*ms, sim.Fault{Kind: sim.JumpClock, Node: 1, By: time.Hour})
+	s.injectAt(25*ms, sim.Fault{Kind: sim.JumpClock, Node: 1, By: -2 * time.Hour})
 	s.until(time.Second)
 	if want := []time.Duration{10 * ms, time.Hour + 20*ms, 30*ms - time.Hour}; len(clocks) != 3 ||
 		clocks[0] != want[0] || clocks[1] != want[1] || clocks[2] != want[2] {

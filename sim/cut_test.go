@@ -12,7 +12,7 @@ import (
 )
 
 // TestNothingCrossesACut: while a link is cut nothing that was sent over it is
-// received, whatever befalls its ends, the connection and what is under way.
+// received, whatever befalls its ends, the connection and what is in flight.
 func TestNothingCrossesACut(t *testing.T) {
 	for _, kind := range []protocols.LinkKind{protocols.Stream, protocols.Datagram} {
 		t.Run(string(kind), func(t *testing.T) {
@@ -92,27 +92,27 @@ func crossing(w *sim.World, step *sim.Step) (what string, from, to protocols.Nod
 	return "", 0, 0
 }
 
-// disturb has a fault strike a node, or what lies between it and the next one.
+// disturb injects a fault into a node, or into the links between it and the next node.
 func disturb(t *rapid.T, s *scene, node protocols.NodeID) {
 	next := node%protocols.NodeID(len(s.World.Nodes)) + 1
 	switch rapid.IntRange(0, 12).Draw(t, "fault") {
 	case 0, 1:
-		s.strike(0, cut("isolate", network.Isolate(len(s.World.Nodes), node)))
+		s.injectAt(0, cut("isolate", network.Isolate(len(s.World.Nodes), node)))
 	case 2:
-		s.strike(0, cut("one way", network.OneWay(node, next)))
+		s.injectAt(0, cut("one way", network.OneWay(node, next)))
 	case 3, 4:
-		s.strike(0, sim.Fault{Kind: sim.HealLinks})
+		s.injectAt(0, sim.Fault{Kind: sim.HealLinks})
 	case 5, 6:
 		power := rapid.Bool().Draw(t, "power")
-		s.strike(0, sim.Fault{Kind: sim.CrashNode, Node: node, Power: power})
+		s.injectAt(0, sim.Fault{Kind: sim.CrashNode, Node: node, Power: power})
 	case 7, 8:
-		s.strike(0, sim.Fault{Kind: sim.RestartNode, Node: node})
+		s.injectAt(0, sim.Fault{Kind: sim.RestartNode, Node: node})
 	case 9:
-		s.strike(0, pause(node))
+		s.injectAt(0, pause(node))
 	case 10:
-		s.strike(0, resume(node))
+		s.injectAt(0, resume(node))
 	case 11:
-		s.strike(0, sim.Fault{Kind: sim.BreakStream, Pairs: network.Split([]protocols.NodeID{node}, []protocols.NodeID{next})})
+		s.injectAt(0, sim.Fault{Kind: sim.BreakStream, Pairs: network.Split([]protocols.NodeID{node}, []protocols.NodeID{next})})
 	case 12:
 		if pairs := network.OneWay(node, next); s.Held(node, next) {
 			s.Release(pairs)

@@ -128,9 +128,9 @@ func TestDatagramsMeetCutsAndCrashes(t *testing.T) {
 		s.do(time.Duration(i)*20*ms, 1, say(2, word))
 	}
 	s.boot()
-	s.strike(25*ms, cut("cut", network.OneWay(1, 2))) // "b" is under way
-	s.strike(35*ms, heal("cut"))
-	s.strike(45*ms, sim.Fault{Kind: sim.CrashNode, Node: 2}) // "c" is under way
-	s.strike(65*ms, sim.Fault{Kind: sim.RestartNode, Node: 2})
+	s.injectAt(25*ms, cut("cut", network.OneWay(1, 2))) // "b" is in flight
+	s.injectAt(35*ms, heal("cut"))
+	s.injectAt(45*ms, sim.Fault{Kind: sim.CrashNode, Node: 2}) // "c" is in flight
+	s.injectAt(65*ms, sim.Fault{Kind: sim.RestartNode, Node: 2})
 	s.saw(time.Second, "10ms n2<n1 a", "45ms n2 stopped", "70ms n2<n1 d", "90ms n2<n1 e")
 }

@@ -10,7 +10,7 @@ import (
 type Disk struct {
 	// Durable is the data that survives any crash.
 	Durable protocols.Disk
-	// Pending holds, in order, the Persist effects that are not yet durable.
+	// Pending holds the batches of writes that are not yet durable, oldest first.
 	Pending []protocols.Persist
 	// Syncing is the number of entries of Pending that the fsync in progress covers. It is 0 if there
 	// is no such fsync.
@@ -66,9 +66,8 @@ func (d *Disk) apply(write protocols.Write) {
 	}
 }
 
-// SavesSnapshot reports whether a crash could lose a snapshot that is being written in the
-// background. The argument keep is the number of unsynced writes that are assumed to reach the disk
-// before the crash.
+// SavesSnapshot reports whether a snapshot would still be being written in the background after the
+// first keep unsynced writes have reached the disk. A crash at that point could lose the snapshot.
 func (d *Disk) SavesSnapshot(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {
@@ -101,10 +100,9 @@ func (d *Disk) WritesInSync() int {
 	return n
 }
 
-// Crash simulates a crash on the disk. The argument keep is the number of unsynced writes, oldest
-// first, that become durable; the rest are lost. A snapshot that is being written in the background
-// is completed if saved is true, and lost otherwise.
-func (d *Disk) Crash(keep int, saved bool) {
+// Crash simulates a crash on the disk. The first keep unsynced writes become durable, and the rest
+// are lost. A snapshot that is being written in the background survives if keepSnapshot is true.
+func (d *Disk) Crash(keep int, keepSnapshot bool) {
 	for _, persist := range d.Pending {
 		for _, write := range persist.Writes {
 			if keep == 0 {
@@ -114,24 +112,24 @@ func (d *Disk) Crash(keep int, saved bool) {
 			keep--
 		}
 	}
-	if saved && d.Saving != nil {
+	if keepSnapshot && d.Saving != nil {
 		d.Durable.Apply(d.Saving)
 	}
 	d.Pending, d.Syncing, d.Saving, d.Failing = nil, 0, nil, false
 }
 
 // AfterCrash returns a copy of what the disk would hold after a crash that loses all unsynced
-// writes. The argument says whether a snapshot that is being written in the background survives.
-// The disk itself is not changed.
-func (d *Disk) AfterCrash(saved bool) protocols.Disk {
+// writes. A snapshot that is being written in the background survives if keepSnapshot is true. The
+// disk itself is not changed.
+func (d *Disk) AfterCrash(keepSnapshot bool) protocols.Disk {
 	left := Disk{Durable: d.Copy(), Saving: d.Saving}
-	left.Crash(0, saved)
+	left.Crash(0, keepSnapshot)
 	return left.Durable
 }
 
-// CorruptRecord makes the durable log record at the given offset unreadable. The offset counts from
-// the start of the log, modulo its length. CorruptRecord returns the index of the record, or 0 if
-// the log is empty or the record is already damaged.
+// CorruptRecord makes one durable log record unreadable. position counts records from 0 at the
+// oldest one on disk, and wraps around at the end. CorruptRecord returns the log index of the
+// record, or 0 if the log is empty or the record is already damaged.
 func (d *Disk) CorruptRecord(position uint64) uint64 {
 	if len(d.Durable.Log) == 0 {
 		return 0
@@ -150,20 +148,20 @@ func (d *Disk) CorruptRecord(position uint64) uint64 {
 // number, which tells the protocol that the node has forgotten its promises. It reports false if
 // there is no readable metadata.
 func (d *Disk) CorruptMeta() bool {
-	rots := d.Durable.Meta != nil && !d.Durable.MetaDamaged
-	if rots {
+	readable := d.Durable.Meta != nil && !d.Durable.MetaDamaged
+	if readable {
 		d.Durable.MetaDamaged = true
 		d.Durable.Serial++
 	}
-	return rots
+	return readable
 }
 
 // CorruptSnapshot makes the durable snapshot unreadable. It reports false if there is no readable
 // snapshot.
 func (d *Disk) CorruptSnapshot() bool {
-	rots := d.Durable.Snapshot != nil && !d.Durable.SnapshotDamaged
-	d.Durable.SnapshotDamaged = d.Durable.SnapshotDamaged || rots
-	return rots
+	readable := d.Durable.Snapshot != nil && !d.Durable.SnapshotDamaged
+	d.Durable.SnapshotDamaged = d.Durable.SnapshotDamaged || readable
+	return readable
 }
 
 // Replace replaces the disk's contents with an earlier copy, as when an operator restores an old

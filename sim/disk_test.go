@@ -180,13 +180,13 @@ func TestSlowDisk(t *testing.T) {
 	s.do(0, 1, write("a"))
 	s.do(30*ms, 1, write("b"))
 	s.boot()
-	s.strike(0, sim.Fault{Kind: sim.SlowDisk, Node: 1, By: 7 * ms})
-	s.strike(20*ms, sim.Fault{Kind: sim.SlowDisk, Node: 1})
+	s.injectAt(0, sim.Fault{Kind: sim.SlowDisk, Node: 1, By: 7 * ms})
+	s.injectAt(20*ms, sim.Fault{Kind: sim.SlowDisk, Node: 1})
 	s.saw(time.Second, "17ms n1 persisted 1", "40ms n1 persisted 2")
 }
 
 // TestFailingDiskStopsTheNode: whatever such a force leaves is a prefix of
-// what was unforced, and the node is never told of it.
+// what was unsynced, and the node is never told of it.
 func TestFailingDiskStopsTheNode(t *testing.T) {
 	lengths := map[int]bool{}
 	for seed := range uint64(40) {
@@ -196,7 +196,7 @@ func TestFailingDiskStopsTheNode(t *testing.T) {
 			s.do(0, 1, write("a", "b"))
 			s.do(5*ms, 1, write("c"))
 			s.boot()
-			s.strike(3*ms, fault)
+			s.injectAt(3*ms, fault)
 			s.saw(time.Second, "10ms n1 stopped")
 			log := s.log(1)
 			if !slices.Equal(log, []string{"a", "b", "c"}[:len(log)]) {
@@ -217,19 +217,19 @@ func TestFullDiskUntilItIsNot(t *testing.T) {
 		s.do(50*ms, 1, write("b"))
 		s.do(150*ms, 1, write("c"))
 		s.boot()
-		s.strike(0, sim.Fault{Kind: kind, Node: 1, On: true})
+		s.injectAt(0, sim.Fault{Kind: kind, Node: 1, On: true})
 		s.saw(20*ms, "10ms n1 stopped")
-		s.strike(30*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+		s.injectAt(30*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
 		if again {
 			s.saw(80*ms, "60ms n1 stopped")
 		} else {
 			s.saw(80*ms, "60ms n1 persisted 1")
 		}
-		s.strike(100*ms, sim.Fault{Kind: sim.FillDisk, Node: 1})
-		s.strike(100*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+		s.injectAt(100*ms, sim.Fault{Kind: sim.FillDisk, Node: 1})
+		s.injectAt(100*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
 		mark := 2
 		if again {
-			mark = 1 // a new life counts anew
+			mark = 1 // a new incarnation counts from 1 again
 		}
 		s.saw(200*ms, fmt.Sprintf("160ms n1 persisted %d", mark))
 	}
@@ -317,24 +317,24 @@ func mustRun(t testing.TB, s *sim.Simulator, until time.Duration) {
 	}
 }
 
-func TestTrapsOfALifeThatIsOver(t *testing.T) {
+func TestRestartCancelsPendingCrashes(t *testing.T) {
 	s := newScene(t, 1, protocols.Stream)
 	s.do(50*ms, 1, write("a"))
 	s.boot()
-	s.strike(0, sim.Fault{Kind: sim.CrashAtSync, Node: 1, Count: 1})
-	s.strike(10*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
-	s.strike(20*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+	s.injectAt(0, sim.Fault{Kind: sim.CrashAtSync, Node: 1, Count: 1})
+	s.injectAt(10*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
+	s.injectAt(20*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
 	s.saw(time.Second, "10ms n1 stopped", "60ms n1 persisted 1")
 }
 
-// TestStaleForce: a force of an earlier life ends nothing in the next.
-func TestStaleForce(t *testing.T) {
+// TestStaleFsync: an fsync of an earlier incarnation completes nothing in the next.
+func TestStaleFsync(t *testing.T) {
 	s := newScene(t, 1, protocols.Stream)
 	s.do(0, 1, write("a"))
 	s.do(7*ms, 1, write("b"))
 	s.boot()
-	s.strike(4*ms, sim.Fault{Kind: sim.CrashNode, Node: 1, Keep: 0})
-	s.strike(5*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+	s.injectAt(4*ms, sim.Fault{Kind: sim.CrashNode, Node: 1, Keep: 0})
+	s.injectAt(5*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
 	s.saw(time.Second, "4ms n1 stopped", "17ms n1 persisted 1")
 	if got := s.log(1); !slices.Equal(got, []string{"b"}) {
 		t.Errorf("the disk holds %v", got)
@@ -347,7 +347,7 @@ func TestTornWriteIsLost(t *testing.T) {
 	s.boot()
 	var choice sim.Choice
 	s.watched = func(step *sim.Step) bool { choice = step.Choice; return false }
-	s.strike(ms, sim.Fault{Kind: sim.CrashNode, Node: 1, Keep: 1, Torn: true})
+	s.injectAt(ms, sim.Fault{Kind: sim.CrashNode, Node: 1, Keep: 1, Torn: true})
 	if want := (sim.Choice{Kind: sim.Crash, Node: 1, Keep: 1, ID: 1}); choice != want {
 		t.Errorf("the step is %+v, want %+v", choice, want)
 	}
@@ -374,7 +374,7 @@ func TestCrashAtForceKeepsWhatWaits(t *testing.T) {
 		s.do(0, 1, write("a"))
 		s.do(5*ms, 1, write("b", "c"))
 		s.boot()
-		s.strike(0, sim.Fault{Kind: sim.CrashAtSync, Node: 1, Count: 1, Before: test.before, Keep: test.keep})
+		s.injectAt(0, sim.Fault{Kind: sim.CrashAtSync, Node: 1, Count: 1, Before: test.before, Keep: test.keep})
 		s.saw(time.Second, "10ms n1 stopped")
 		if got := s.log(1); !slices.Equal(got, test.want) {
 			t.Errorf("before %v, keep %d: the disk holds %v, want %v", test.before, test.keep, got, test.want)

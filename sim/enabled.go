@@ -83,34 +83,33 @@ func (w *World) addBreaks(choices []Choice, a, b protocols.NodeID) []Choice {
 
 // addChoices appends to choices the events that can happen next and involve only this node: timers,
 // fsyncs, pauses, crashes and a restart.
-func (c *Machine) addChoices(choices []Choice) []Choice {
-	if !c.Up {
-		return append(choices, Choice{Kind: Restart, Node: c.ID})
+func (m *Machine) addChoices(choices []Choice) []Choice {
+	if !m.Up {
+		return append(choices, Choice{Kind: Restart, Node: m.ID})
 	}
-	if c.Paused {
-		choices = append(choices, Choice{Kind: Resume, Node: c.ID})
+	if m.Paused {
+		choices = append(choices, Choice{Kind: Resume, Node: m.ID})
 	} else {
-		for i := range c.Timers {
-			choices = append(choices, Choice{Kind: Fire, Node: c.ID, ID: c.Timers[i].ID})
+		for i := range m.Timers {
+			choices = append(choices, Choice{Kind: Fire, Node: m.ID, ID: m.Timers[i].ID})
 		}
-		if c.Disk.Syncing > 0 && !c.Disk.Full && !c.Disk.Failing && !c.Disk.Hung {
-			choices = append(choices, Choice{Kind: Sync, Node: c.ID})
+		if m.Disk.Syncing > 0 && !m.Disk.Full && !m.Disk.Failing && !m.Disk.Hung {
+			choices = append(choices, Choice{Kind: Sync, Node: m.ID})
 		}
-		if c.Disk.Syncing > 0 {
-			choices = c.addCrashes(choices, FailSync)
+		if m.Disk.Syncing > 0 {
+			choices = m.addCrashes(choices, FailSync)
 		}
-		choices = append(choices, Choice{Kind: Pause, Node: c.ID})
+		choices = append(choices, Choice{Kind: Pause, Node: m.ID})
 	}
-	return c.addCrashes(choices, Crash)
+	return m.addCrashes(choices, Crash)
 }
 
-// addCrashes appends to the list of possible next events one crash of this node for every content
-// that its disk could have afterwards. The argument kind selects between ordinary crashes and
-// failed fsyncs, which also stop the node.
-func (c *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
-	for keep := range c.Disk.Unsynced() + 1 {
+// addCrashes appends to choices one crash of this node for every content that its disk could have
+// afterwards. kind is Crash, or FailSync for a failed fsync, which also stops the node.
+func (m *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
+	for keep := range m.Disk.Unsynced() + 1 {
 		for id := range uint64(Torn + SnapshotLost + 1) {
-			if choice := (Choice{Kind: kind, Node: c.ID, Keep: uint32(keep), ID: id}); c.canStop(choice) {
+			if choice := (Choice{Kind: kind, Node: m.ID, Keep: uint32(keep), ID: id}); m.canStop(choice) {
 				choices = append(choices, choice)
 			}
 		}
@@ -118,15 +117,14 @@ func (c *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 	return choices
 }
 
-// canStop reports whether the given crash or failed fsync is possible now. Such an event specifies
-// which unsynced writes survive, are partly written or are lost. Those writes must exist on the
-// node's disk, and the node must be up.
-func (c *Machine) canStop(choice Choice) bool {
-	keep, unsynced := uint64(choice.Keep), uint64(c.Disk.Unsynced())
-	return c.Up && keep <= unsynced && choice.ID <= Torn+SnapshotLost &&
+// canStop reports whether choice, a crash or a failed fsync, is possible now. The node must be up,
+// and must have the unsynced writes and the snapshot that choice keeps or loses.
+func (m *Machine) canStop(choice Choice) bool {
+	keep, unsynced := uint64(choice.Keep), uint64(m.Disk.Unsynced())
+	return m.Up && keep <= unsynced && choice.ID <= Torn+SnapshotLost &&
 		(choice.ID&Torn == 0 || choice.Kind == Crash && keep < unsynced) &&
-		(choice.ID&SnapshotLost == 0 || c.Disk.SavesSnapshot(int(keep))) &&
-		(choice.Kind == Crash || !c.Paused && c.Disk.Syncing > 0)
+		(choice.ID&SnapshotLost == 0 || m.Disk.SavesSnapshot(int(keep))) &&
+		(choice.Kind == Crash || !m.Paused && m.Disk.Syncing > 0)
 }
 
 // addChoices appends to choices what can happen next to the client: its request in flight times out

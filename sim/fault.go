@@ -18,7 +18,8 @@ type Fault struct {
 	Node protocols.NodeID `json:"node,omitzero"`
 	// Peer is the second node, if the fault swaps the disks of two nodes.
 	Peer protocols.NodeID `json:"peer,omitzero"`
-	// Pairs holds the affected links. For HealLinks and SetLinks, nil means all links.
+	// Pairs holds the affected network links, as pairs of nodes. For HealLinks and SetLinks, nil
+	// means all links.
 	Pairs []network.Pair `json:"pairs,omitempty"`
 	// Cut names the partition that CutLinks starts and HealLinks ends. If it is "", HealLinks heals
 	// Pairs in every partition.
@@ -27,8 +28,8 @@ type Fault struct {
 	By time.Duration `json:"by,omitzero"`
 	// Drift is a clock's new drift in parts per million.
 	Drift int64 `json:"drift,omitzero"`
-	// Keep is the number of unsynced writes that survive a crash. With -1 all survive, and so does a
-	// snapshot in progress.
+	// Keep is the number of unsynced writes that survive a crash. With -1 all survive, and so does
+	// a snapshot that is being written in the background.
 	Keep int `json:"keep,omitzero"`
 	// Torn is true if the first write that does not survive a crash was partly written.
 	Torn bool `json:"torn,omitzero"`
@@ -37,23 +38,23 @@ type Fault struct {
 	// Power is true if a crash is a power loss of the whole machine, and false if only the process
 	// dies.
 	Power bool `json:"power,omitzero"`
-	// Count is the number of the fsync at which CrashAtSync crashes the node, where 1 is the next. For
-	// CorruptRecord it is the offset of the record in the log.
+	// Count is, for CrashAtSync, the number of the fsync at which the node crashes, where 1 is the
+	// next. For CorruptRecord it is the position of the record in the log, from 0.
 	Count uint64 `json:"count,omitzero"`
-	// On is true to start FillDisk or HangDisk, and false to end it.
+	// On is true to start a full or hung disk (FillDisk, HangDisk), and false to end it.
 	On bool `json:"on,omitzero"`
-	// Conditions are the new conditions for SetLinks.
+	// Conditions holds the delay, loss and other properties that a SetLinks fault gives to links.
 	Conditions network.Conditions `json:"conditions,omitzero"`
-	// Disk is the content of the disk after LoseDisk: empty, or a copy that is By old.
+	// Disk is the content of the node's disk after a LoseDisk fault: empty, or an old backup.
 	Disk protocols.Disk `json:"disk,omitzero"`
-	// Edit is the change that EditConfig makes.
+	// Edit is the change that an EditConfig fault makes to the node's configuration.
 	Edit Edit `json:"edit,omitzero"`
 }
 
 // Edit describes how a node's configuration differs from the one with which its cluster was
 // bootstrapped.
 type Edit struct {
-	// Tick is the new length of a tick, or 0 if that is unchanged.
+	// Tick is the node's new unit of time for the protocol's timeouts, or 0 if that is unchanged.
 	Tick time.Duration `json:"tick,omitzero"`
 	// Parameters holds the changed parameters of the protocol.
 	Parameters map[string]string `json:"parameters,omitempty"`
@@ -69,59 +70,65 @@ type FaultKind string
 
 // These are the kinds of fault.
 const (
-	// CutLinks starts the partition named Cut, which cuts Pairs.
+	// CutLinks starts a network partition that cuts the links Fault.Pairs. Fault.Cut names it.
 	CutLinks FaultKind = "cut"
-	// HealLinks ends the partition named Cut, or heals Pairs.
+	// HealLinks ends the partition named Fault.Cut or, if that is empty, heals the links
+	// Fault.Pairs.
 	HealLinks FaultKind = "heal"
-	// SetLinks gives Pairs new Conditions.
+	// SetLinks gives the links Fault.Pairs the delay, loss and other properties in
+	// Fault.Conditions.
 	SetLinks FaultKind = "links"
-	// BreakStream breaks the connections of Pairs, and loses all messages in flight on them.
+	// BreakStream breaks the TCP-like connections between Fault.Pairs, and loses all messages in
+	// flight on them.
 	BreakStream FaultKind = "break"
-	// CrashNode stops Node, as Keep, Torn and Power describe.
+	// CrashNode crashes a node. Fault.Keep and Fault.Torn say what happens to its unsynced writes.
 	//
-	// When only the process dies, its machine closes the connections. Its messages still arrive, and
-	// its peers learn of the crash after Config.DialTimeout, or Config.StreamTimeout later if a
-	// partition is in the way.
+	// If Fault.Power is false, only the process dies, and its machine closes the connections. Its
+	// messages still arrive, and its peers learn of the crash after Config.DialTimeout, or
+	// Config.StreamTimeout later if a partition is in the way.
 	//
-	// After a power loss, a suffix of its messages is lost and the connections are half open. A peer
+	// After a power loss, its latest messages may be lost and the connections are half open. A peer
 	// finds out only when it sends and gets no answer for Config.StreamTimeout, when the restarted
 	// machine resets the connection, or when the node reconnects.
 	CrashNode FaultKind = "crash"
-	// CrashAtSync is a CrashNode that waits for the fsync selected by Count and Before.
+	// CrashAtSync crashes a node at a future fsync, which Fault.Count selects.
 	CrashAtSync FaultKind = "crash-at-sync"
-	// RestartNode starts Node, and cancels any CrashAtSync or FailFsync that is waiting for it.
+	// RestartNode starts a node that is down. It cancels any crash or I/O error that was set for
+	// one of the node's future fsyncs.
 	RestartNode FaultKind = "restart"
-	// PauseNode stops Node from handling events.
+	// PauseNode stops a node from handling events, like SIGSTOP.
 	PauseNode FaultKind = "pause"
-	// ResumeNode ends a pause of Node.
+	// ResumeNode lets a paused node handle events again.
 	ResumeNode FaultKind = "resume"
-	// SlowNode makes every step of Node take the time By. A By of 0 ends the fault.
+	// SlowNode makes a node take the duration Fault.By to handle each event. A duration of 0 ends
+	// the fault.
 	SlowNode FaultKind = "slow"
-	// JumpClock moves Node's clock by By.
+	// JumpClock moves a node's clock by the duration Fault.By.
 	JumpClock FaultKind = "clock-jump"
-	// DriftClock sets the Drift of Node's clock.
+	// DriftClock makes a node's clock run fast or slow by Fault.Drift.
 	DriftClock FaultKind = "clock-drift"
-	// SlowDisk adds By to every fsync of Node. A By of 0 ends the fault.
+	// SlowDisk adds the duration Fault.By to every fsync of a node. A duration of 0 ends the fault.
 	SlowDisk FaultKind = "disk-slow"
-	// HangDisk keeps Node's fsyncs from returning while On is true, even across restarts.
+	// HangDisk keeps a node's fsyncs from returning, even across restarts. Fault.On starts or ends
+	// it.
 	HangDisk FaultKind = "disk-hung"
-	// FillDisk makes Node's fsyncs fail while On is true.
+	// FillDisk makes a node's fsyncs fail because the disk is full. Fault.On starts or ends it.
 	FillDisk FaultKind = "disk-full"
-	// FailFsync makes Node's next fsync fail.
+	// FailFsync makes a node's next fsync fail.
 	FailFsync FaultKind = "disk-eio"
-	// CorruptRecord makes the log record of Node that Count selects unreadable (bit rot).
+	// CorruptRecord makes one record of a node's log unreadable (bit rot). Fault.Count selects it.
 	CorruptRecord FaultKind = "disk-rot"
-	// CorruptMeta makes Node's metadata unreadable.
+	// CorruptMeta makes the metadata on a node's disk, such as its term and vote, unreadable.
 	CorruptMeta FaultKind = "disk-rot-meta"
-	// CorruptSnapshot makes Node's snapshot unreadable.
+	// CorruptSnapshot makes the snapshot on a node's disk unreadable.
 	CorruptSnapshot FaultKind = "disk-rot-snapshot"
-	// LoseDisk replaces the disk of Node, which must be down, with Disk.
+	// LoseDisk replaces the disk of a node, which must be down, with Fault.Disk.
 	LoseDisk FaultKind = "disk-lost"
-	// ExchangeDisks swaps the disks of Node and Peer, which must both be down. Neither node starts
-	// until it gets its own disk back, or a new one.
+	// ExchangeDisks swaps the disks of Fault.Node and Fault.Peer, which must both be down. Neither
+	// node starts until it gets its own disk back, or a new one.
 	ExchangeDisks FaultKind = "disks-exchanged"
-	// EditConfig applies Edit to the configuration of Node from its next start on. The node refuses to
-	// start if the result is invalid or changes a fixed setting (protocols.Protocol.FixedSettings).
+	// EditConfig applies Fault.Edit to a node's configuration from its next start on. The node
+	// refuses to start if the result is invalid or changes a setting on which all nodes must agree.
 	EditConfig FaultKind = "edit"
 )
 
@@ -130,7 +137,7 @@ const (
 type FaultTraits struct {
 	// Class is the name under which scenarios and reports count the fault, such as "disk".
 	Class string
-	// IsOnLinks is true if the fault affects Pairs, and false if it affects Node.
+	// IsOnLinks is true if the fault affects network links, and false if it affects a node.
 	IsOnLinks bool
 	// IsInterval is true if the fault lasts until another fault of its kind ends it (see Fault.Starts).
 	IsInterval bool
@@ -318,8 +325,8 @@ func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node. The argument keep is the number of unsynced writes that still reach the disk,
-// and torn says whether the first lost write is partly written.
+// crash stops a node. Its first keep unsynced writes still reach the disk. If torn is true, the
+// first lost write is partly written.
 //
 // If keep is negative or too large, all writes survive, including a snapshot that is being written
 // in the background. If that snapshot is the only write and keep is 0, it is lost.

@@ -77,9 +77,9 @@ func hash(t *testing.T, seed uint64) string {
 	var a answered
 	s.Watch(r)
 	s.Watch(&a)
-	for _, strike := range trouble() {
-		mustRun(t, s, strike.at)
-		if err := s.InjectFault(strike.fault); err != nil {
+	for _, planned := range trouble() {
+		mustRun(t, s, planned.at)
+		if err := s.InjectFault(planned.fault); err != nil {
 			t.Fatal(err)
 		}
 	}

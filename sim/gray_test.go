@@ -15,9 +15,9 @@ func TestHungDiskCompletesNothingUntilItRecovers(t *testing.T) {
 	s.do(0, 1, write("a"))
 	s.do(30*ms, 1, write("b"))
 	s.boot()
-	s.strike(5*ms, sim.Fault{Kind: sim.HangDisk, Node: 1, On: true})
+	s.injectAt(5*ms, sim.Fault{Kind: sim.HangDisk, Node: 1, On: true})
 	s.saw(time.Minute)
-	s.strike(time.Minute, sim.Fault{Kind: sim.HangDisk, Node: 1})
+	s.injectAt(time.Minute, sim.Fault{Kind: sim.HangDisk, Node: 1})
 	s.saw(time.Hour, "1m0.01s n1 persisted 1", "1m0.02s n1 persisted 2")
 }
 
@@ -40,7 +40,7 @@ func mtuScene(t *testing.T, kind protocols.LinkKind) *scene {
 	s.do(20*ms, 2, say(1, large))
 	s.do(300*ms, 1, say(2, "c"))
 	s.boot()
-	s.strike(0, setMTU(200))
+	s.injectAt(0, setMTU(200))
 	return s
 }
 
@@ -57,13 +57,13 @@ func TestMTUBlocksAStreamUntilItBreaks(t *testing.T) {
 func TestRaisedMTUUnblocksAStream(t *testing.T) {
 	s := mtuScene(t, protocols.Stream)
 	s.saw(100*ms, "11ms n2<n1 a", "30ms n1<n2 "+large)
-	s.strike(100*ms, setMTU(0))
+	s.injectAt(100*ms, setMTU(0))
 	s.saw(time.Second, "110ms n2<n1 "+large, "110ms n2<n1 b", "310ms n2<n1 c")
 }
 
 func TestCrashDoesNotCarryALargeMessageAcross(t *testing.T) {
 	s := mtuScene(t, protocols.Stream)
 	s.saw(100*ms, "11ms n2<n1 a", "30ms n1<n2 "+large)
-	s.strike(100*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
+	s.injectAt(100*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
 	s.saw(250*ms, "100ms n1 stopped", "105ms n2<n1 broken")
 }

@@ -5,9 +5,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// A node that loses power leaves its connections half open, and its peers are not told. The marker
-// for each peer is put in flight at once, as after any break, but its delivery is scheduled only
-// when the peer has a way of finding out.
+// A node that loses power leaves its connections half open, and its peers are not told. A marker,
+// the pseudo-packet that reports a broken connection, is put in flight to each peer at once. Its
+// delivery is scheduled only when the peer has a way of finding out.
 
 // cutPower breaks the connections of a node that is about to lose power. On each connection, a
 // random suffix of its messages is lost because it had not left the machine.
@@ -45,28 +45,33 @@ func (s *Simulator) detectHalfOpen() {
 type probeState uint8
 
 const (
-	notProbed   probeState = iota
-	probedDead             // It sent to a machine that is off, and will time out.
-	probedAlive            // It sent to a machine that has restarted, which replies with a reset.
+	// notProbed means that the node has sent nothing on the connection since its peer lost power.
+	notProbed probeState = iota
+	// probedDead means that the node has sent to a peer that is off or unreachable, and will time
+	// out.
+	probedDead
+	// probedAlive means that the node has sent to a peer that has restarted and replies with a
+	// reset.
+	probedAlive
 )
 
-// revealPowerLoss schedules the moment at which a peer learns that a node lost power and their
-// connection is broken. It is called when one of the two sends a message to the other. The first
-// argument is the node that lost power, and the second its peer.
-func (s *Simulator) revealPowerLoss(from, to protocols.NodeID) {
-	l, back := s.link(from, to), s.link(to, from)
+// revealPowerLoss schedules the moment at which survivor learns that its connection to victim is
+// broken, because victim lost power. It is called when either node sends to the other, and does
+// nothing unless the connection is half open.
+func (s *Simulator) revealPowerLoss(victim, survivor protocols.NodeID) {
+	l, back := s.link(victim, survivor), s.link(survivor, victim)
 	if l.powerLossMarker == 0 {
 		return
 	}
-	choice := Choice{Kind: Deliver, Node: from, Peer: to, ID: l.powerLossMarker}
+	choice := Choice{Kind: Deliver, Node: victim, Peer: survivor, ID: l.powerLossMarker}
 	n := &s.World.Network
-	_, waits := n.Link(from, to).Index(l.powerLossMarker)
-	alive := s.World.machine(from).Up && n.Reachable(to, from) && n.Reachable(from, to)
+	_, waits := n.Link(victim, survivor).Index(l.powerLossMarker)
+	alive := s.World.machine(victim).Up && n.Reachable(survivor, victim) && n.Reachable(victim, survivor)
 	switch {
 	case !waits: // The marker has already been delivered.
 		l.powerLossMarker = 0
 		s.halfOpen--
-	case s.step.Node == from: // The restarted node's new messages are queued behind the marker.
+	case s.step.Node == victim: // The restarted node's new messages are queued behind the marker.
 		s.schedule(s.World.Now, choice)
 		l.powerLossMarker = 0
 		s.halfOpen--
@@ -80,9 +85,8 @@ func (s *Simulator) revealPowerLoss(from, to protocols.NodeID) {
 }
 
 // delayCrashNotice keeps the notification of a node's crash from reaching a peer across a
-// partition. It reports whether the given event, which has become due, is such a notification and
-// has been delayed. The peer then learns of the crash when the link heals or its own timeout
-// expires.
+// partition. It reports whether next, an event that has become due, is such a notification and has
+// been delayed. The peer then learns of the crash when the link heals or its own timeout expires.
 func (s *Simulator) delayCrashNotice(next *scheduledChoice) bool {
 	c := next.choice
 	l := s.link(c.Node, c.Peer)

@@ -25,8 +25,8 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 }
 
 // Submit makes an idle client start an extra operation now, besides those planned for it. The
-// argument contacts lists the nodes that the client tries, in order, and number identifies the
-// operation among those of all clients. Submit panics if the client is busy.
+// client tries the nodes in contacts, in order. number identifies the operation among those of all
+// clients. Submit panics if the client is busy or has planned operations left.
 func (s *Simulator) Submit(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	client := s.World.client(id)
 	if client.Open || client.Next < len(client.Script) {
@@ -80,23 +80,23 @@ func (s *Simulator) withhold(next *scheduledChoice) bool {
 // Postpone delays a scheduled event, such as a delivery, a timer or the end of an fsync, by a
 // positive duration. It reports whether the event was scheduled. On a TCP-like link, later packets
 // wait for a postponed one.
-func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
+func (s *Simulator) Postpone(c Choice, delay time.Duration) bool {
 	if c.Kind == Sync && s.World.Valid(c) {
 		c.ID = s.nodes[c.Node-1].fsyncs
 	}
-	if by <= 0 {
+	if delay <= 0 {
 		return false
 	}
 	if c.Kind == Expire && s.World.Valid(c) {
-		if pending, queued := s.postponeTimeout(c, by); !queued {
+		if pending, queued := s.postponeTimeout(c, delay); !queued {
 			return pending
 		}
 	}
 	at := slices.IndexFunc(s.queue, func(d scheduledChoice) bool { return d.choice == c })
-	if at < 0 || s.queue[at].at > Forever-by {
+	if at < 0 || s.queue[at].at > Forever-delay {
 		return false
 	}
-	s.queue[at].at += by
+	s.queue[at].at += delay
 	s.sortQueue()
 	return true
 }

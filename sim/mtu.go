@@ -53,8 +53,8 @@ func (s *Simulator) applyMTU(c Choice) bool {
 	return at == 0
 }
 
-// blockedTooLong reports whether a connection is still blocked by a message that exceeds the MTU,
-// and the given event is the timeout that was scheduled to break the connection for that reason.
+// blockedTooLong reports whether a connection must break now: next is the timeout that was
+// scheduled when a message larger than the MTU blocked it, and that message still blocks it.
 func (s *Simulator) blockedTooLong(next *scheduledChoice) bool {
 	c := next.choice
 	l, inFlight := s.link(c.Node, c.Peer), s.World.Network.Link(c.Node, c.Peer)

@@ -21,9 +21,9 @@ func TestPausedNodeHandlesAllLater(t *testing.T) {
 	s.ask(30*ms, 2, order{Word: "q"})
 	s.do(35*ms, 1, say(2, "c"))
 	s.boot()
-	s.strike(5*ms, pause(2))
+	s.injectAt(5*ms, pause(2))
 	s.saw(100*ms, "30ms c2 asks n2 q")
-	s.strike(100*ms, resume(2))
+	s.injectAt(100*ms, resume(2))
 	// In the order in which it came.
 	s.saw(time.Second, "100ms n2 persisted 1", "100ms n2<n1 a", "100ms n2<n1 b", "100ms n2<n3 x",
 		"100ms n2 tick fired", "100ms n2<n1 c", "100ms c2 ok q")
@@ -41,8 +41,8 @@ func TestResumeKeepsStreamsInOrder(t *testing.T) {
 				s.do(time.Duration(i)*10*ms, 1, say(2, fmt.Sprint(i)))
 			}
 			s.boot()
-			s.strike(5*ms, kinds[0])
-			s.strike(100*ms, kinds[1])
+			s.injectAt(5*ms, kinds[0])
+			s.injectAt(100*ms, kinds[1])
 			ordered(t, s, 20)
 		})
 	}
@@ -57,7 +57,7 @@ func TestSlowNodeKeepsStreamsInOrder(t *testing.T) {
 			s.do(time.Duration(i/2)*10*ms, 1, say(2, fmt.Sprint(i)))
 		}
 		s.boot()
-		s.strike(0, sim.Fault{Kind: sim.SlowNode, Node: 2, By: by})
+		s.injectAt(0, sim.Fault{Kind: sim.SlowNode, Node: 2, By: by})
 		last := time.Duration(-1)
 		s.Watch(observer(func(step *sim.Step) {
 			if step.Node != 2 {
@@ -95,9 +95,9 @@ func TestSlowNode(t *testing.T) {
 	s.do(0, 1, say(2, "a"), say(2, "b"), say(2, "c"))
 	s.do(60*ms, 1, say(2, "d"), say(2, "e"))
 	s.boot()
-	s.strike(0, sim.Fault{Kind: sim.SlowNode, Node: 2, By: 15 * ms})
+	s.injectAt(0, sim.Fault{Kind: sim.SlowNode, Node: 2, By: 15 * ms})
 	s.saw(50*ms, "10ms n2<n1 a", "25ms n2<n1 b", "40ms n2<n1 c")
-	s.strike(60*ms, sim.Fault{Kind: sim.SlowNode, Node: 2})
+	s.injectAt(60*ms, sim.Fault{Kind: sim.SlowNode, Node: 2})
 	s.saw(time.Second, "70ms n2<n1 d", "70ms n2<n1 e")
 }
 
@@ -111,14 +111,14 @@ func TestCrashWhilePaused(t *testing.T) {
 		s.boot()
 		lost := 0
 		s.Watch(observer(func(step *sim.Step) { lost += step.Lost }))
-		s.strike(ms, pause(2))
-		s.strike(30*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
+		s.injectAt(ms, pause(2))
+		s.injectAt(30*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
 		want := []string{"10ms c2 asks n2 q", "30ms n2 stopped", "30ms c2 fail crashed"}
 		if kind == protocols.Stream {
 			want = append(want, "35ms n1<n2 broken")
 		}
 		s.saw(40*ms, want...)
-		s.strike(40*ms, sim.Fault{Kind: sim.RestartNode, Node: 2})
+		s.injectAt(40*ms, sim.Fault{Kind: sim.RestartNode, Node: 2})
 		s.saw(time.Second, "60ms n2<n1 b")
 		if len(s.World.Calls) > 0 || len(s.World.Network.Link(1, 2).Queue) > 0 {
 			t.Errorf("%s: calls %+v and packets %+v are left", kind, s.World.Calls, s.World.Network.Link(1, 2).Queue)
@@ -134,12 +134,12 @@ func TestPauseAndResumeOfOthersChangeNothing(t *testing.T) {
 	s.do(10*ms, 1, protocols.SetTimer{Timer: protocols.Timer{Name: "tick"}, Min: ms, Max: ms})
 	s.boot()
 	steps := s.Steps
-	s.strike(0, resume(1))
-	s.strike(ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
-	s.strike(2*ms, pause(1))
-	s.strike(3*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
-	s.strike(4*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
-	s.strike(5*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+	s.injectAt(0, resume(1))
+	s.injectAt(ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
+	s.injectAt(2*ms, pause(1))
+	s.injectAt(3*ms, sim.Fault{Kind: sim.CrashNode, Node: 1})
+	s.injectAt(4*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+	s.injectAt(5*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
 	if got := s.Steps - steps; got != 2 {
 		t.Errorf("%d of these were steps, want the first crash and the first restart", got)
 	}

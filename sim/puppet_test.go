@@ -158,8 +158,8 @@ func (s *scene) boot() *scene {
 	return s
 }
 
-// strike runs up to an instant and has a fault strike then.
-func (s *scene) strike(at time.Duration, f sim.Fault) {
+// injectAt runs the simulation until the given time, and then injects a fault.
+func (s *scene) injectAt(at time.Duration, f sim.Fault) {
 	s.t.Helper()
 	if at > s.World.Now {
 		s.until(at)

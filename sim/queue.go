@@ -14,10 +14,10 @@ type scheduledChoice struct {
 // because it is the simulator's hottest data structure, and container/heap allocates on every push.
 type queue []scheduledChoice
 
-// before reports whether d is due before other. Of two entries with the same time, the one
-// scheduled first comes first.
-func (d *scheduledChoice) before(other *scheduledChoice) bool {
-	return d.at < other.at || (d.at == other.at && d.number < other.number)
+// before reports whether e is due before other. Of two events with the same time, the one scheduled
+// first comes first.
+func (e *scheduledChoice) before(other *scheduledChoice) bool {
+	return e.at < other.at || (e.at == other.at && e.number < other.number)
 }
 
 // push adds an entry to the event queue.

@@ -10,11 +10,12 @@ import (
 // such as giving a client an extra operation. It is recorded separately, because a replay of the
 // events must repeat it.
 type ExternalChange struct {
-	// After is the number of steps that precede the change.
+	// After is the number of simulation steps that precede the change.
 	After uint64
-	// Submitted is the operation that Simulator.Submit gave to a client, or nil.
+	// Submitted is the extra operation that was given to a client, or nil.
 	Submitted *Submission
-	// FailureCancelled is the node whose pending fsync failure was cancelled by a restart, or 0.
+	// FailureCancelled is the node whose next fsync was set to fail until a restart cancelled that
+	// fault. It is 0 for other changes.
 	FailureCancelled protocols.NodeID
 }
 
@@ -34,10 +35,9 @@ type Submission struct {
 // repeat them.
 func (s *Simulator) ExternalChanges() []ExternalChange { return s.externalChanges }
 
-// Redo replays one recorded step of a simulation. The receiver must be a copy of the state in which
-// the step first happened. At the given simulated time, Redo injects the fault if that is not nil,
-// and otherwise makes the event c happen. It writes what happened to its last argument. A whole
-// simulation can thus be reconstructed from its events and faults alone.
+// Redo replays one recorded step of a simulation. w must be in the state in which the step first
+// happened. Redo sets the simulated time to at, and injects fault or, if that is nil, makes the
+// event c happen. It records what happened in step.
 func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 	w.Now = at
 	step.Time = at
@@ -50,19 +50,19 @@ func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 
 // RedoExternal replays a change that was made between two steps of a recorded run: it gives a
 // client an extra operation, or cancels a pending fsync failure.
-func (w *World) RedoExternal(u ExternalChange) {
-	if u.Submitted != nil {
-		w.submit(u.Submitted)
+func (w *World) RedoExternal(change ExternalChange) {
+	if change.Submitted != nil {
+		w.submit(change.Submitted)
 	}
-	if u.FailureCancelled != 0 {
-		w.machine(u.FailureCancelled).Disk.Failing = false
+	if change.FailureCancelled != 0 {
+		w.machine(change.FailureCancelled).Disk.Failing = false
 	}
 }
 
 // submit adds an extra operation to those that a client will perform, and sets the nodes that the
 // client tries.
-func (w *World) submit(a *Submission) {
-	client := w.client(a.Client)
-	client.Contacts = a.Contacts
-	client.Script = append(client.Script, a.Operation)
+func (w *World) submit(submission *Submission) {
+	client := w.client(submission.Client)
+	client.Contacts = submission.Contacts
+	client.Script = append(client.Script, submission.Operation)
 }

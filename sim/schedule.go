@@ -59,17 +59,17 @@ func (s *Simulator) link(from, to protocols.NodeID) *link {
 
 // scheduleFlight decides at random when a packet arrives, and whether it is lost, duplicated,
 // corrupted or reordered on the way.
-func (s *Simulator) scheduleFlight(f PacketRef) {
-	l := s.link(f.From, f.To)
-	choice := Choice{Kind: Deliver, Node: f.From, Peer: f.To, ID: f.ID}
-	if f.Marker && s.cuttingPower && f.From == s.step.Choice.Node {
-		l.powerLossMarker, l.probe = f.ID, notProbed
+func (s *Simulator) scheduleFlight(packet PacketRef) {
+	l := s.link(packet.From, packet.To)
+	choice := Choice{Kind: Deliver, Node: packet.From, Peer: packet.To, ID: packet.ID}
+	if packet.Marker && s.cuttingPower && packet.From == s.step.Choice.Node {
+		l.powerLossMarker, l.probe = packet.ID, notProbed
 		s.halfOpen++
 		return
 	}
-	if f.Marker {
-		if f.From == s.step.Stopped {
-			l.crashNotice, l.delayed = f.ID, false
+	if packet.Marker {
+		if packet.From == s.step.Stopped {
+			l.crashNotice, l.delayed = packet.ID, false
 		}
 		l.latest = max(l.latest, s.World.Now+s.config.DialTimeout)
 		s.schedule(l.latest, choice)
@@ -77,16 +77,16 @@ func (s *Simulator) scheduleFlight(f PacketRef) {
 	}
 	at := s.World.Now
 	if l.conditions.Bandwidth > 0 {
-		l.free = max(l.free, at) + l.conditions.Transmission(s.size(f))
+		l.free = max(l.free, at) + l.conditions.Transmission(s.size(packet))
 		at = l.free
 	}
 	transit := l.conditions.DrawTransit(&l.random, s.World.Network.Kind)
 	if transit.Corrupted {
-		s.schedule(at, Choice{Kind: Corrupt, Node: f.From, Peer: f.To, ID: f.ID})
+		s.schedule(at, Choice{Kind: Corrupt, Node: packet.From, Peer: packet.To, ID: packet.ID})
 	}
 	if transit.Duplicated {
-		l.duplicates = append(l.duplicates, duplicate{of: f.ID, delay: transit.DuplicateDelay})
-		s.schedule(at, Choice{Kind: Duplicate, Node: f.From, Peer: f.To, ID: f.ID})
+		l.duplicates = append(l.duplicates, duplicate{of: packet.ID, delay: transit.DuplicateDelay})
+		s.schedule(at, Choice{Kind: Duplicate, Node: packet.From, Peer: packet.To, ID: packet.ID})
 	}
 	if transit.Lost {
 		choice.Kind = Drop
@@ -99,11 +99,11 @@ func (s *Simulator) scheduleFlight(f PacketRef) {
 	s.schedule(at, choice)
 }
 
-// scheduleDuplicate schedules the delivery of f, a duplicate of the packet whose ID is the second
-// argument. A duplicate is never lost or duplicated again.
-func (s *Simulator) scheduleDuplicate(f PacketRef, of uint64) {
-	l := s.link(f.From, f.To)
-	at := slices.IndexFunc(l.duplicates, func(d duplicate) bool { return d.of == of })
+// scheduleDuplicate schedules the delivery of packet, which is a duplicate of the packet
+// originalID. A duplicate is never lost or duplicated again.
+func (s *Simulator) scheduleDuplicate(packet PacketRef, originalID uint64) {
+	l := s.link(packet.From, packet.To)
+	at := slices.IndexFunc(l.duplicates, func(d duplicate) bool { return d.of == originalID })
 	var delay time.Duration
 	if at < 0 { // The duplicate was made by Choose, so no delay has been drawn.
 		delay = l.conditions.Delay.Draw(&l.random)
@@ -111,14 +111,14 @@ func (s *Simulator) scheduleDuplicate(f PacketRef, of uint64) {
 		delay = l.duplicates[at].delay
 		l.duplicates = slices.Delete(l.duplicates, at, at+1)
 	}
-	s.schedule(s.World.Now+delay, Choice{Kind: Deliver, Node: f.From, Peer: f.To, ID: f.ID})
+	s.schedule(s.World.Now+delay, Choice{Kind: Deliver, Node: packet.From, Peer: packet.To, ID: packet.ID})
 }
 
 // size returns the size of a packet on the wire, in bytes.
-func (s *Simulator) size(f PacketRef) uint64 {
+func (s *Simulator) size(packet PacketRef) uint64 {
 	const overhead = 40 + 8 // These are the headers of IP and TCP, and of the frame.
-	link := s.World.Network.Link(f.From, f.To)
-	at, found := link.Index(f.ID)
+	link := s.World.Network.Link(packet.From, packet.To)
+	at, found := link.Index(packet.ID)
 	if !found {
 		return overhead
 	}

@@ -30,7 +30,8 @@ type Config struct {
 	ClientDelay network.Distribution
 	// ClientLoss is the probability that a request or a reply is lost.
 	ClientLoss network.Probability
-	// StreamTimeout is how long a stream survives while a partition holds up its messages.
+	// StreamTimeout is how long a TCP-like connection survives while a partition holds up its
+	// messages.
 	StreamTimeout time.Duration
 	// DialTimeout is how long a node takes to learn that a peer is unreachable.
 	DialTimeout time.Duration
@@ -42,22 +43,28 @@ type Config struct {
 // Simulator runs a cluster in simulated time. It gives each event that can happen, such as a
 // packet's delivery, a random time, and always executes the earliest.
 type Simulator struct {
-	// World is the current state of the run.
+	// World is the current state of the simulated nodes, network and clients.
 	World *World
-	// Steps is the number of steps made so far.
+	// Steps is the number of events and faults that have been simulated so far.
 	Steps uint64
 
-	config          Config
-	observers       []Observer
-	queue           queue
-	scheduled       uint64 // scheduled counts the choices ever put into the queue.
-	step            Step
-	links           []*link // The link from a to b is at index (a-1)*n + b-1.
-	nodes           []host
-	clients         Random
-	timeouts        []clientTimeout // The timeout of client i is at index i-1.
-	auditor         auditor
-	inCallback      bool // A panic now comes from an observer or a stop function, not from a node.
+	config    Config
+	observers []Observer
+	queue     queue
+	scheduled uint64 // scheduled counts the events ever put into the queue.
+	// step is the record of the current event. It is reused for the next.
+	step Step
+	// links holds the state of each network link, or nil if it has not been used. With n nodes, the
+	// link from a to b is at index (a-1)*n + b-1.
+	links []*link
+	nodes []host
+	// clients supplies the random delays and losses of client requests and replies.
+	clients  Random
+	timeouts []clientTimeout // The timeout of client i is at index i-1.
+	auditor  auditor
+	// inCallback is true while an observer or a stop function runs, so that a panic is not blamed
+	// on a node.
+	inCallback      bool
 	halfOpen        int  // halfOpen counts the connections whose peer has not yet noticed a power loss.
 	cuttingPower    bool // cuttingPower is true while cutPower breaks a node's connections.
 	externalChanges []ExternalChange
@@ -74,31 +81,38 @@ const maxStepsAtInstant = 1_000_000
 type link struct {
 	random     Random
 	conditions network.Conditions
-	latest     time.Duration // latest is the arrival time of the last packet on a stream.
-	free       time.Duration // free is when the sender will have transmitted all its packets.
-	// stalled is the sequence number of the Break that is scheduled because a partition holds up
-	// the stream, or 0. A Break from an earlier partition is ignored.
+	// latest is when the newest packet on a TCP-like link arrives. No later packet may arrive
+	// earlier.
+	latest time.Duration
+	free   time.Duration // free is when the sender will have transmitted all its packets.
+	// stalled is the sequence number of the scheduled event that will break the connection because
+	// a partition holds up its packets. It is 0 if there is none.
 	stalled uint64
-	// blocked is the latest message that blocked the stream because it exceeded the MTU.
+	// blocked is the ID of the latest packet that blocked the connection by exceeding the MTU.
 	blocked uint64
-	// blockedBreak is the sequence number of the Break that is scheduled because of that message.
+	// blockedBreak is the sequence number of the scheduled event that will break the connection if
+	// a packet larger than the MTU still blocks it then.
 	blockedBreak uint64
-	// duplicates holds the delays of the duplicates that have been drawn but not yet made.
+	// duplicates holds the packets that the link is about to duplicate, with the delay of each
+	// copy.
 	duplicates []duplicate
-	// overdue holds the packets of a stream that became due while an earlier one was still pending,
-	// because the receiver was slow or paused.
+	// overdue holds the IDs of the packets on a TCP-like link that became due while an earlier
+	// packet was still pending, for example because the receiver was slow or paused.
 	overdue []uint64
-	// held is true during a Hold, and withheld collects the deliveries that became due meanwhile.
-	held     bool
+	// held is true while Simulator.Hold suspends all deliveries on the link.
+	held bool
+	// withheld holds the deliveries that became due while Simulator.Hold suspended the link.
 	withheld []scheduledChoice
-	// powerLossMarker is the ID of the marker that will report the sender's power loss, or 0. probe
-	// says what the receiver has done that could reveal the loss.
+	// powerLossMarker is the ID of the pseudo-packet that will tell the receiver that the
+	// connection broke when the sender lost power. It is 0 if there is none.
 	powerLossMarker uint64
-	probe           probeState
-	// crashNotice is the ID of the marker with which the sender's machine reports the crash of its
-	// process, or 0. delayed is true if a partition has held that marker back.
+	// probe says whether the receiver has sent anything since the sender lost power.
+	probe probeState
+	// crashNotice is the ID of the pseudo-packet with which the sender's machine reports the crash
+	// of its process, or 0.
 	crashNotice uint64
-	delayed     bool
+	// delayed is true if a partition has held back the notification of the sender's crash.
+	delayed bool
 }
 
 // duplicate holds the ID of a packet that the simulated network will duplicate, and the random
@@ -111,18 +125,22 @@ type duplicate struct {
 // host is what the simulator keeps about one node in order to time its events: its random numbers,
 // the speed of its CPU and disk, and the events deferred while it is paused.
 type host struct {
-	timers, disk   Random
-	latency        network.Distribution
-	busy           time.Duration     // busy is when a slow node finishes handling its last event.
-	slow           time.Duration     // slow is the duration of each step.
+	// timers and disk supply the random numbers for the node's timers and for its disk.
+	timers, disk Random
+	// latency is the distribution of the duration of an fsync.
+	latency network.Distribution
+	busy    time.Duration // busy is when a slow node finishes handling its last event.
+	// slow is how long the node takes to handle each event. It is 0 unless a fault slows the node
+	// down.
+	slow           time.Duration
 	diskSlow       time.Duration     // diskSlow is added to each fsync.
 	deferred       []scheduledChoice // deferred holds the events that became due during a pause.
 	fsyncs         uint64            // fsyncs counts the fsyncs begun, so that a stale completion is recognized.
 	pendingCrashes []pendingCrash
 }
 
-// pendingCrash is an injected crash that has not happened yet, because it is set to strike at one
-// of the node's future fsyncs.
+// pendingCrash is an injected crash that has not happened yet, because it waits for one of the
+// node's future fsyncs.
 type pendingCrash struct {
 	fault Fault
 	left  uint64 // left counts the fsyncs until the crash.
@@ -155,9 +173,9 @@ func (s *Simulator) Watch(o Observer) { s.observers = append(s.observers, o) }
 // Forever is a time that is later than any other.
 const Forever = time.Duration(math.MaxInt64)
 
-// RunUntil simulates all events that are due up to and including the given time. The function stop,
-// if not nil, is called after each event. If it returns true, RunUntil ends early and returns true.
-// If a node panics or is not deterministic, the error is a *Failure.
+// RunUntil simulates all events that are due at or before the simulated time until. It calls stop,
+// if not nil, after each event, and returns true as soon as stop does. If a node panics or is not
+// deterministic, the error is a *Failure.
 func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	defer s.recoverPanic(&err)
 	for len(s.queue) > 0 && s.queue[0].at <= until {
@@ -185,9 +203,8 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 	return false, nil
 }
 
-// callStop calls the given function, which says whether the simulation should stop, and returns its
-// result. It marks the call as being outside any node, so that a panic in it is not reported as a
-// protocol bug.
+// callStop returns stop(). It marks the call as being outside any node, so that a panic in it is
+// not reported as a protocol bug.
 func (s *Simulator) callStop(stop func() bool) bool {
 	s.inCallback = true
 	stopped := stop()
@@ -230,7 +247,7 @@ func (s *Simulator) recoverPanic(err *error) {
 		panic(r)
 	}
 	node := s.step.Node
-	if node == 0 { // its disk cannot do what it wanted
+	if node == 0 { // The disk panicked while it applied the node's writes.
 		node = s.step.Choice.Node
 	}
 	*err = &Failure{

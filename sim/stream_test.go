@@ -24,12 +24,12 @@ func TestCutHoldsThenBreaks(t *testing.T) {
 	s.do(300*ms, 1, say(2, "c"))
 	s.do(400*ms, 1, say(2, "d"))
 	s.boot()
-	s.strike(8*ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})))
+	s.injectAt(8*ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})))
 	// "a" is held at 10 ms; 200 ms later the stream breaks, and 5 ms later both
 	// ends know. What is sent then is refused.
 	s.saw(250*ms, "215ms n2<n1 broken", "215ms n1<n2 broken")
 	s.saw(350*ms, "305ms n1<n2 broken")
-	s.strike(350*ms, heal("cut"))
+	s.injectAt(350*ms, heal("cut"))
 	s.saw(time.Second, "410ms n2<n1 d")
 }
 
@@ -39,8 +39,8 @@ func TestHealInTimeLosesNothing(t *testing.T) {
 		s.do(time.Duration(i)*30*ms, 1, say(2, word))
 	}
 	s.boot()
-	s.strike(5*ms, cut("cut", network.Isolate(2, 1)))
-	s.strike(125*ms, heal("cut")) // "e" is under way, the others are held
+	s.injectAt(5*ms, cut("cut", network.Isolate(2, 1)))
+	s.injectAt(125*ms, heal("cut")) // "e" is in flight, the others are held
 	s.saw(time.Second, "135ms n2<n1 a", "135ms n2<n1 b", "135ms n2<n1 c", "135ms n2<n1 d", "135ms n2<n1 e")
 }
 
@@ -52,14 +52,14 @@ func TestFlappingCut(t *testing.T) {
 	s.do(140*ms, 1, say(2, "b"))
 	s.boot()
 	for i := range time.Duration(2) {
-		s.strike(5*ms+i*140*ms, cut("cut", network.Isolate(2, 1)))
-		s.strike(105*ms+i*140*ms, heal("cut"))
+		s.injectAt(5*ms+i*140*ms, cut("cut", network.Isolate(2, 1)))
+		s.injectAt(105*ms+i*140*ms, heal("cut"))
 	}
 	// The second stall begins at 150 ms; that of the first would break the
 	// stream at 210.
-	s.strike(245*ms, cut("cut", network.Isolate(2, 1)))
+	s.injectAt(245*ms, cut("cut", network.Isolate(2, 1)))
 	s.saw(400*ms, "115ms n2<n1 a")
-	s.strike(400*ms, heal("cut"))
+	s.injectAt(400*ms, heal("cut"))
 	s.saw(time.Second, "410ms n2<n1 b")
 }
 
@@ -67,8 +67,8 @@ func TestCutReplacedByAnother(t *testing.T) {
 	s := newScene(t, 3, protocols.Stream)
 	s.do(0, 1, say(2, "a"))
 	s.boot()
-	s.strike(5*ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})))
-	s.strike(50*ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{3})))
+	s.injectAt(5*ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})))
+	s.injectAt(50*ms, cut("cut", network.Split([]protocols.NodeID{1}, []protocols.NodeID{3})))
 	s.saw(time.Second, "60ms n2<n1 a")
 }
 
@@ -78,7 +78,7 @@ func TestOneWayCut(t *testing.T) {
 	s.do(20*ms, 1, say(2, "b"))
 	s.do(20*ms, 2, say(1, "x"))
 	s.boot()
-	s.strike(15*ms, cut("cut", network.OneWay(1, 2)))
+	s.injectAt(15*ms, cut("cut", network.OneWay(1, 2)))
 	s.saw(150*ms, "10ms n2<n1 a", "30ms n1<n2 x")
 	s.saw(time.Second, "235ms n2<n1 broken", "235ms n1<n2 broken")
 }
@@ -87,10 +87,10 @@ func TestHealOfSomePairs(t *testing.T) {
 	s := newScene(t, 3, protocols.Stream)
 	s.do(0, 1, say(2, "a"), say(3, "a"))
 	s.boot()
-	s.strike(5*ms, cut("cut", network.Isolate(3, 1)))
-	s.strike(50*ms, sim.Fault{Kind: sim.HealLinks, Pairs: network.Split([]protocols.NodeID{1}, []protocols.NodeID{3})})
+	s.injectAt(5*ms, cut("cut", network.Isolate(3, 1)))
+	s.injectAt(50*ms, sim.Fault{Kind: sim.HealLinks, Pairs: network.Split([]protocols.NodeID{1}, []protocols.NodeID{3})})
 	s.saw(150*ms, "60ms n3<n1 a")
-	s.strike(150*ms, sim.Fault{Kind: sim.HealLinks})
+	s.injectAt(150*ms, sim.Fault{Kind: sim.HealLinks})
 	s.saw(time.Second, "160ms n2<n1 a")
 }
 
@@ -103,10 +103,10 @@ func TestCrashOfAPeer(t *testing.T) {
 	s.do(60*ms, 1, say(2, "d"))
 	s.boot()
 	// At 25 ms "b" has not reached n2, and is lost; "x" has left it.
-	s.strike(25*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
+	s.injectAt(25*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
 	s.saw(35*ms, "10ms n2<n1 a", "25ms n2 stopped", "30ms n1<n2 x", "30ms n1<n2 broken")
 	s.saw(50*ms, "45ms n1<n2 broken") // the dial was refused
-	s.strike(50*ms, sim.Fault{Kind: sim.RestartNode, Node: 2})
+	s.injectAt(50*ms, sim.Fault{Kind: sim.RestartNode, Node: 2})
 	s.saw(time.Second, "70ms n2<n1 d")
 }
 
@@ -117,9 +117,9 @@ func TestCrashBehindACut(t *testing.T) {
 		s := newScene(t, 2, protocols.Stream)
 		s.do(0, 2, say(1, "x"))
 		s.boot()
-		s.strike(20*ms, cut("cut", network.Isolate(2, 1)))
-		s.strike(30*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
-		s.strike(healed, heal("cut"))
+		s.injectAt(20*ms, cut("cut", network.Isolate(2, 1)))
+		s.injectAt(30*ms, sim.Fault{Kind: sim.CrashNode, Node: 2})
+		s.injectAt(healed, heal("cut"))
 		s.saw(2*time.Second, "10ms n1<n2 x", "30ms n2 stopped", want)
 	}
 }
@@ -153,12 +153,12 @@ func TestBreakByFault(t *testing.T) {
 	s.do(0, 1, say(2, "a"), say(3, "a"))
 	s.do(0, 2, say(1, "x"))
 	s.boot()
-	s.strike(5*ms, sim.Fault{Kind: sim.BreakStream, Pairs: network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})})
+	s.injectAt(5*ms, sim.Fault{Kind: sim.BreakStream, Pairs: network.Split([]protocols.NodeID{1}, []protocols.NodeID{2})})
 	s.saw(time.Second, "10ms n3<n1 a", "10ms n2<n1 broken", "10ms n1<n2 broken")
 }
 
 // TestBandwidthSerializes: n messages of one size take n times as long as one,
-// whatever else is under way on other links.
+// whatever else is in flight on other links.
 func TestBandwidthSerializes(t *testing.T) {
 	for _, kind := range []protocols.LinkKind{protocols.Stream, protocols.Datagram} {
 		s := newScene(t, 3, kind)
@@ -181,12 +181,12 @@ func TestConditionsCanChange(t *testing.T) {
 	s.do(100*ms, 1, say(2, "c"), say(3, "c"))
 	s.boot()
 	slow := network.Conditions{Delay: network.ConstantDelay(30 * ms)}
-	s.strike(20*ms, sim.Fault{Kind: sim.SetLinks, Pairs: network.OneWay(1, 2), Conditions: slow})
+	s.injectAt(20*ms, sim.Fault{Kind: sim.SetLinks, Pairs: network.OneWay(1, 2), Conditions: slow})
 	if s.Conditions(1, 2) != slow || s.Conditions(2, 1) == slow {
 		t.Error("the conditions of 1 to 2 alone should have changed")
 	}
 	s.saw(90*ms, "10ms n2<n1 a", "10ms n3<n1 a", "60ms n3<n1 b", "80ms n2<n1 b")
-	s.strike(90*ms, sim.Fault{Kind: sim.SetLinks, Conditions: slow})
+	s.injectAt(90*ms, sim.Fault{Kind: sim.SetLinks, Conditions: slow})
 	s.saw(time.Second, "130ms n2<n1 c", "130ms n3<n1 c")
 }
 

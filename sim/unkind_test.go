@@ -64,7 +64,7 @@ func TestHalfOpenUntilThePeerSends(t *testing.T) {
 	s.do(900*ms, 2, say(1, "b"))
 	s.do(1000*ms, 2, say(1, "c"))
 	s.boot()
-	s.strike(50*ms, powerLoss(1))
+	s.injectAt(50*ms, powerLoss(1))
 	s.saw(899*ms, "10ms n2<n1 a", "50ms n1 stopped")
 	s.saw(2*time.Second, "1.1s n2<n1 broken") // StreamTimeout after the first
 }
@@ -77,8 +77,8 @@ func TestAMachineThatRunsAgainAnswers(t *testing.T) {
 	s.do(900*ms, 2, say(1, "b"))
 	s.do(950*ms, 2, say(1, "c"))
 	s.boot()
-	s.strike(50*ms, powerLoss(1))
-	s.strike(500*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+	s.injectAt(50*ms, powerLoss(1))
+	s.injectAt(500*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
 	s.saw(2*time.Second, "10ms n2<n1 a", "50ms n1 stopped", "920ms n2<n1 broken", "960ms n1<n2 c")
 }
 
@@ -93,8 +93,8 @@ func TestANewConnectionEndsTheOld(t *testing.T) {
 		}
 		s.do(600*ms, 1, say(2, "new"))
 		s.boot()
-		s.strike(50*ms, powerLoss(1))
-		s.strike(500*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
+		s.injectAt(50*ms, powerLoss(1))
+		s.injectAt(500*ms, sim.Fault{Kind: sim.RestartNode, Node: 1})
 		s.saw(2*time.Second, "10ms n2<n1 a", "50ms n1 stopped", "600ms n2<n1 broken", "610ms n2<n1 new")
 	}
 }
@@ -111,7 +111,7 @@ func TestPowerLossLosesWhatWasSent(t *testing.T) {
 				s.do(time.Duration(i)*ms, 1, say(2, word))
 			}
 			s.boot()
-			s.strike(5*ms, sim.Fault{Kind: sim.CrashNode, Node: 1, Power: power})
+			s.injectAt(5*ms, sim.Fault{Kind: sim.CrashNode, Node: 1, Power: power})
 			s.until(time.Second)
 			got := ""
 			for _, line := range s.seen {
@@ -144,7 +144,7 @@ func TestATimerHeedsLaterDrift(t *testing.T) {
 		s.do(0, 1, bell)
 		s.do(0, 2, bell)
 		s.boot()
-		s.strike(400*ms, sim.Fault{Kind: sim.DriftClock, Node: 1, Drift: drift})
+		s.injectAt(400*ms, sim.Fault{Kind: sim.DriftClock, Node: 1, Drift: drift})
 		s.until(5 * time.Second)
 		if !slices.Contains(s.seen, want) || !slices.Contains(s.seen, "1s n2 bell fired") {
 			t.Errorf("drift %d: %q, want %q", drift, s.seen, want)

@@ -30,14 +30,15 @@ type Setup struct {
 	// Wrap, if not nil, is applied to every new node, for example to plant a bug for mutation
 	// testing.
 	Wrap func(protocols.Node) protocols.Node
-	// SkipConfigCheck makes nodes accept any edited configuration. See
-	// protocols.Mutant.SkipConfigCheck.
+	// SkipConfigCheck is a planted bug: a node starts even if its configuration conflicts with the
+	// cluster's.
 	SkipConfigCheck bool
-	// Links overrides the protocol's kind of link unless it is "".
+	// Links says whether the network is TCP-like or UDP-like. If it is "", the protocol decides.
 	Links protocols.LinkKind
 	// Clients holds the clients in their initial state. Client i is at index i-1.
 	Clients []Client
-	// Codec knows the types of the protocol and its state machine, and those of Types.
+	// Codec copies and encodes values. It must know the types of the protocol, of its state machine
+	// and of this package (see Types).
 	Codec *codec.Codec
 }
 
@@ -61,7 +62,7 @@ type State struct {
 	Calls []Call
 	// Timers is the ID of the last timer that was set.
 	Timers uint64
-	// LastCall is the ID of the last call that was made.
+	// LastCall is the ID of the last request that any client sent.
 	LastCall uint64
 }
 
@@ -80,7 +81,8 @@ type Machine struct {
 	Node protocols.Node
 	// Disk is the node's disk.
 	Disk Disk
-	// DiskOf is the node that the disk belongs to. It differs from ID after ExchangeDisks.
+	// DiskOf is the node that the disk belongs to. It differs from ID after a fault has swapped the
+	// disks of two nodes.
 	DiskOf protocols.NodeID
 	// Timers holds the timers that are set.
 	Timers []PendingTimer
@@ -94,7 +96,8 @@ type Machine struct {
 type World struct {
 	State
 	setup *Setup
-	// edits holds the edited configurations. Clones share the map, so it is never changed in place.
+	// edits holds the changes that faults have made to each node's configuration. Clones of the
+	// World share the map, so it is never changed in place.
 	edits map[protocols.NodeID]Edit
 }
 
@@ -194,9 +197,8 @@ func (w *World) Valid(c Choice) bool {
 	return false
 }
 
-// Apply makes the event c happen, such as a packet's delivery or a crash, and writes what happened
-// to the given Step record. If the event is impossible in the current state, nothing changes and
-// the record's Done field is false.
+// Apply makes the event c happen, such as a packet's delivery or a crash, and records what happened
+// in step. If the event is impossible in the current state, nothing changes and step.Done is false.
 func (w *World) Apply(c Choice, step *Step) {
 	step.reset()
 	step.Choice = c

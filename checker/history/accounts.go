@@ -23,19 +23,26 @@ import (
 // The accounts are keys that transfers connect, and that must therefore be checked together. Each
 // state is represented by one number, which stands for the values of all the keys.
 type accounts struct {
-	register *register               // register interns the values and executes single-key operations.
-	keys     []string                // keys is sorted.
-	states   vectorInterner[valueID] // states interns vectors with one value for each of keys.
+	// register maps the accounts' values to small integers, and executes single-key operations.
+	register *register
+	keys     []string // keys is sorted.
+	// states gives a number to each distinct vector of values, which has one entry for each of
+	// keys.
+	states vectorInterner[valueID]
 }
 
 // accountsInput is an operation on bank accounts together with its response, in the form that the
 // linearizability checker Porcupine passes to the model.
 type accountsInput struct {
 	registerInput
-	key, to       int // key and to are indices into accounts.keys.
-	amount        int64
-	readKey       int    // readKey is an index into accounts.keys, or -1.
-	keyBits       uint64 // keyBits has bit i%64 set for each key i that the operation uses.
+	// key is the account that the operation acts on, and to the receiving account of a transfer.
+	// Both are indices into accounts.keys.
+	key, to int
+	amount  int64
+	// readKey is the index in accounts.keys of a third account that a transfer reads, or -1.
+	readKey int
+	keyBits uint64 // keyBits has bit i%64 set for each key i that the operation uses.
+	// indeterminate is true if the outcome of the operation is unknown.
 	indeterminate bool
 }
 
@@ -67,10 +74,10 @@ func (s *accounts) apply(state int, in accountsInput) (bool, int) {
 	return true, s.states.intern(values)
 }
 
-// applyTransfer moves an amount from one account balance to another. It returns the two new
-// balances, and whether the transfer was possible. It is not if a balance is not an integer, the
-// first would become negative, or the second would overflow. An absent value counts as 0.
-func applyTransfer(from, to Value, amount int64) (left, gained Value, moved bool) {
+// applyTransfer moves amount from the account balance from to the balance to, and returns both new
+// balances. An absent value counts as 0. moved is false, and nothing changes, if a balance is not
+// an integer or the transfer would overdraw or overflow an account.
+func applyTransfer(from, to Value, amount int64) (newFrom, newTo Value, moved bool) {
 	a, fromOK := parseBalance(from)
 	b, toOK := parseBalance(to)
 	if !fromOK || !toOK || a < amount || b > math.MaxInt64-amount {
@@ -119,16 +126,16 @@ type lazyState struct {
 	// runLength counts the operations with an unknown outcome that have been linearized since the
 	// last successful one.
 	runLength int
-	// sharedKeys concerns the operations with an unknown outcome that have been linearized since
-	// the last successful one. It is a bit set of the keys that all of them use.
+	// sharedKeys is a bit set of the keys that are used by every operation with an unknown outcome
+	// that has been linearized since the last successful one.
 	sharedKeys uint64
 	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
 	remainingOK int
 }
 
 // lazyModel returns the Porcupine model for a fast but incomplete search for a linearization of
-// bank transfers. The first argument is the number of successful operations in the history. The
-// second limits how many operations with an unknown outcome may be placed before each of them.
+// bank transfers. numOK is the number of successful operations in the history. At most maxRun
+// operations with an unknown outcome may be placed before each of them.
 func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	step := func(at lazyState, in accountsInput) (bool, lazyState) {
 		if at.remainingOK == 0 { // All responses are explained, so the remaining order is irrelevant.

@@ -23,7 +23,7 @@ import (
 // the square of that number, and is 50 MB at the limit.
 const maxCausalOps = 20_000
 
-// CheckCausal checks that a history satisfies causal memory (Ahamad et al., 1995). The map holds
+// CheckCausal checks that a history satisfies causal memory (Ahamad et al., 1995). initial holds
 // the keys' initial values; other keys start absent. A read is ignored if its value was written
 // twice, or only after the read. Reading a value that was never written is a violation.
 //
@@ -54,8 +54,11 @@ func CheckCausal(history History, initial map[string]Value, clock Clock) (Result
 
 // readFrom pairs a read with the write whose value it returned.
 type readFrom struct {
-	read   int // read is an index into valueIndex.ops.
-	writer int // writer is an index into valueIndex.ops, or initialWriter.
+	// read is the index of the read in valueIndex.ops.
+	read int
+	// writer is the index of the write in valueIndex.ops, or initialWriter if the read returned the
+	// key's initial value.
+	writer int
 }
 
 // causalChecker checks a history for causal memory.
@@ -164,9 +167,10 @@ func (c *causalChecker) findContradiction() *contradiction {
 	return nil
 }
 
-// checkSession returns a contradiction in the reads of one session, or nil. If a write precedes a
-// read that returned another write of the same key, the session must have seen the first write
-// before the second. checkSession adds such edges in rounds, until it finds a cycle or no new edge.
+// checkSession returns a violation of causal consistency in the reads of one session, or nil. If a
+// write w causally precedes a read that returned another write v of the same key, the session must
+// have seen w before v. checkSession adds such edges in rounds, until it finds a cycle or no new
+// edge.
 func (c *causalChecker) checkSession(reads []readFrom) *contradiction {
 	o := newPartialOrder(c.edges)
 	for round := 1; ; round++ {
@@ -241,19 +245,19 @@ func (w *contradiction) counterexample(c *causalChecker) History {
 	return c.operationsAt(rests)
 }
 
-// justification shows why one write was inferred to precede another, given the edge between them.
-// It returns a causal path from the earlier write to a read that returned the later write. The path
-// uses only edges that were known before the given one.
-func (w *contradiction) justification(l edge) []edge {
+// justification shows why the write e.from was inferred to precede the write e.to. It returns a
+// causal path from e.from to a read that returned the value of e.to. The path uses only edges that
+// were known before e.
+func (w *contradiction) justification(e edge) []edge {
 	earlier := partialOrder{edges: make([][]edge, len(w.order.edges))}
 	for i, out := range w.order.edges {
 		for _, other := range out {
-			if other.round < l.round {
+			if other.round < e.round {
 				earlier.edges[i] = append(earlier.edges[i], other)
 			}
 		}
 	}
-	return earlier.path(l.from, l.read)
+	return earlier.path(e.from, e.read)
 }
 
 // explain describes the violation of causal consistency. For a cycle, it has one sentence for each

@@ -21,8 +21,8 @@ const DefaultMaxSteps = 5_000_000
 const firstPassDivisor = 50
 
 // lazySearchDivisor limits the fast, incomplete search for a linearization that is tried first on
-// bank transfers. That search may take the remaining number of search steps divided by this number.
-// Its steps are not deducted from those of the complete search.
+// bank transfers. That search may take 1/lazySearchDivisor of the remaining search steps, which are
+// not deducted from those of the complete search.
 const lazySearchDivisor = 4
 
 // Options configures [Check], [CheckSequential] and [LinearizationPoints]. The zero value
@@ -34,9 +34,9 @@ type Options struct {
 	MaxSteps int
 	// Clock is the unit of the history's times.
 	Clock Clock
-	// SessionOrder weakens the strictest isolation level, strict serializability: it must then
-	// respect only the order within each client session, instead of real time. That level is then
-	// called [SessionSerializable].
+	// SessionOrder replaces the strictest isolation level, strict serializability, by
+	// [SessionSerializable]. That level respects only the order within each client session, instead
+	// of real time.
 	SessionOrder bool
 	// Level names the isolation level that determines the overall status of the check. "" means the
 	// strictest. The result reports on all levels regardless.
@@ -48,9 +48,9 @@ type Options struct {
 type Result struct {
 	// Status is Holds, Violated, or Unknown if the check could not decide.
 	Status verdict.Status
-	// Key is the key whose operations violate linearizability or, for a counter, its possible
-	// range. If there is no violation, it is the first key that the search could not decide. The
-	// check stops at the first violation, so other keys may be violated too.
+	// Key is the key whose operations are not linearizable, or the counter whose value was out of
+	// bounds. If there is no violation, it is the first key that the search could not decide. The
+	// check stops at the first violation, so other keys may have violations too.
 	Key string
 	// OffendingID is the ID of the first operation whose response cannot be explained: the key's
 	// history is valid until just before that response. It is 0 if the check blames no single

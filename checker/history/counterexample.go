@@ -21,10 +21,9 @@ import (
 // larger.
 const maxReduceSteps = 400_000
 
-// findCounterexample takes the operations on one key or group of keys that are not linearizable,
-// and shrinks them. It returns the first operation whose response cannot be explained, and a subset
-// that is still not linearizable. No operation or group of related operations can be removed from
-// that subset.
+// findCounterexample shrinks ops, the history of one object that is not linearizable. It returns
+// the first operation whose response cannot be explained, and a small subset of ops that is still
+// not linearizable.
 func findCounterexample(ops History, b *budget) (Operation, History) {
 	returned := sortedByReturn(ops)
 	// A longer prefix only has more constraints, so binary search finds the shortest prefix that is
@@ -61,9 +60,9 @@ func compareReturns(a, b *Operation) int {
 	return cmp.Or(cmp.Compare(a.Return, b.Return), cmp.Compare(a.ID, b.ID))
 }
 
-// prefixUntil returns the history as it was known at the moment when the given operation returned.
-// Operations that were still in flight get an unknown outcome. Later and failed operations are
-// omitted.
+// prefixUntil returns the history ops as it was known at the moment when the operation last
+// returned. Operations that were still in flight get an unknown outcome. Later and failed
+// operations are omitted.
 func prefixUntil(ops History, last Operation) History {
 	var part History
 	for _, op := range ops {
@@ -78,20 +77,20 @@ func prefixUntil(ops History, last Operation) History {
 	return part
 }
 
-// reduce shrinks a history that is not linearizable by delta debugging (Zeller and Hildebrandt,
-// 2002). It removes operations for as long as the rest still proves the violation. The second
-// argument is the ID of the operation whose response cannot be explained, which is never removed.
-func reduce(part History, offender int, b *budget) History {
+// reduce shrinks ops, a history that is not linearizable, by delta debugging (Zeller and
+// Hildebrandt, 2002). It removes operations for as long as the rest still proves the violation. It
+// never removes offenderID, the operation whose response cannot be explained.
+func reduce(ops History, offenderID int, b *budget) History {
 	for {
-		before := len(part)
-		if isQueueOrLock(part) {
-			part = removeGroups(part, offender, queueOrLockGroups(part), b)
+		before := len(ops)
+		if isQueueOrLock(ops) {
+			ops = removeGroups(ops, offenderID, queueOrLockGroups(ops), b)
 		} else {
-			part = removeGroups(part, offender, groupByValue(part), b)
+			ops = removeGroups(ops, offenderID, groupByValue(ops), b)
 		}
-		part = removeGroups(part, offender, singletonGroups(part), b)
-		if len(part) == before {
-			return part
+		ops = removeGroups(ops, offenderID, singletonGroups(ops), b)
+		if len(ops) == before {
+			return ops
 		}
 	}
 }
@@ -99,15 +98,15 @@ func reduce(part History, offender int, b *budget) History {
 // groupByValue groups operation IDs by the value that the operations write or observe, for
 // shrinking a counterexample. All operations on a value can be removed together, whereas removing
 // only its write would create a false violation.
-func groupByValue(part History) [][]int {
+func groupByValue(ops History) [][]int {
 	var byValue grouping[Value]
-	for i := range part {
-		written, writes := part[i].writtenValue()
+	for i := range ops {
+		written, writes := ops[i].writtenValue()
 		if writes {
-			byValue.add(written, part[i].ID)
+			byValue.add(written, ops[i].ID)
 		}
-		if observed, observes := part[i].observedValue(); observes && !(writes && observed == written) {
-			byValue.add(observed, part[i].ID)
+		if observed, observes := ops[i].observedValue(); observes && !(writes && observed == written) {
+			byValue.add(observed, ops[i].ID)
 		}
 	}
 	return byValue.ids
@@ -134,61 +133,60 @@ func (g *grouping[K]) add(key K, id int) {
 }
 
 // singletonGroups returns one group for each operation, which contains only that operation's ID.
-func singletonGroups(part History) [][]int {
-	groups := make([][]int, len(part))
-	for i := range part {
-		groups[i] = []int{part[i].ID}
+func singletonGroups(ops History) [][]int {
+	groups := make([][]int, len(ops))
+	for i := range ops {
+		groups[i] = []int{ops[i].ID}
 	}
 	return groups
 }
 
-// removeGroups shrinks a counterexample by trying to remove the given groups of operation IDs,
-// first many groups at a time and then fewer. It keeps each removal after which the rest is still
-// not linearizable, and returns the remaining operations. The second argument is the ID of the
-// violating operation, which is never removed.
-func removeGroups(part History, offender int, groups [][]int, b *budget) History {
+// removeGroups shrinks ops, a history that is not linearizable, by trying to remove groups of
+// operations, first many groups at a time and then fewer. Each group is a list of IDs. It keeps
+// each removal after which the rest still proves the violation, and returns that rest. The
+// operation offenderID is never removed.
+func removeGroups(ops History, offenderID int, groups [][]int, b *budget) History {
 	for size := max(1, len(groups)/2); ; size /= 2 {
 		for from := 0; from < len(groups); {
 			to := min(from+size, len(groups))
-			rest := withoutGroups(part, groups[from:to], offender)
-			if len(rest) < len(part) && isSoundReduction(part, rest) && checkObject(rest, b.withLimit(b.limit)) == verdict.Violated {
-				part = rest
+			rest := withoutGroups(ops, groups[from:to], offenderID)
+			if len(rest) < len(ops) && isSoundReduction(ops, rest) && checkObject(rest, b.withLimit(b.limit)) == verdict.Violated {
+				ops = rest
 				groups = slices.Delete(groups, from, to)
 				continue
 			}
 			from = to
 		}
 		if size <= 1 {
-			return part
+			return ops
 		}
 	}
 }
 
-// withoutGroups returns the given operations except those whose IDs are in one of the groups. The
-// last argument is the ID of the violating operation, which is always kept.
-func withoutGroups(part History, groups [][]int, offender int) History {
+// withoutGroups returns ops without the operations whose IDs are in one of groups, except that it
+// always keeps the operation offenderID.
+func withoutGroups(ops History, groups [][]int, offenderID int) History {
 	removed := make(map[int]bool)
 	for _, group := range groups {
 		for _, id := range group {
-			removed[id] = id != offender
+			removed[id] = id != offenderID
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(part), func(op Operation) bool { return removed[op.ID] })
+	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return removed[op.ID] })
 }
 
-// isSoundReduction reports whether a counterexample to linearizability may be shrunk from the first
-// set of operations to the second, a subset. It may if no remaining operation depends on a removed
-// one, because a violation in the subset then proves one in the whole. A read can always be
-// removed. A write can if the subset never observes its value and has no append or failed CAS; see
-// the lemma at dropUnobservedWrites.
-func isSoundReduction(part, rest History) bool {
-	if isQueueOrLock(part) {
-		return isSoundQueueOrLockReduction(part, rest)
+// isSoundReduction reports whether ops, a counterexample to linearizability, may be shrunk to
+// subset. It may if no remaining operation depends on a removed one, because a violation in subset
+// then proves one in ops. A read can always be removed. A write can be removed if subset never
+// observes its value and has no append or failed CAS; see the lemma at dropUnobservedWrites.
+func isSoundReduction(ops, subset History) bool {
+	if isQueueOrLock(ops) {
+		return isSoundQueueOrLockReduction(ops, subset)
 	}
-	kept, observed := rest.idSet(), rest.observedValues()
-	hides, joined := dependsOnUnobservedWrites(rest), spansKeys(part)
-	for i := range part {
-		op := &part[i]
+	kept, observed := subset.idSet(), subset.observedValues()
+	hides, joined := dependsOnUnobservedWrites(subset), spansKeys(ops)
+	for i := range ops {
+		op := &ops[i]
 		if kept[op.ID] {
 			continue
 		}

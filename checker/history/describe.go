@@ -234,8 +234,8 @@ func (o *Operation) DescribeRequest() i18n.Message {
 	return i18n.New("history.request."+string(o.Kind), "Key", key, "Value", o.In.describe())
 }
 
-// maxShownReplyBytes is the length at which a Maelstrom program's JSON reply is cut off when an
-// operation is described to the user.
+// maxShownReplyBytes is the length at which the JSON reply of an external program is cut off when
+// an operation is described to the user.
 const maxShownReplyBytes = 160
 
 // DescribeResponse returns a short description of the response that the client received, such as
@@ -274,7 +274,7 @@ func label(op *Operation) i18n.Message {
 }
 
 // describeEvent returns a clause that says what op did and when, such as "B got 1 for x at 7.0 s".
-// The clause names the given key, unless that is "". The last argument is the phrase for the time.
+// The clause names key, unless that is "". when is the phrase for the time, such as "at 7.0 s".
 func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
 	event, value := string(op.Kind), op.In
 	if op.returnsValue() || op.Kind == Transfer {

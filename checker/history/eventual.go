@@ -45,9 +45,9 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 	return result, nil
 }
 
-// checkObject checks that the reads of one key agree once writes and faults have stopped for long
-// enough. It stores the outcome in the given Result. Keys that bank transfers connect are passed
-// together. The operations must be sorted by invocation.
+// checkObject checks that the reads in ops agree once writes and faults have stopped for long
+// enough, and updates result. ops holds the operations on one key, or on keys that bank transfers
+// connect, sorted by invocation.
 func (o *EventualOptions) checkObject(ops History, result *Result) {
 	quiet := o.FaultsEnd
 	for i := range ops {

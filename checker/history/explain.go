@@ -48,7 +48,7 @@ func (e *explainer) explain() i18n.Message {
 	return withDistinctTimes(i18n.First(specific, e.listCounterexample()))
 }
 
-// event returns a clause that says what op did and when.
+// event returns a clause that says what op did and when, such as "B got 1 for x at 7.0 s".
 func (e *explainer) event(op *Operation) i18n.Message {
 	return describeEvent(op, e.key, e.clock.when(op))
 }
@@ -124,9 +124,9 @@ func (e *explainer) futureRead(observed Value) i18n.Message {
 		"Writer", clientName(first), "Value", observed.describe(), "At", e.clock.at(first.Invoke))
 }
 
-// writtenBefore reports whether the value v is certainly older than op. It is if all writes of v
-// finished before op was invoked. Only those writes count that the operation which violates
-// linearizability could have observed. The initial value is always older.
+// writtenBefore reports whether all writes of the value v had succeeded before op was invoked,
+// which is trivially so for an initial value. It ignores writes that began too late to be seen by
+// e.offender, the operation that violates linearizability.
 func (e *explainer) writtenBefore(v Value, op *Operation) bool {
 	return !slices.ContainsFunc(writersOf(e.ops, v), func(w Operation) bool {
 		return w.Invoke <= e.offender.Return && (w.Outcome != OK || w.Return >= op.Invoke)
@@ -177,9 +177,9 @@ func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// revertedValue explains a linearizability violation in which clients saw a value, then a different
-// one, and then the first again, although it was written at most once. It returns the empty message
-// if that is not what happened.
+// revertedValue explains a linearizability violation in which clients saw the value observed, then
+// a different value, and then observed again, although it was written at most once. It returns the
+// empty message if that is not what happened.
 func (e *explainer) revertedValue(observed Value) i18n.Message {
 	if len(writersOf(e.ops, observed)) > 1 {
 		return i18n.Message{}

@@ -28,9 +28,9 @@ const (
 	// "".
 	Append Kind = "append"
 	// Transfer is a bank transfer. It subtracts Operation.Amount from the integer stored at
-	// Operation.Key, and adds it to the one at Operation.To. It is refused if the first would
-	// become negative, or if either key holds something other than an integer. An absent value
-	// counts as 0. If Operation.ReadKey is set, the transfer atomically reads that key too.
+	// Operation.Key, and adds it to the one at Operation.To. It is refused if it would overdraw the
+	// account, or if either key holds something other than an integer. An absent value counts as 0.
+	// If Operation.ReadKey is set, the transfer atomically reads that key too.
 	Transfer Kind = "transfer"
 	// Enqueue adds the element in Operation.In to the end of a FIFO queue.
 	Enqueue Kind = "enqueue"
@@ -223,8 +223,8 @@ func (h History) idSet() map[int]bool {
 }
 
 // SplitTransactions returns the history's non-transactional operations and its transactions,
-// because the two are checked against different models. Raw Maelstrom requests are in neither
-// result. If h has no transactions or such requests, the first result is h itself and not a copy.
+// because the two are checked against different models. Operations of kind Request are in neither
+// result. If h has only non-transactional operations, single is h itself and not a copy.
 func (h History) SplitTransactions() (single, transactions History) {
 	isTxnOrRequest := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
 	if !slices.ContainsFunc(h, isTxnOrRequest) {
@@ -242,9 +242,8 @@ func (h History) SplitTransactions() (single, transactions History) {
 // [Operation.Validate] rejects.
 func (h History) Validate() error { return h.validateEach("operation", (*Operation).Validate) }
 
-// validateEach returns an error for the first operation that has a duplicate ID or that the given
-// function rejects. The first argument is the word that the error uses for an operation, such as
-// "transaction".
+// validateEach returns an error for the first operation that has a duplicate ID or that validate
+// rejects. The error calls the operation by noun, such as "transaction".
 func (h History) validateEach(noun string, validate func(*Operation) error) error {
 	seen := make(map[int]struct{}, len(h))
 	for i := range h {

@@ -223,8 +223,8 @@ func (t *isolationChecker) checkLevels(b *budget) []LevelResult {
 	return verdicts
 }
 
-// buildAcyclicGraph returns the dependency graph of the transactions that the slice marks as
-// committed. It also returns an isolation anomaly if the reads contradict each other, or if the
+// buildAcyclicGraph returns the dependency graph of the transactions i for which committed[i] is
+// true. It also returns an isolation anomaly if the reads contradict each other, or if the
 // dependencies of the given kinds form a cycle.
 func (t *isolationChecker) buildAcyclicGraph(committed []bool, kinds dependencyKind) (*dependencyGraph, *finding) {
 	orders, found := t.versionOrders(committed)
@@ -279,7 +279,7 @@ func (t *isolationChecker) describeRead(r txnRead) i18n.Message {
 }
 
 // newFinding builds the report of an isolation anomaly that involves the transactions with the
-// given indices. The explanation consists of the anomaly's name, followed by the given message.
+// indices txns. The explanation consists of the anomaly's name, followed by detail.
 func (t *isolationChecker) newFinding(anomaly Anomaly, detail i18n.Message, txns ...int) *finding {
 	heading := string(anomaly)
 	if strings.HasSuffix(heading, realtimeSuffix) || strings.HasSuffix(heading, processSuffix) {

@@ -12,15 +12,18 @@ import (
 // dependencyKind can also be a set of kinds.
 type dependencyKind uint8
 
-// The kinds of dependency from a transaction A to a transaction B.
+// The kinds of dependency between transactions.
 const (
-	// ww (write-write) means that B wrote the version that follows A's.
+	// ww (write-write) is a dependency from the transaction that wrote a version of a key to the
+	// one that wrote the next version.
 	ww dependencyKind = 1 << iota
-	// wr (write-read) means that B read the version that A wrote.
+	// wr (write-read) is a dependency from the transaction that wrote a version of a key to one
+	// that read it.
 	wr
-	// rw (read-write, or anti-dependency) means that B wrote the version after the one that A read.
+	// rw (read-write, or anti-dependency) is a dependency from a transaction that read a version of
+	// a key to the one that wrote the next version.
 	rw
-	// rt (real time) means that A returned before B was invoked.
+	// rt (real time) is a dependency from a transaction to one that was invoked after it returned.
 	rt
 )
 
@@ -74,9 +77,9 @@ func (t *isolationChecker) buildGraph(orders []versionOrder) *dependencyGraph {
 	return g
 }
 
-// addDependency records that the transaction with the first index must precede the one with the
-// second, because of the given version of a key. It adds no edge from a transaction to itself, or
-// from the imaginary writer of the initial values.
+// addDependency records that transaction from must precede transaction to, because of v, a version
+// of a key. It adds no edge from a transaction to itself, or from the imaginary writer of the
+// initial values.
 func (g *dependencyGraph) addDependency(from, to int, kind dependencyKind, v *version) {
 	if from != initialWriter && from != to {
 		g.out[from] = append(g.out[from], dependency{from, to, kind, v})
@@ -138,12 +141,12 @@ func (g *dependencyGraph) findCycle(kinds dependencyKind) *finding {
 	return g.shortestCycle(closing, kinds, component)
 }
 
-// shortestCycle returns the shortest dependency cycle through any of the given candidate edges, as
-// an isolation anomaly. The rest of the cycle uses only edges of the given kinds. Every candidate
-// must lie on such a cycle. The last argument holds each vertex's strongly connected component. It
-// returns nil if there are no candidates.
-func (g *dependencyGraph) shortestCycle(closing []dependency, kinds dependencyKind, component []int) *finding {
-	best := lightestCycle(closing, func(d dependency) []dependency { return g.shortestPath(d.to, d.from, kinds, component) }, g.countTxns)
+// shortestCycle returns the shortest dependency cycle through one of the edges in candidates as an
+// isolation anomaly, or nil if there are no candidates. The rest of the cycle uses only edges of
+// the given kinds. Every candidate must lie on such a cycle. component[i] is the strongly connected
+// component of vertex i.
+func (g *dependencyGraph) shortestCycle(candidates []dependency, kinds dependencyKind, component []int) *finding {
+	best := lightestCycle(candidates, func(d dependency) []dependency { return g.shortestPath(d.to, d.from, kinds, component) }, g.countTxns)
 	if best == nil {
 		return nil
 	}
@@ -163,8 +166,8 @@ func (g *dependencyGraph) countTxns(path []dependency) int {
 }
 
 // shortestPath returns a path with the fewest transactions between two vertices of the dependency
-// graph, using only edges of the given kinds. Such a path must exist. The last argument holds each
-// vertex's strongly connected component, which must be the same for both vertices.
+// graph, using only edges of the given kinds. Such a path must exist. component[i] is the strongly
+// connected component of vertex i, and must be the same for both ends.
 func (g *dependencyGraph) shortestPath(from, to int, kinds dependencyKind, component []int) []dependency {
 	came := map[int]dependency{}
 	var next []int // the vertices that are one transaction further away

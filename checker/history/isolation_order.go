@@ -16,13 +16,13 @@ import (
 // forbidden cycle.
 
 // checkLevel checks whether some order of each key's versions satisfies an isolation level, and
-// returns an anomaly if none does. The first argument is the level's index in [Levels].
+// returns an anomaly if none does. level is an index into the result of [Levels].
 //
 // The transactions of a real database mostly take effect in real-time order, and an order that
-// respects real time is quick to find. So checkLevel tries that first. The argument `late` lists
-// transactions that are known to contradict real time, and whose times are therefore ignored. Each
-// failed attempt adds more transactions to that set.
-func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, b *budget) (verdict.Status, *finding) {
+// respects real time is quick to find, so checkLevel tries that first. It ignores the times of the
+// transactions in outOfOrder, which are known to contradict real time. Each failed attempt adds
+// more transactions to that set.
+func (g *dependencyGraph) checkLevel(level int, committed []bool, outOfOrder History, b *budget) (verdict.Status, *finding) {
 	kinds, fallback := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
 	switch level {
 	case strictSerializable:
@@ -38,8 +38,8 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, 
 	}
 	untimed := map[int]bool{}
 	for range maxRealTimeRounds {
-		for i := range late {
-			untimed[late[i].ID] = true
+		for i := range outOfOrder {
+			untimed[outOfOrder[i].ID] = true
 		}
 		status, found := g.withRealTime(committed, untimed).solve(kinds|rt, fallback, b)
 		if status == verdict.Holds {
@@ -48,11 +48,11 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, 
 		if status == verdict.Unknown {
 			break
 		}
-		late = found.Counterexample
-		if part := g.indicesOf(late); g.buildPolygraph(part, kinds).solve(b) == verdict.Violated {
+		outOfOrder = found.Counterexample
+		if part := g.indicesOf(outOfOrder); g.buildPolygraph(part, kinds).solve(b) == verdict.Violated {
 			return verdict.Violated, g.explainUnsolvable(part, kinds, fallback, b) // The violation does not depend on real time.
 		}
-		if !slices.ContainsFunc(late, func(op Operation) bool { return !untimed[op.ID] }) {
+		if !slices.ContainsFunc(outOfOrder, func(op Operation) bool { return !untimed[op.ID] }) {
 			break
 		}
 	}
@@ -64,8 +64,8 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, 
 const maxRealTimeRounds = 5
 
 // solve searches for an order of each key's versions in which the dependencies of the given kinds
-// form no cycle. It solves each independent part of the graph separately. The second argument is
-// the anomaly to report if every order has a cycle, but no single cycle is common to all.
+// form no cycle. If every order has a cycle, it returns Violated and an anomaly. The anomaly is
+// named fallback if no single cycle is common to all orders.
 func (g *dependencyGraph) solve(kinds dependencyKind, fallback Anomaly, b *budget) (verdict.Status, *finding) {
 	if found := g.findCycle(kinds); found != nil {
 		return verdict.Violated, found
@@ -88,9 +88,9 @@ func (g *dependencyGraph) solve(kinds dependencyKind, fallback Anomaly, b *budge
 }
 
 // indicesOf returns the indices in g.txns of the given transactions, in increasing order.
-func (g *dependencyGraph) indicesOf(counterexample History) []int {
+func (g *dependencyGraph) indicesOf(txns History) []int {
 	var places []int
-	in := counterexample.idSet()
+	in := txns.idSet()
 	for i := range g.txns {
 		if in[g.txns[i].ID] {
 			places = append(places, i)
@@ -99,10 +99,10 @@ func (g *dependencyGraph) indicesOf(counterexample History) []int {
 	return places
 }
 
-// explainUnsolvable describes why a set of transactions, given by their indices, violates isolation
-// under every order of the keys' versions. It prefers to show one dependency cycle that exists
-// under every order. If there is none, it shows a small subset of the transactions, labelled with
-// the given anomaly.
+// explainUnsolvable describes why the transactions with the indices in part violate isolation under
+// every order of the keys' versions. It prefers to show one dependency cycle that exists under
+// every order. If there is none, it shows a small subset of the transactions, and names the anomaly
+// fallback.
 func (g *dependencyGraph) explainUnsolvable(part []int, kinds dependencyKind, fallback Anomaly, b *budget) *finding {
 	if found := g.findCycle(kinds); found != nil {
 		return found
@@ -137,8 +137,8 @@ func (g *dependencyGraph) findLostUpdate() *finding {
 }
 
 // withRealTime returns a new dependency graph that also respects real time. It orders transactions
-// that do not overlap in time, and versions of a key that the reads leave unordered. The map holds
-// the IDs of transactions whose times are to be ignored.
+// that do not overlap in time, and versions of a key that the reads leave unordered. It ignores the
+// times of the transactions whose IDs are in untimed.
 func (g *dependencyGraph) withRealTime(committed []bool, untimed map[int]bool) *dependencyGraph {
 	over := make([]int64, len(g.txns)) // the time by which each transaction had certainly taken effect
 	for i := range g.txns {
@@ -237,10 +237,9 @@ func (g *dependencyGraph) independentParts() [][]int {
 	return parts
 }
 
-// buildPolygraph turns the given vertices of the dependency graph, renumbered from 0, into a
-// polygraph. That is a graph with fixed edges, plus open choices of how to order the versions of a
-// key. Dependencies of the given kinds become its edges. Each other dependency only forbids a path
-// in the opposite direction.
+// buildPolygraph turns the vertices in part, renumbered from 0, into a polygraph: a graph with
+// fixed edges, plus open choices of how to order the versions of a key. Dependencies of the given
+// kinds become its edges. Each other dependency only forbids a path in the opposite direction.
 func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *polygraph {
 	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: kinds&rw != 0}
 	local := make(map[int]int, len(part))

@@ -54,8 +54,8 @@ func newIsolationChecker(history History, model Model, clock Clock) *isolationCh
 
 // lastWrite returns the last value that the given micro-operations write to key, and whether they
 // write to it at all.
-func lastWrite(steps []MicroOp, key string) (text string, wrote bool) {
-	for _, step := range slices.Backward(steps) {
+func lastWrite(microOps []MicroOp, key string) (text string, wrote bool) {
+	for _, step := range slices.Backward(microOps) {
 		if step.Key == key && !step.Read {
 			return step.In, true
 		}
@@ -72,7 +72,7 @@ type txnRead struct {
 
 // lastElement returns the last element of the read's result, which identifies the version that it
 // saw. The boolean is false if the result is empty.
-func (r *txnRead) lastElement() (e element, some bool) {
+func (r *txnRead) lastElement() (e element, ok bool) {
 	if len(r.Out) == 0 {
 		return element{}, false
 	}
@@ -212,7 +212,7 @@ func (t *isolationChecker) findReorderedAppend(r txnRead) *finding {
 }
 
 // committedTxns reports for each transaction whether it counts as committed. Those with the outcome
-// OK do. If the argument is true, so does any transaction whose write was read. The remaining
+// OK do. If includeObserved is true, so does any transaction whose write was read. The remaining
 // transactions with an unknown outcome had no visible effect, so they can be treated as aborted.
 func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
 	committed := make([]bool, len(t.txns))
@@ -316,14 +316,14 @@ func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 	return orders
 }
 
-// elementVersionOrders models each element of one set as a key with the two versions "absent" and
-// "present", and records which reads saw each version. The reads must be sorted by the size of
-// their results. The map holds the elements that committed transactions added to the set, and is
-// modified.
+// elementVersionOrders models each element of the set named key as a key of its own, with the two
+// versions "absent" and "present", and records which reads saw each version. reads must be sorted
+// by the size of their results. added holds the elements that committed transactions added to the
+// set, and is modified.
 //
 // If two reads each contain an element that the other lacks, it stops after those two elements,
 // because they already form a dependency cycle.
-func (t *isolationChecker) elementVersionOrders(key string, unseen map[string]bool, reads []txnRead) []versionOrder {
+func (t *isolationChecker) elementVersionOrders(key string, added map[string]bool, reads []txnRead) []versionOrder {
 	var orders []versionOrder
 	link := func(text string, without, with []int) {
 		e := element{key, text}
@@ -352,23 +352,22 @@ func (t *isolationChecker) elementVersionOrders(key string, unseen map[string]bo
 			return orders
 		}
 		for _, text := range r.Out {
-			if unseen[text] {
-				delete(unseen, text)
+			if added[text] {
+				delete(added, text)
 				link(text, before, same)
 			}
 		}
 		before, shown, reads = same, r.Out, reads[n:]
 	}
-	for _, text := range slices.Sorted(maps.Keys(unseen)) {
+	for _, text := range slices.Sorted(maps.Keys(added)) {
 		link(text, before, nil)
 	}
 	return orders
 }
 
-// findDifference compares two sets, the second at least as large as the first. It returns an
-// element that only the first contains, and one that only the second contains. Both results are ""
-// if the first is a subset of the second.
-func findDifference(smaller, other []string) (lost, more string) {
+// findDifference returns an element that is only in set a, and one that is only in set b. b must be
+// at least as large as a. Both results are "" if a is a subset of b.
+func findDifference(a, b []string) (onlyInA, onlyInB string) {
 	in := func(list []string) map[string]bool {
 		all := make(map[string]bool, len(list))
 		for _, text := range list {
@@ -376,13 +375,13 @@ func findDifference(smaller, other []string) (lost, more string) {
 		}
 		return all
 	}
-	has := in(other)
-	at := slices.IndexFunc(smaller, func(text string) bool { return !has[text] })
+	has := in(b)
+	at := slices.IndexFunc(a, func(text string) bool { return !has[text] })
 	if at < 0 {
 		return "", ""
 	}
-	has = in(smaller)
-	return smaller[at], other[slices.IndexFunc(other, func(text string) bool { return !has[text] })]
+	has = in(a)
+	return a[at], b[slices.IndexFunc(b, func(text string) bool { return !has[text] })]
 }
 
 // validateSet checks the form of a history of operations on sets. It returns an error unless every

@@ -90,8 +90,8 @@ func mustModel(name string) Model {
 // ChecksIsolation reports whether [Check] checks isolation levels for this model.
 func (m Model) ChecksIsolation() bool { return m.Property == propertyIsolated }
 
-// ChecksLinearizability reports whether [Check] checks linearizability for this model, as it
-// does for the zero Model.
+// ChecksLinearizability reports whether histories of this data type are checked for
+// linearizability. It is true for the zero Model.
 func (m Model) ChecksLinearizability() bool {
 	return m.Property == propertyLinearizable || m.Property == ""
 }

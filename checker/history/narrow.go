@@ -51,9 +51,8 @@ func narrowIntervals(ops History) {
 // order, which speeds up the search for a linearization.
 type narrower struct {
 	ops History
-	// written and observed have one entry for each operation. The first describes all writers of
-	// the value that the operation writes, and the second all writers of the value that it
-	// observes. An entry is nil if there is no such value.
+	// written[i] describes all writers of the value that ops[i] writes, and observed[i] all writers
+	// of the value that it observes. An entry is nil if there is no such value.
 	written, observed []*valueWriters
 	initial           *valueWriters // initial describes the writers of the absent value.
 	blocks            []block
@@ -165,8 +164,8 @@ func (n *narrower) listBlocks() {
 
 // narrowBlocks tightens the operations' time intervals, and reports whether anything changed. It
 // uses the fact that a value's only write and its reads form an uninterrupted block in any
-// linearization. If one operation of a block returned before one of another block was invoked, the
-// whole first block precedes the second.
+// linearization. If an operation of block A returned before one of block B was invoked, all of A
+// precedes all of B.
 func (n *narrower) narrowBlocks() bool {
 	n.listBlocks()
 	reversed := make([]block, len(n.blocks)) // the same blocks with time running backwards
@@ -213,16 +212,16 @@ func latestBefore(blocks []block) []int64 {
 	return latest
 }
 
-// narrowTo shrinks the operation's time interval so that it lies between the two given times, and
-// reports whether it changed. If the two intervals do not overlap, it keeps only one endpoint of
-// the operation's. The history is then not linearizable, and the search finds that quickly.
-func narrowTo(op *Operation, after, until int64) bool {
+// narrowTo shrinks the time interval of op so that it lies within [earliest, latest], and reports
+// whether it changed. If the two intervals do not overlap, that of op shrinks to its nearest
+// endpoint. The history is then not linearizable, and the search finds that quickly.
+func narrowTo(op *Operation, earliest, latest int64) bool {
 	changed := false
-	if after = min(after, op.Return); after > op.Invoke {
-		op.Invoke, changed = after, true
+	if earliest = min(earliest, op.Return); earliest > op.Invoke {
+		op.Invoke, changed = earliest, true
 	}
-	if until = max(until, op.Invoke); until < op.Return {
-		op.Return, changed = until, true
+	if latest = max(latest, op.Invoke); latest < op.Return {
+		op.Return, changed = latest, true
 	}
 	return changed
 }

@@ -191,13 +191,12 @@ func (p *polygraph) findConflict() func(a, b *version) bool {
 	}
 }
 
-// edge says that one operation must precede another. Its fields `from` and `to` are the indices of
-// the two.
+// edge says that the operation or transaction with index from must precede the one with index to.
 type edge struct {
 	from, to int
 	// read is set if the check of causal consistency inferred this edge between two writes. It is
-	// the index of the read that shows their order: the read follows the first write but returned
-	// the second.
+	// the index of the read that shows their order: the read causally follows the write from, but
+	// returned the value of the write to.
 	read int
 	// round is the iteration in which the check of causal consistency inferred the edge from a
 	// read, or 0 for a direct edge.
@@ -205,7 +204,7 @@ type edge struct {
 }
 
 // target returns the vertex to which the edge leads.
-func (l edge) target() int { return l.to }
+func (e edge) target() int { return e.to }
 
 // partialOrder is a "must precede" relation on operations, together with its transitive closure.
 type partialOrder struct {

@@ -60,8 +60,8 @@ type queueOrLockState struct {
 
 // queueOrLock is the sequential specification of a FIFO queue or of a lock.
 type queueOrLock struct {
-	// elements maps the queue's elements to small integers. It is a register model only in order to
-	// reuse that type's table of values.
+	// elements maps the queue's elements to small integers. Only the register's table of values is
+	// used, not its operations.
 	elements *register
 	// queues gives a number to each distinct content of the queue, listed oldest element first, so
 	// that a search state can hold just that number.
@@ -107,24 +107,24 @@ func newQueueOrLock(ops History) *queueOrLock {
 // apply executes op on the queue or lock. It reports whether the recorded response is possible in
 // state s, and returns the next state. An indeterminate acquire or release that is impossible in s
 // has no effect.
-func (o *queueOrLock) apply(s queueOrLockState, op *Operation) (bool, queueOrLockState) {
-	queue, known := o.queues.vectors[s.elements], op.Outcome == OK
+func (q *queueOrLock) apply(s queueOrLockState, op *Operation) (bool, queueOrLockState) {
+	queue, known := q.queues.vectors[s.elements], op.Outcome == OK
 	switch op.Kind {
 	case Enqueue:
-		element := o.elements.intern(op.In)
-		if o.wouldOvertake(queue, element) {
+		element := q.elements.intern(op.In)
+		if q.wouldOvertake(queue, element) {
 			return false, s
 		}
-		s.elements = o.queues.intern(append(slices.Clip(queue), element))
+		s.elements = q.queues.intern(append(slices.Clip(queue), element))
 	case Dequeue:
 		oldest := absentID
 		if len(queue) > 0 {
 			oldest, queue = queue[0], queue[1:]
 		}
-		if known && oldest != o.elements.intern(op.Out) || !known && s.infoDequeues != o.dequeueRanks[op.ID] {
+		if known && oldest != q.elements.intern(op.Out) || !known && s.infoDequeues != q.dequeueRanks[op.ID] {
 			return false, s
 		}
-		if s.elements = o.queues.intern(queue); !known {
+		if s.elements = q.queues.intern(queue); !known {
 			s.infoDequeues++
 		}
 	case Acquire:
@@ -147,32 +147,32 @@ func (o *queueOrLock) apply(s queueOrLockState, op *Operation) (bool, queueOrLoc
 // wouldOvertake reports whether, in the history, the given element was dequeued strictly before
 // some element that is already in the given queue. Enqueuing it now would then violate FIFO order,
 // so the search for a linearization can backtrack early.
-func (o *queueOrLock) wouldOvertake(queue []valueID, element valueID) bool {
-	own, known := o.dequeueIntervals[element]
+func (q *queueOrLock) wouldOvertake(queue []valueID, element valueID) bool {
+	own, known := q.dequeueIntervals[element]
 	return known && slices.ContainsFunc(queue, func(earlier valueID) bool {
-		other, known := o.dequeueIntervals[earlier]
+		other, known := q.dequeueIntervals[earlier]
 		return known && own[1] < other[0]
 	})
 }
 
 // searchModel returns the model of the queue or lock that Porcupine uses to search for a
 // linearization.
-func (o *queueOrLock) searchModel() porcupine.Model {
-	return newPorcupineModel(queueOrLockState{token: math.MinInt64}, o.apply, func(s queueOrLockState) int { return s.elements })
+func (q *queueOrLock) searchModel() porcupine.Model {
+	return newPorcupineModel(queueOrLockState{token: math.MinInt64}, q.apply, func(s queueOrLockState) int { return s.elements })
 }
 
 // displayModel returns the Porcupine model for the HTML visualization, which shows each state as
 // the queue's contents or the lock's holder.
-func (o *queueOrLock) displayModel(render func(i18n.Message) string) porcupine.Model {
-	model := o.searchModel()
+func (q *queueOrLock) displayModel(render func(i18n.Message) string) porcupine.Model {
+	model := q.searchModel()
 	model.DescribeState = func(state any) string {
 		s := state.(queueOrLockState)
 		if s.locked {
 			return render(i18n.New("history.state.locked", "Session", s.holder))
 		}
 		var elements []string
-		for _, id := range o.queues.vectors[s.elements] {
-			elements = append(elements, o.elements.values[id].Text)
+		for _, id := range q.queues.vectors[s.elements] {
+			elements = append(elements, q.elements.values[id].Text)
 		}
 		if elements == nil {
 			return render(i18n.New("history.state.empty-or-free"))
@@ -184,7 +184,7 @@ func (o *queueOrLock) displayModel(render func(i18n.Message) string) porcupine.M
 
 // input returns op unchanged, because the Porcupine model of a queue or lock takes operations as
 // they are.
-func (o *queueOrLock) input(op *Operation) any { return op }
+func (q *queueOrLock) input(op *Operation) any { return op }
 
 // parseToken returns the number in a fencing token. Operation.Validate has checked its syntax.
 func parseToken(v Value) int64 {
@@ -202,19 +202,19 @@ func isToken(text string) bool {
 // queueOrLockGroups returns groups of operation IDs that can be removed together from a
 // counterexample: all operations on one queue element, each acquire with the next release in its
 // session, and all lock operations of one session.
-func queueOrLockGroups(part History) [][]int {
+func queueOrLockGroups(ops History) [][]int {
 	var elements grouping[string]
 	var sessions grouping[uint64]
 	var pairs [][]int
 	last := map[uint64]int{}
-	for i := range part {
-		op := &part[i]
+	for i := range ops {
+		op := &ops[i]
 		switch {
 		case op.Kind == Enqueue || op.Kind == Dequeue && op.Out.Present:
 			elements.add(elementOf(op), op.ID)
 		case op.Kind == Acquire || op.Kind == Release:
-			if at, known := last[op.Session]; known && op.Kind == Release && part[at].Kind == Acquire {
-				pairs = append(pairs, []int{part[at].ID, op.ID})
+			if at, known := last[op.Session]; known && op.Kind == Release && ops[at].Kind == Acquire {
+				pairs = append(pairs, []int{ops[at].ID, op.ID})
 			}
 			last[op.Session] = i
 			sessions.add(op.Session, op.ID)
@@ -224,18 +224,18 @@ func queueOrLockGroups(part History) [][]int {
 }
 
 // keepDequeuesUnknown keeps a shrunk counterexample from seeming to dequeue an element that was
-// never enqueued. Both arguments hold the same operations: the first with their real outcomes, and
-// the second with the outcomes used while shrinking, which may be unknown. It returns the first,
-// but takes a dequeue from the second if shrinking has removed the matching enqueue.
-func keepDequeuesUnknown(restored, part History) History {
+// never enqueued. restored holds its operations with their real outcomes, and shrunk holds them
+// with the outcomes used while shrinking, which may be unknown. It returns restored, with a dequeue
+// replaced by its version in shrunk if the matching enqueue was removed.
+func keepDequeuesUnknown(restored, shrunk History) History {
 	for i := range restored {
 		op := &restored[i]
-		enqueued := slices.ContainsFunc(part, func(other Operation) bool {
+		enqueued := slices.ContainsFunc(shrunk, func(other Operation) bool {
 			return other.Kind == Enqueue && other.In == op.Out
 		})
-		at := slices.IndexFunc(part, func(other Operation) bool { return other.ID == op.ID })
+		at := slices.IndexFunc(shrunk, func(other Operation) bool { return other.ID == op.ID })
 		if op.Kind == Dequeue && op.Out.Present && !enqueued {
-			*op = part[at]
+			*op = shrunk[at]
 		}
 	}
 	return restored
@@ -249,14 +249,14 @@ func elementOf(op *Operation) string {
 	return op.Out.Text
 }
 
-// isSoundQueueOrLockReduction reports whether a counterexample on a queue or lock may be shrunk
-// from the first set of operations to the second, a subset, without creating a false violation. It
-// is safe to remove all operations on an element, dequeues that found the queue empty, all
-// operations of a session, or an acquire together with the release that certainly matches it.
-func isSoundQueueOrLockReduction(part, rest History) bool {
+// isSoundQueueOrLockReduction reports whether ops, a counterexample on a queue or lock, may be
+// shrunk to subset without creating a false violation. It is safe to remove all operations on an
+// element, dequeues that found the queue empty, all operations of a session, or an acquire together
+// with the release that certainly matches it.
+func isSoundQueueOrLockReduction(ops, subset History) bool {
 	kept, keptElements, sessions := map[int]bool{}, map[string]bool{}, map[uint64]bool{}
-	for i := range rest {
-		op := &rest[i]
+	for i := range subset {
+		op := &subset[i]
 		kept[op.ID], sessions[op.Session] = true, true
 		if op.Kind == Enqueue || op.Out.Present {
 			keptElements[elementOf(op)] = true
@@ -264,7 +264,7 @@ func isSoundQueueOrLockReduction(part, rest History) bool {
 	}
 	pending := map[uint64]*Operation{} // each session's previous operation
 	overlapping := map[uint64]bool{}   // sessions whose operations may overlap
-	for _, op := range sortByInvocation(slices.Clone(part)) {
+	for _, op := range sortByInvocation(slices.Clone(ops)) {
 		before := pending[op.Session]
 		pending[op.Session] = &op
 		removed := !kept[op.ID]

@@ -35,10 +35,9 @@ type register struct {
 	// classOf maps the ID of each operation with an unknown outcome to its group of operations with
 	// the same effect. Those are interchangeable in the search for a linearization.
 	classOf map[int]classMember
-	// placedCounts keeps the states of the search for a linearization small. Operations with an
-	// unknown outcome and the same effect form a group, and the search counts how many of each
-	// group it has linearized. This table gives each vector of such counts a number, which a state
-	// holds instead of the vector.
+	// placedCounts gives a number to each vector of counts, so that a state of the search for a
+	// linearization can hold the number instead. A vector says how many operations with an unknown
+	// outcome have been linearized from each group with the same effect.
 	placedCounts vectorInterner[int32]
 	// representatives maps each value's ID to the ID that the search for a linearization uses for
 	// it. All values that no read or CAS in the history can observe share one ID.
@@ -48,12 +47,17 @@ type register struct {
 // registerInput is an operation on a register together with its response, in the form that the
 // linearizability checker Porcupine passes to the model.
 type registerInput struct {
-	kind         Kind
+	kind Kind
+	// in is the value that the operation writes or appends, and expected the value that a CAS
+	// compares with.
 	in, expected valueID
-	class        classMember
-	hasResponse  bool // If hasResponse is false, out and swapped are not checked.
-	out          valueID
-	swapped      bool
+	// class identifies the operations with which this one is interchangeable, if its outcome is
+	// unknown.
+	class       classMember
+	hasResponse bool // If hasResponse is false, out and swapped are not checked.
+	// out is the value that a read returned.
+	out     valueID
+	swapped bool
 }
 
 func newRegister() *register {
@@ -81,18 +85,18 @@ func (r *register) intern(v Value) valueID {
 // expected, so the search for a linearization need not tell them apart.
 const unobservableID valueID = 1
 
-// concat returns the ID of the value that results from appending a text to the register's value;
-// both arguments are IDs too. All results that no read or CAS in the history can observe get one
-// shared ID. Otherwise every order of the appends would be a separate state in the search for a
+// concat returns the ID of the value that results from appending the text with ID suffix to the
+// value with ID current. All results that no read or CAS in the history can observe get one shared
+// ID. Otherwise every order of the appends would be a separate state in the search for a
 // linearization.
-func (r *register) concat(state, text valueID) valueID {
-	if r.values[text].Text == "" || state == unobservableID {
-		return state // Appending "" leaves even an absent key unchanged.
+func (r *register) concat(current, suffix valueID) valueID {
+	if r.values[suffix].Text == "" || current == unobservableID {
+		return current // Appending "" leaves even an absent key unchanged.
 	}
-	pair := [2]valueID{state, text}
+	pair := [2]valueID{current, suffix}
 	id, ok := r.concatCache[pair]
 	if !ok {
-		joined := r.values[state].Text + r.values[text].Text
+		joined := r.values[current].Text + r.values[suffix].Text
 		if r.comparedTexts == nil || r.isComparedPrefix(joined) {
 			id = r.intern(Some(joined))
 		} else {

@@ -42,14 +42,14 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 // a counterexample.
 const maxSequentialShrinkTests = 2000
 
-// containsAllWriters reports whether a subset of a history contains every write of the full history
-// that could explain one of the subset's responses. Those are the writes of the values that it
-// observes and, for a failed CAS, all writes of that key. Only then does a violation in the subset
-// prove one in the full history.
-func containsAllWriters(part, all []Operation) bool {
-	there := History(part).idSet()
-	for i := range part {
-		o := &part[i]
+// containsAllWriters reports whether subset contains every write of the history all that could
+// explain one of the responses in subset. Those are the writes of the values that it observes and,
+// for a failed CAS, all writes of that key. Only then does a violation in subset prove one in the
+// full history.
+func containsAllWriters(subset, all []Operation) bool {
+	there := History(subset).idSet()
+	for i := range subset {
+		o := &subset[i]
 		v, observes := o.observedValue()
 		if o.Outcome != OK || !observes && !o.isFailedComparison() {
 			continue
@@ -123,11 +123,12 @@ type sequentialSearch struct {
 	// deadEnds holds the encoding of each search state from which no valid order exists, so that it
 	// is not searched again.
 	deadEnds map[string]struct{}
-	// usages lists the readers and writers of every value of every key. usageOf finds an entry by
-	// key and value.
-	usages  []*valueUsage
+	// usages lists the readers and writers of every value of every key.
+	usages []*valueUsage
+	// usageOf finds the readers and writers of a value of a key.
 	usageOf map[keyValue]*valueUsage
-	// observedBy and writtenBy give the value that each operation observes and writes, or nil.
+	// observedBy[i] and writtenBy[i] describe the value that ops[i] observes and writes, or are
+	// nil.
 	observedBy, writtenBy []*valueUsage
 }
 
@@ -247,8 +248,8 @@ func (s *sequentialSearch) unplace(i int) {
 }
 
 // adjustCounts updates the counts of the successful operations, readers and writers that the search
-// has yet to put in order. The second argument is -1 when operation i is added to the order, and 1
-// when it is removed again.
+// has yet to put in order. delta is -1 when operation i is added to the order, and 1 when it is
+// removed again.
 func (s *sequentialSearch) adjustCounts(i, delta int) {
 	if s.ops[i].Outcome == OK {
 		s.remainingOK += delta
@@ -366,8 +367,8 @@ func (s *sequentialSearch) overwritesNeededValue(i int, current valueID) bool {
 }
 
 // inferOrder speeds up the search for a sequentially consistent order. It infers an order of each
-// key's writes from the reads, and adds it to the search's constraints. The first result is true if
-// no valid order exists. The second is true if all writes were ordered; that may involve arbitrary
+// key's writes from the reads, and adds it to the search's constraints. impossible is true if no
+// valid order exists. decided is true if all writes were ordered; that may involve arbitrary
 // choices, so a failed search is then not conclusive.
 func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, decided bool) {
 	if len(s.ops) > maxPolygraphOps {

@@ -70,7 +70,7 @@ func (v Value) Siblings() []Value {
 }
 
 // CheckSessions checks that a history satisfies one session guarantee, such as read-your-writes.
-// The map holds the keys' initial values; other keys start absent. A read is ignored if its write
+// initial holds the keys' initial values; other keys start absent. A read is ignored if its write
 // cannot be identified, because the value was written twice, never, or only after the read.
 //
 // The status is Unknown if the history has operations other than Read, Write and CAS. CheckSessions
@@ -115,7 +115,7 @@ type seenValue struct {
 
 // constraint says that one value of a key is older than another.
 type constraint struct {
-	// `from` is the older value and `to` the newer one, as indices into valueIndex.values.
+	// from is the older value and to the newer one, as indices into valueIndex.values.
 	from, to int
 	// fromGuarantee is true if this ordering of two values follows from the session guarantee that
 	// is being checked, such as read-your-writes.
@@ -126,7 +126,7 @@ type constraint struct {
 }
 
 // target returns the newer value, to which the constraint leads as an edge of a graph.
-func (st constraint) target() int { return st.to }
+func (c constraint) target() int { return c.to }
 
 // sessionChecker checks one session guarantee. It visits the operations in the order of their
 // invocations, collects constraints on the order of values, and then looks for a cycle.
@@ -213,46 +213,46 @@ func (s *sessionChecker) onInvoke(i int) {
 }
 
 // onWrite records which values must be older than the one that operation i writes, under the
-// session guarantee being checked. The argument id is the index of the written value. For a CAS,
-// the last argument holds the value that it replaces.
-func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int) {
+// session guarantee being checked. written is that value's index in s.values. For a CAS, observed
+// holds the index of the value that it replaces.
+func (s *sessionChecker) onWrite(state *sessionState, i, written int, observed []int) {
 	switch s.guarantee {
 	case MonotonicWrites:
 		for _, key := range slices.Sorted(maps.Keys(state.lastWrites)) {
 			for _, earlier := range state.lastWrites[key] {
 				v, _ := s.ops[earlier].writtenValue()
-				s.addImplication(seenValue{value: s.ids[keyValue{key, v}], fromGuarantee: true, evidence: []int{earlier, i}}, i, id)
+				s.addImplication(seenValue{value: s.ids[keyValue{key, v}], fromGuarantee: true, evidence: []int{earlier, i}}, i, written)
 			}
 		}
 	case WritesFollowReads:
 		for _, key := range slices.Sorted(maps.Keys(state.seenValues)) {
 			for _, old := range state.seenValues[key] {
-				s.addImplication(seenValue{value: old.value, fromGuarantee: true, evidence: append(slices.Clone(old.evidence), i)}, i, id)
+				s.addImplication(seenValue{value: old.value, fromGuarantee: true, evidence: append(slices.Clone(old.evidence), i)}, i, written)
 			}
 		}
 		for _, value := range observed { // A CAS has seen the value that it replaces.
-			s.addImplication(seenValue{value: value, fromGuarantee: true, evidence: []int{i}}, i, id)
+			s.addImplication(seenValue{value: value, fromGuarantee: true, evidence: []int{i}}, i, written)
 		}
 	}
 }
 
-// addImplication records that a session which sees a certain written value also counts as having
-// seen an earlier one. The arguments are the earlier value, the index of the writing operation, and
-// the index of the written value. If both values belong to one key, it also records which is older.
-func (s *sessionChecker) addImplication(before seenValue, i, id int) {
-	if s.writer[before.value] == initialWriter {
+// addImplication records that a session which sees the value s.values[written] also counts as
+// having seen the value earlier. i is the index of the writing operation. If both values belong to
+// one key, it also records which is older.
+func (s *sessionChecker) addImplication(earlier seenValue, i, written int) {
+	if s.writer[earlier.value] == initialWriter {
 		return // The initial value is the oldest anyway.
 	}
-	s.impliedBy[id] = append(s.impliedBy[id], before)
-	if s.values[before.value].key == s.ops[i].Key {
-		s.addConstraint(s.writeConstraints, before.value, id, true, before.evidence)
+	s.impliedBy[written] = append(s.impliedBy[written], earlier)
+	if s.values[earlier.value].key == s.ops[i].Key {
+		s.addConstraint(s.writeConstraints, earlier.value, written, true, earlier.evidence)
 	}
 }
 
 // onReturn adds to a session's state the values that one of its operations wrote or observed, once
 // that operation has returned.
-func (s *sessionChecker) onReturn(state *sessionState, over inFlightOp) {
-	i := over.index
+func (s *sessionChecker) onReturn(state *sessionState, returned inFlightOp) {
+	i := returned.index
 	op := &s.ops[i]
 	if op.Outcome != OK {
 		return
@@ -274,7 +274,7 @@ func (s *sessionChecker) onReturn(state *sessionState, over inFlightOp) {
 	observed := s.observedIDs(i)
 	if len(observed) == 1 && s.writer[observed[0]] != initialWriter { // The new value supersedes the older ones.
 		state.seenValues[op.Key] = slices.DeleteFunc(state.seenValues[op.Key], func(old seenValue) bool {
-			return old.value != observed[0] && slices.Contains(over.older, old.value)
+			return old.value != observed[0] && slices.Contains(returned.older, old.value)
 		})
 	}
 	for _, id := range observed {
@@ -308,31 +308,31 @@ func (s *sessionChecker) observedIDs(i int) []int {
 	return ids
 }
 
-// addConstraint records in the given set that the value with index `from` is older than the one
-// with index `to`. The last two arguments say whether that follows from the session guarantee being
-// checked, and which operations show it.
+// addConstraint records in set that s.values[older] is older than s.values[newer]. fromGuarantee
+// says whether that follows from the session guarantee being checked, and evidence lists the
+// operations that show it.
 //
-// It does nothing if either value was written more than once. If the set already has the relation,
-// it keeps the entry that gives the better explanation.
-func (s *sessionChecker) addConstraint(set constraintSet, from, to int, fromGuarantee bool, evidence []int) {
+// It does nothing if either value was written more than once. If set already has the relation, it
+// keeps the entry that gives the better explanation.
+func (s *sessionChecker) addConstraint(set constraintSet, older, newer int, fromGuarantee bool, evidence []int) {
 	if fromGuarantee {
 		s.exercised++
 	}
-	if from == to || s.writer[to] == multipleWriters || s.writer[from] == multipleWriters {
+	if older == newer || s.writer[newer] == multipleWriters || s.writer[older] == multipleWriters {
 		return
 	}
-	pair := [2]int{from, to}
+	pair := [2]int{older, newer}
 	old, stated := set[pair]
 	if !stated || old.isWeakerThan(fromGuarantee, evidence) {
-		set[pair] = constraint{from: from, to: to, fromGuarantee: fromGuarantee, evidence: evidence}
+		set[pair] = constraint{from: older, to: newer, fromGuarantee: fromGuarantee, evidence: evidence}
 	}
 }
 
-// isWeakerThan reports whether st would explain a violation less well than another constraint on
-// the same two values, which the arguments describe. A constraint that follows from the checked
-// session guarantee is better, and then one that rests on fewer operations.
-func (st constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
-	return fromGuarantee && !st.fromGuarantee || fromGuarantee == st.fromGuarantee && len(evidence) < len(st.evidence)
+// isWeakerThan reports whether c would explain a violation less well than a constraint on the same
+// two values with the given fromGuarantee and evidence. A constraint that follows from the checked
+// session guarantee is better. Among equals, one that rests on fewer operations is better.
+func (c constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
+	return fromGuarantee && !c.fromGuarantee || fromGuarantee == c.fromGuarantee && len(evidence) < len(c.evidence)
 }
 
 // maxCycleCandidates limits the number of edges that are tried in the search for a short cycle to
@@ -361,8 +361,8 @@ func (s *sessionChecker) findCycle() []constraint {
 }
 
 // sortedPairs returns the keys of the set in increasing order.
-func (k constraintSet) sortedPairs() [][2]int {
-	return slices.SortedFunc(maps.Keys(k), func(a, b [2]int) int {
+func (s constraintSet) sortedPairs() [][2]int {
+	return slices.SortedFunc(maps.Keys(s), func(a, b [2]int) int {
 		return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1]))
 	})
 }
@@ -401,13 +401,13 @@ func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
 	}, evidenceCount)
 }
 
-// lightestCycle returns a cycle of least weight among those through the given edges, or nil if no
-// edge is given. The second argument returns the path that leads from an edge's end back to its
-// start. The search stops early at weight 2, which is the minimum.
-func lightestCycle[E any](closing []E, back func(E) []E, weight func([]E) int) []E {
+// lightestCycle returns a cycle of least weight among those through one of the edges in candidates,
+// or nil if there are no candidates. pathBack returns the path from an edge's end back to its
+// start. The search stops early at weight 2, or after maxCycleCandidates edges.
+func lightestCycle[E any](candidates []E, pathBack func(E) []E, weight func([]E) int) []E {
 	var best []E
-	for _, edge := range closing[:min(len(closing), maxCycleCandidates)] {
-		if found := append([]E{edge}, back(edge)...); best == nil || weight(found) < weight(best) {
+	for _, edge := range candidates[:min(len(candidates), maxCycleCandidates)] {
+		if found := append([]E{edge}, pathBack(edge)...); best == nil || weight(found) < weight(best) {
 			best = found
 		}
 		if weight(best) == 2 {

@@ -23,13 +23,12 @@ type specification interface {
 	input(op *Operation) any
 }
 
-// toPorcupine converts an operation to the form that the linearizability checker Porcupine takes.
-// Its times may have been tightened for the search; the third argument is the operation as it was
-// recorded, and the fourth is its row in the HTML timeline.
+// toPorcupine converts op to the form that the linearizability checker Porcupine takes. The times
+// of op may have been tightened for the search; original is the operation as it was recorded, and
+// row is its row in the HTML timeline.
 //
-// Porcupine's input field gets both request and response, so its output field is free to carry the
-// recorded operation for display. Porcupine's time intervals are closed, like those of this
-// package.
+// Porcupine's input field gets both request and response, so its output field is free to carry
+// original for display. Porcupine's time intervals are closed, like those of this package.
 func toPorcupine(s specification, op, original *Operation, row int) porcupine.Operation {
 	return porcupine.Operation{ClientId: row, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
 }
@@ -58,15 +57,15 @@ func newSpecification(ops History) specification {
 	if isQueueOrLock(ops) {
 		return newQueueOrLock(ops)
 	}
-	c := newRegister()
+	r := newRegister()
 	if spansKeys(ops) {
-		l := &accounts{register: c, keys: ops.Keys()}
-		l.states.intern(make([]valueID, len(l.keys))) // In state 0 all keys are absent.
-		return l
+		bank := &accounts{register: r, keys: ops.Keys()}
+		bank.states.intern(make([]valueID, len(bank.keys))) // In state 0 all keys are absent.
+		return bank
 	}
-	c.collectComparedTexts(ops)
-	c.classifyIndeterminate(ops)
-	return c
+	r.collectComparedTexts(ops)
+	r.classifyIndeterminate(ops)
+	return r
 }
 
 // vectorInterner assigns consecutive numbers, from 0, to distinct slices of integers. A search

@@ -139,16 +139,16 @@ func (t *totalsChecker) checkCounters() (Result, error) {
 }
 
 // counterCounterexample builds the counterexample for a read that returned an impossible value of a
-// counter. It consists of enough completed adds to show that, followed by the read. The last
-// argument is true if the value is too low, and false if it is too high.
-func (t *totalsChecker) counterCounterexample(read *Operation, value int64, low bool) History {
+// counter. It consists of enough completed adds to show that, followed by the read. tooLow says
+// whether value is too low or too high.
+func (t *totalsChecker) counterCounterexample(read *Operation, value int64, tooLow bool) History {
 	var counterexample History
 	sum := int64(0)
 	for i := range t.history {
 		op := &t.history[i]
 		n, _ := parseAmount(op, op.MicroOps[0].In) // checkCounters has validated the number.
 		over := op.Outcome == OK && op.Return < read.Invoke && op.MicroOps[0].Key == read.MicroOps[0].Key
-		if over && (low && n > 0 && sum <= value || !low && n < 0 && sum >= value) {
+		if over && (tooLow && n > 0 && sum <= value || !tooLow && n < 0 && sum >= value) {
 			sum += n
 			counterexample = append(counterexample, *op)
 		}

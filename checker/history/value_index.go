@@ -58,25 +58,25 @@ func newValueIndex(history History, initial map[string]Value) valueIndex {
 
 // returnedValues returns the values that a successful operation observed. It splits a result that
 // holds several concurrent versions, unless some operation wrote exactly that text.
-func (o *valueIndex) returnedValues(op *Operation) []Value {
+func (x *valueIndex) returnedValues(op *Operation) []Value {
 	v, observes := op.observedValue()
 	if !observes || op.Outcome != OK {
 		return nil
 	}
-	if _, written := o.ids[keyValue{op.Key, v}]; written {
+	if _, written := x.ids[keyValue{op.Key, v}]; written {
 		return []Value{v}
 	}
 	return v.Siblings()
 }
 
-// identifiedValues returns the indices of the values that op observed and whose origin is certain.
-// Such a value is initial, or has exactly one write, which was invoked before op returned. The
-// second result is true if every value that op observed is of this kind.
-func (o *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {
-	values := o.returnedValues(op)
+// identifiedValues returns the indices in x.values of the values that op observed and whose origin
+// is certain. Such a value is initial, or has exactly one write, which was invoked before op
+// returned. all is true if every value that op observed is of this kind.
+func (x *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {
+	values := x.returnedValues(op)
 	for _, v := range values {
-		id, known := o.ids[keyValue{op.Key, v}]
-		if known && (o.writer[id] == initialWriter || o.writer[id] >= 0 && o.ops[o.writer[id]].Invoke < op.Return) {
+		id, known := x.ids[keyValue{op.Key, v}]
+		if known && (x.writer[id] == initialWriter || x.writer[id] >= 0 && x.ops[x.writer[id]].Invoke < op.Return) {
 			ids = append(ids, id)
 		}
 	}
@@ -84,11 +84,11 @@ func (o *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {
 }
 
 // operationsAt returns the operations with the given indices, without duplicates and sorted by
-// invocation. It modifies its argument.
-func (o *valueIndex) operationsAt(places []int) (ops History) {
-	slices.Sort(places)
-	for _, i := range slices.Compact(places) {
-		ops = append(ops, o.ops[i])
+// invocation. It modifies indices.
+func (x *valueIndex) operationsAt(indices []int) (ops History) {
+	slices.Sort(indices)
+	for _, i := range slices.Compact(indices) {
+		ops = append(ops, x.ops[i])
 	}
 	return ops
 }

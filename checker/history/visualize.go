@@ -16,13 +16,12 @@ import (
 )
 
 // Visualize writes a self-contained HTML page with Porcupine's interactive timeline of a
-// linearizability violation. The page shows the key that the given result blames. Faults, failed
-// operations and irrelevant operations with an unknown outcome appear as annotations. The last
-// argument translates the page's labels, for example render.English. The same arguments always
-// produce the same bytes.
+// linearizability violation on result.Key. Faults, failed operations and irrelevant operations with
+// an unknown outcome appear as annotations. render translates the page's labels; render.English is
+// an example. The same arguments always produce the same bytes.
 //
-// Visualize returns an error if the result is not a violation on a key of the history, or if
-// writing fails.
+// Visualize returns an error if result is not a violation on a key of the history, or if writing
+// fails.
 func Visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string) error {
 	return visualize(w, history, result, faults, render, DefaultMaxSteps)
 }

@@ -18,12 +18,12 @@ type ac1Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a commit or abort decision differs from the first decision that
 // any node made on the same transaction.
-func (r *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
-	if !first || !r.beginCheck() || len(t.decisions) == 0 {
+func (m *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
+	if !isNew || !m.beginCheck() || len(t.decisions) == 0 {
 		return
 	}
 	if other := t.decisions[0]; other.outcome != d.outcome {
-		r.violate(s, i18n.New("invariant.ac1.split", "Txn", transactionName(t), "Node", s.nodeName(d.node), "Outcome", describeOutcome(d.outcome),
+		m.violate(s, i18n.New("invariant.ac1.split", "Txn", transactionName(t), "Node", s.nodeName(d.node), "Outcome", describeOutcome(d.outcome),
 			"Peer", s.nodeName(other.node), "PeerOutcome", describeOutcome(other.outcome), "Step", i18n.Step(other.step)))
 	}
 }
@@ -34,13 +34,13 @@ type ac2Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a node commits a transaction that it had aborted, or aborts one
 // that it had committed.
-func (r *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
-	if !first || !r.beginCheck() {
+func (m *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
+	if !isNew || !m.beginCheck() {
 		return
 	}
 	for _, other := range t.decisions {
 		if other.node == d.node {
-			r.violate(s, i18n.New("invariant.ac2.reversed", "Txn", transactionName(t), "Node", s.nodeName(d.node),
+			m.violate(s, i18n.New("invariant.ac2.reversed", "Txn", transactionName(t), "Node", s.nodeName(d.node),
 				"Outcome", describeOutcome(d.outcome), "EarlierOutcome", describeOutcome(other.outcome), "Step", i18n.Step(other.step)))
 			return
 		}
@@ -53,22 +53,22 @@ type ac3Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if a node commits a transaction on which some participant has
 // voted NO or has not voted.
-func (r *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
-	if !first || d.outcome != notes.Commit || !r.beginCheck() {
+func (m *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
+	if !isNew || d.outcome != notes.Commit || !m.beginCheck() {
 		return
 	}
 	if !t.started {
-		r.violate(s, i18n.New("invariant.ac3.not-started", "Node", s.nodeName(d.node), "Txn", transactionName(t)))
+		m.violate(s, i18n.New("invariant.ac3.not-started", "Node", s.nodeName(d.node), "Txn", transactionName(t)))
 		return
 	}
 	for _, node := range t.participants {
 		switch b := t.voteOf(node); {
 		case b == nil:
-			r.violate(s, i18n.New("invariant.ac3.missing-vote",
+			m.violate(s, i18n.New("invariant.ac3.missing-vote",
 				"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participant", s.nodeName(node)))
 			return
 		case b.vote == notes.VoteNo:
-			r.violate(s, i18n.New("invariant.ac3.voted-no",
+			m.violate(s, i18n.New("invariant.ac3.voted-no",
 				"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participant", s.nodeName(node), "Step", i18n.Step(b.step)))
 			return
 		}
@@ -82,8 +82,8 @@ type ac4Monitor struct{ baseMonitor }
 
 // onDecision reports a violation if the first decision on a transaction is to abort, although no NO
 // vote, missing vote, timeout or fault justifies that.
-func (r *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
-	if !first || len(t.decisions) > 0 || !t.started || t.timedOut || s.commits.hadFault {
+func (m *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
+	if !isNew || len(t.decisions) > 0 || !t.started || t.timedOut || s.commits.hadFault {
 		return
 	}
 	for _, node := range t.participants {
@@ -91,8 +91,8 @@ func (r *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first 
 			return
 		}
 	}
-	if r.beginCheck() && d.outcome == notes.Abort {
-		r.violate(s, i18n.New("invariant.ac4.needless-abort",
+	if m.beginCheck() && d.outcome == notes.Abort {
+		m.violate(s, i18n.New("invariant.ac4.needless-abort",
 			"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participants", s.describeNodes(t.participants)))
 	}
 }
@@ -119,8 +119,8 @@ type ac5Monitor struct{ baseMonitor }
 // finalVerdict reports a violation if a participant is still blocked by a transaction at the end of
 // the run. It does so only if the faults are long over and the transaction has had enough time to
 // be decided.
-func (r *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
-	f, c := r.result, s.commits
+func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
+	f, c := m.result, s.commits
 	timeout := decisionTimeout(s.view.Setup())
 	clusterSettled, now := c.hasSettled(s)
 	reportBlocked := func(detail i18n.Message) {
@@ -161,18 +161,18 @@ type inDoubtLocksMonitor struct{ baseMonitor }
 
 // onTxnStep checks that the node still holds its locks for every transaction on which it has voted
 // YES and not yet decided.
-func (r *inDoubtLocksMonitor) onTxnStep(s *Set, node protocols.NodeID) {
+func (m *inDoubtLocksMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	p := resourceOf(s.view, node)
 	if p == nil {
 		return
 	}
 	for _, t := range s.commits.unfinished {
 		b := t.voteOf(node)
-		if b == nil || !b.isInDoubt() || !r.beginCheck() {
+		if b == nil || !b.isInDoubt() || !m.beginCheck() {
 			continue
 		}
 		if !b.asYesVote(t).HoldsEnoughLocks(p.Locked(t.id)) {
-			r.violate(s, i18n.New("invariant.in-doubt-locks.released", "Node", s.nodeName(node), "Txn", transactionName(t),
+			m.violate(s, i18n.New("invariant.in-doubt-locks.released", "Node", s.nodeName(node), "Txn", transactionName(t),
 				"Held", p.Locked(t.id), "Needed", max(b.locks, 1), "Step", i18n.Step(b.step)))
 		}
 	}
@@ -191,50 +191,50 @@ type conservationMonitor struct {
 	balances []int64
 	// hasBalance[i] is true once the account balances of node i+1 have been read.
 	hasBalance []bool
-	// total is the sum of all account balances that must be conserved. It is valid only if hasTotal
-	// is true.
-	total    int64
+	// total is the sum of all account balances that must be conserved.
+	total int64
+	// hasTotal is true once total, the sum of balances that must be conserved, has been computed.
 	hasTotal bool
 }
 
 // onRequest turns off the check that money is conserved, unless the client's command is one that
 // preserves the sum of all account balances, such as a transfer.
-func (r *conservationMonitor) onRequest(command protocols.Command) {
+func (m *conservationMonitor) onRequest(command protocols.Command) {
 	c, ok := command.(commit.BalancePreserving)
-	r.disabled = r.disabled || !ok || !c.PreservesBalance()
+	m.disabled = m.disabled || !ok || !c.PreservesBalance()
 }
 
 // onTxnStep reads the account balances of a node that has just worked on a transaction. It checks
 // that the sum over all nodes is unchanged.
-func (r *conservationMonitor) onTxnStep(s *Set, node protocols.NodeID) {
+func (m *conservationMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	c := s.commits
 	p := resourceOf(s.view, node)
-	if p == nil || r.disabled {
+	if p == nil || m.disabled {
 		return
 	}
-	if r.balances == nil {
-		r.balances, r.hasBalance = make([]int64, len(s.view.Setup().Names)), make([]bool, len(s.view.Setup().Names))
+	if m.balances == nil {
+		m.balances, m.hasBalance = make([]int64, len(s.view.Setup().Names)), make([]bool, len(s.view.Setup().Names))
 	}
-	r.hasTotal = r.hasTotal && r.hasBalance[node-1] // A node's first balance adds to the expected sum.
-	r.balances[node-1], r.hasBalance[node-1] = p.Balance(), true
-	sum, unapplied := r.sum(c)
-	if !r.hasTotal {
-		r.total, r.hasTotal = sum, true
+	m.hasTotal = m.hasTotal && m.hasBalance[node-1] // A node's first balance adds to the expected sum.
+	m.balances[node-1], m.hasBalance[node-1] = p.Balance(), true
+	sum, unapplied := m.sum(c)
+	if !m.hasTotal {
+		m.total, m.hasTotal = sum, true
 		return
 	}
-	if !r.beginCheck() || sum == r.total {
+	if !m.beginCheck() || sum == m.total {
 		return
 	}
 	if unapplied == 0 {
-		r.violate(s, i18n.New("invariant.conservation.changed", "Sum", sum, "Initial", r.total))
+		m.violate(s, i18n.New("invariant.conservation.changed", "Sum", sum, "Initial", m.total))
 	} else {
-		r.violate(s, i18n.New("invariant.conservation.changed-with-unapplied", "Sum", sum, "Initial", r.total, "Unapplied", unapplied))
+		m.violate(s, i18n.New("invariant.conservation.changed-with-unapplied", "Sum", sum, "Initial", m.total, "Unapplied", unapplied))
 	}
 }
 
 // sum returns the sum of all account balances, including the amounts of transactions that are
-// committed but not yet applied. The second result is the total of those unapplied amounts.
-func (r *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
+// committed but not yet applied. unapplied is the total of those amounts.
+func (m *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 	for _, t := range c.unfinished {
 		if !t.isCommitted() {
 			continue
@@ -244,7 +244,7 @@ func (r *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 		}
 	}
 	sum = unapplied
-	for _, balance := range r.balances {
+	for _, balance := range m.balances {
 		sum += balance
 	}
 	return sum, unapplied
@@ -253,9 +253,9 @@ func (r *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 // finalVerdict says whether the sum of all account balances was conserved. For a violation, it also
 // says whether the sum has since returned to its initial value. If no violation was found but a
 // node has halted, the invariant counts as untested, because that node's balance is unknown.
-func (r *conservationMonitor) finalVerdict(s *Set) verdict.Verdict {
-	f := r.result
-	if sum, _ := r.sum(s.commits); f.Status == verdict.Violated && !r.disabled && sum == r.total {
+func (m *conservationMonitor) finalVerdict(s *Set) verdict.Verdict {
+	f := m.result
+	if sum, _ := m.sum(s.commits); f.Status == verdict.Violated && !m.disabled && sum == m.total {
 		f.Detail = i18n.Sentences(f.Detail, i18n.New("invariant.conservation.temporary"))
 	}
 	for i, name := range s.view.Setup().Names {

@@ -175,10 +175,9 @@ func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *pro
 }
 
 // findConfiguration returns the index in l.configurations of the set of voters that takes effect at
-// the given slot, and whether there is one. If there is none, the index is where it would be
-// inserted.
-func (l *ballotLog) findConfiguration(from uint64) (at int, known bool) {
-	return slices.BinarySearchFunc(l.configurations, from, func(c configuration, from uint64) int { return cmp.Compare(c.from, from) })
+// firstSlot, and whether there is one. If there is none, the index is where it would be inserted.
+func (l *ballotLog) findConfiguration(firstSlot uint64) (at int, known bool) {
+	return slices.BinarySearchFunc(l.configurations, firstSlot, func(c configuration, firstSlot uint64) int { return cmp.Compare(c.from, firstSlot) })
 }
 
 // members returns the acceptors that vote in a Paxos slot, according to the membership changes that
@@ -205,28 +204,28 @@ func (s *Set) members(slot uint64) []protocols.NodeID {
 
 // toleratedFaults returns how many acceptor failures Paxos Commit is configured to tolerate. This
 // is the protocol's parameter "faults", or F in Gray and Lamport, "Consensus on transaction commit"
-// (TODS 2006). The second result is false if the parameter is missing or invalid.
+// (TODS 2006). given is false if the parameter is missing or invalid.
 func (s *Set) toleratedFaults() (number int, given bool) {
 	number, err := strconv.Atoi(s.view.Setup().Parameters["faults"])
 	return number, err == nil && number >= 0
 }
 
-// quorumSize returns the size of a Paxos quorum among the given number of acceptors. The first
-// argument names the protocol setting for the phase: "q1" for phase 1, or "q2" for phase 2.
+// quorumSize returns the size of a Paxos quorum among acceptorCount acceptors. setting is "q1" for
+// phase 1, or "q2" for phase 2.
 //
-// If the protocol is configured to tolerate F failures (its setting "faults"), the size is F+1.
-// Otherwise it is the value of the named setting (flexible quorums: Howard, Malkhi, Spiegelman,
-// OPODIS 2016). If that is not set either, it is a majority.
-func (s *Set) quorumSize(parameter string, members int) int {
+// If the protocol is configured to tolerate F failures (Paxos Commit), the size is F+1. Otherwise
+// it is the value of the protocol parameter named by setting (flexible quorums: Howard, Malkhi,
+// Spiegelman, OPODIS 2016). The default is a majority.
+func (s *Set) quorumSize(setting string, acceptorCount int) int {
 	if faults, given := s.toleratedFaults(); given {
 		return faults + 1
 	}
-	if given := s.view.Setup().Parameters[parameter]; given != "" {
+	if given := s.view.Setup().Parameters[setting]; given != "" {
 		if number, ok := parsePositive(given); ok {
 			return number
 		}
 	}
-	return members/2 + 1
+	return acceptorCount/2 + 1
 }
 
 // voters returns the acceptors that have accepted the given value in the given slot and ballot.

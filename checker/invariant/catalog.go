@@ -75,9 +75,9 @@ const (
 	topicCustom
 	// topicMessages subscribes an invariant to the messages that nodes send.
 	topicMessages
-	// topicSteps subscribes an invariant to a callback after a node has handled an event. It is
-	// made only if the node replied to a client or emitted a note, a report such as "became
-	// leader".
+	// topicSteps subscribes an invariant to a callback after a node has handled an event. The
+	// callback is skipped unless the node replied to a client or reported something, such as a
+	// delivery.
 	topicSteps
 	// topicCount is the number of groups of events that invariants can subscribe to.
 	topicCount

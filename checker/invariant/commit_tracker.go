@@ -104,8 +104,8 @@ func (c *commitTracker) beginStep(s *Set) {
 }
 
 // endStep checks the locks and account balances of the node that acted in the current simulator
-// step, if that step concerned a transaction. It then stops tracking the finished transactions as
-// unfinished.
+// step, if that step concerned a transaction. It then removes the transactions that have finished
+// from c.unfinished.
 func (c *commitTracker) endStep(s *Set) {
 	if !c.stepIsRelevant {
 		return
@@ -153,8 +153,8 @@ func (t *distributedTxn) isUnfinished() bool {
 }
 
 // faultsAfter returns the last time at which a fault began or ended, and whether any fault has
-// occurred. Both results include the given simulator step. A restart or resume counts as the end of
-// a fault. A lost message counts as a fault, but does not change the time.
+// occurred, up to and including step. A restart or resume counts as the end of a fault. A lost
+// message counts as a fault, but does not change the time.
 func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 	isFault := step.Fault != nil || step.Stopped != 0
 	switch step.Choice.Kind {
@@ -228,7 +228,7 @@ type YesVote struct {
 // HoldsEnoughLocks reports whether it is legal for the participant to hold the given number of
 // locks for the transaction now. Until it decides, it needs as many as it held when it voted, and
 // at least one.
-func (p YesVote) HoldsEnoughLocks(locks int) bool { return p.Decided || locks >= max(p.Locks, 1) }
+func (v YesVote) HoldsEnoughLocks(locks int) bool { return v.Decided || locks >= max(v.Locks, 1) }
 
 // YesVotes returns all YES votes that participants in an atomic commit have cast so far. It returns
 // nil if none of the checked invariants is about transactions.
@@ -247,8 +247,8 @@ func (s *Set) YesVotes() (votes []YesVote) {
 }
 
 // asYesVote converts a YES vote on transaction t to its exported form.
-func (b *txnVote) asYesVote(t *distributedTxn) YesVote {
-	return YesVote{b.node, t.id, b.locks, b.decided}
+func (v *txnVote) asYesVote(t *distributedTxn) YesVote {
+	return YesVote{v.node, t.id, v.locks, v.decided}
 }
 
 // CommittedTxns returns the IDs of the transactions that some node has reported as committed.
@@ -270,7 +270,7 @@ func (t *distributedTxn) isCommitted() bool {
 }
 
 // isInDoubt reports whether the participant has voted YES and has not yet decided.
-func (b *txnVote) isInDoubt() bool { return b.vote == notes.VoteYes && !b.decided }
+func (v *txnVote) isInDoubt() bool { return v.vote == notes.VoteYes && !v.decided }
 
 // recordVote records a vote on a distributed transaction by the node whose step is being checked. A
 // node's first vote stands, except that a later vote replaces a NO.
@@ -297,11 +297,11 @@ func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 // is being checked. It checks the invariants against the decision, and then stores it.
 func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, outcome string) {
 	d := txnDecision{node: s.step.Node, outcome: outcome, step: s.step.Number}
-	first := !slices.ContainsFunc(t.decisions, func(f txnDecision) bool { return f.node == d.node && f.outcome == d.outcome })
+	isNew := !slices.ContainsFunc(t.decisions, func(f txnDecision) bool { return f.node == d.node && f.outcome == d.outcome })
 	for _, r := range s.subscribers[topicTransactions] {
-		r.onDecision(s, t, d, first)
+		r.onDecision(s, t, d, isNew)
 	}
-	if first {
+	if isNew {
 		t.decisions = append(t.decisions, d)
 	}
 	// A coordinator that is also a participant has decided in both roles only when it has released

@@ -29,26 +29,26 @@ type lockMonitor struct {
 
 // onNote records that a node has acquired or released a lock, and reports a violation if the lock
 // already had another holder.
-func (r *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	own := lockHolder{node, note.Slot, s.step.Number}
-	earlier, taken := r.holders[note.Text]
+	earlier, taken := m.holders[note.Text]
 	same := taken && earlier.node == own.node && earlier.session == own.session
 	switch {
 	case note.Kind == notes.LockReleased && same:
-		delete(r.holders, note.Text)
-	case note.Kind != notes.LockAcquired || !r.beginCheck():
+		delete(m.holders, note.Text)
+	case note.Kind != notes.LockAcquired || !m.beginCheck():
 	case taken && !same:
-		r.violate(s, i18n.New("invariant.lock.two-holders", "Holder", s.describeHolder(own), "Lock", describeObject("lock", note.Text),
+		m.violate(s, i18n.New("invariant.lock.two-holders", "Holder", s.describeHolder(own), "Lock", describeObject("lock", note.Text),
 			"Earlier", s.describeHolder(earlier), "Step", i18n.Step(earlier.step)))
 	case !same:
-		r.holders[note.Text] = own
+		m.holders[note.Text] = own
 	}
 }
 
 // onFault releases the distributed locks that a crashed node held in its own name, because the node
 // forgets them. Locks held by client sessions remain.
-func (r *lockMonitor) onFault(s *Set) {
-	maps.DeleteFunc(r.holders, func(_ string, h lockHolder) bool { return h.node == s.step.Stopped && h.session == 0 })
+func (m *lockMonitor) onFault(s *Set) {
+	maps.DeleteFunc(m.holders, func(_ string, h lockHolder) bool { return h.node == s.step.Stopped && h.session == 0 })
 }
 
 // describeHolder returns a phrase for the holder of a lock, such as "session 7 on n1".
@@ -59,9 +59,8 @@ func (s *Set) describeHolder(h lockHolder) i18n.Message {
 	return i18n.New("invariant.session", "Session", h.session, "Node", s.nodeName(h.node))
 }
 
-// describeObject returns a phrase that names a lock, a resource or a job in a message. The argument
-// kind is "lock", "resource" or "job". It is not repeated if the name already contains it. Examples
-// are `the lock`, `job 1` and `lock "/a"`.
+// describeObject returns a phrase for the object with the given name, such as `the lock`, `job 1`
+// or `lock "/a"`. kind is "lock", "resource" or "job", and is not repeated if name begins with it.
 func describeObject(kind, name string) i18n.Message {
 	noun := i18n.New("invariant.kind." + kind)
 	if name == kind {
@@ -98,26 +97,26 @@ type fencingMonitor struct {
 
 // onNote checks and records the fencing token when a node reports that it has acquired a lock, or
 // that a resource has accepted a token.
-func (r *fencingMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind == notes.LockAcquired && note.Term != 0 && r.beginCheck() {
+func (m *fencingMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind == notes.LockAcquired && note.Term != 0 && m.beginCheck() {
 		own, token := lockHolder{node, note.Slot, s.step.Number}, lockToken{note.Text, note.Term}
-		earlier, known := r.holders[token]
+		earlier, known := m.holders[token]
 		if !known {
-			r.holders[token] = own
+			m.holders[token] = own
 		} else if earlier.node != own.node || earlier.session != own.session {
-			r.violate(s, i18n.New("invariant.fencing.token-reused", "Holder", s.describeHolder(own), "Lock", describeObject("lock", note.Text),
+			m.violate(s, i18n.New("invariant.fencing.token-reused", "Holder", s.describeHolder(own), "Lock", describeObject("lock", note.Text),
 				"Token", note.Term, "Earlier", s.describeHolder(earlier), "Step", i18n.Step(earlier.step)))
 		}
 	}
-	if note.Kind != notes.TokenAccepted || !r.beginCheck() {
+	if note.Kind != notes.TokenAccepted || !m.beginCheck() {
 		return
 	}
-	if before := r.highest[note.Text]; note.Term < before.token {
-		r.violate(s, i18n.New("invariant.fencing.stale-token", "Node", s.nodeName(node), "Resource", describeObject("resource", note.Text),
+	if before := m.highest[note.Text]; note.Term < before.token {
+		m.violate(s, i18n.New("invariant.fencing.stale-token", "Node", s.nodeName(node), "Resource", describeObject("resource", note.Text),
 			"Token", note.Term, "NewerToken", before.token, "Step", i18n.Step(before.step)))
 		return
 	}
-	r.highest[note.Text] = acceptedToken{note.Term, s.step.Number}
+	m.highest[note.Text] = acceptedToken{note.Term, s.step.Number}
 }
 
 // jobRunID identifies one execution of a recurring, cron-like job by the job's name and the
@@ -154,45 +153,45 @@ type jobMonitor struct {
 
 // onNote records a node's report that a scheduled run of a job is due or done. It reports a
 // violation if the same run is done twice.
-func (r *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != notes.JobDue && note.Kind != notes.JobDone {
 		return
 	}
 	o := jobRunID{note.Text, note.Slot}
-	at, known := r.runIndex[o]
+	at, known := m.runIndex[o]
 	if !known {
-		at = len(r.runs)
-		r.runIndex[o] = at
-		r.runs = append(r.runs, jobRun{jobRunID: o, firstNoteTime: s.step.Time})
+		at = len(m.runs)
+		m.runIndex[o] = at
+		m.runs = append(m.runs, jobRun{jobRunID: o, firstNoteTime: s.step.Time})
 	}
-	job := &r.runs[at]
+	job := &m.runs[at]
 	if note.Kind == notes.JobDue {
 		job.due = true
 		return
 	}
-	r.result.Exercised++
+	m.result.Exercised++
 	if job.doneCount++; job.doneCount == 1 {
 		job.firstDoneStep = s.step.Number
 		return
 	}
-	r.violate(s, i18n.New("invariant.job.ran-twice",
+	m.violate(s, i18n.New("invariant.job.ran-twice",
 		"Job", describeObject("job", o.job), "Due", o.dueTime(), "Node", s.nodeName(node), "Step", i18n.Step(job.firstDoneStep)))
 }
 
 // finalVerdict reports a violation if a scheduled execution of a cron-like job is long overdue at
 // the end of the simulation.
-func (r *jobMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(r) }
+func (m *jobMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(m) }
 
-// pending looks for a scheduled execution of a job that is due but has not been done. It returns a
-// description of the first one, or an empty message, and the time since which it has been due. The
-// first result is true if nodes have reported any scheduled execution at all.
-func (r *jobMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
-	for _, job := range r.runs {
+// pending looks for a scheduled execution of a job that is due but has not been done. missing
+// describes the first one, or is empty, and since is when it was reported as due. exercised is true
+// if nodes have reported any scheduled execution at all.
+func (m *jobMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
+	for _, job := range m.runs {
 		if job.due && job.doneCount == 0 {
 			return true, i18n.New("invariant.job.not-run", "Job", describeObject("job", job.job), "Due", job.dueTime()), job.firstNoteTime
 		}
 	}
-	return len(r.runs) > 0, i18n.Message{}, 0
+	return len(m.runs) > 0, i18n.Message{}, 0
 }
 
 // dueTime returns the time for which this run of the job is scheduled.

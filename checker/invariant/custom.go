@@ -41,32 +41,32 @@ func customDefinition(i protocols.Invariant) definition {
 
 // usesNote reports whether this protocol-defined invariant looks at node-reported events of the
 // given kind.
-func (r *customMonitor) usesNote(kind protocols.NoteKind) bool {
-	return slices.Contains(r.noteKinds, kind)
+func (m *customMonitor) usesNote(kind protocols.NoteKind) bool {
+	return slices.Contains(m.noteKinds, kind)
 }
 
 // onNote forwards an event that a node has reported to the protocol's own checking code, and
 // records the violation that it finds, if any.
-func (r *customMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if !r.usesNote(note.Kind) || r.result.Status == verdict.Violated {
+func (m *customMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if !m.usesNote(note.Kind) || m.result.Status == verdict.Violated {
 		return
 	}
-	tested, violation := r.watcher.Observe(protocols.NoteEvent{
+	tested, violation := m.watcher.Observe(protocols.NoteEvent{
 		Note: *note, Node: node, Name: s.nodeName(node), Step: s.step.Number, Time: s.step.Time,
 	})
 	if tested || !violation.IsZero() {
-		r.result.Exercised++
+		m.result.Exercised++
 	}
 	if !violation.IsZero() {
-		r.violate(s, violation)
+		m.violate(s, violation)
 	}
 }
 
 // appendFacts adds the whole state of the protocol's own checking code to f, the encoding by which
 // the model checker tells states apart.
-func (r *customMonitor) appendFacts(f *factList) {
-	f.add("own", r.result.Property)
-	f.appendValue(r.watcher)
+func (m *customMonitor) appendFacts(f *factList) {
+	f.add("own", m.result.Property)
+	f.appendValue(m.watcher)
 }
 
 // customLivenessMonitor checks a protocol-defined invariant that requires some event to happen
@@ -76,21 +76,21 @@ type customLivenessMonitor struct{ customMonitor }
 // appendFacts adds this check's state to f, the encoding by which the model checker tells states
 // apart. The state consists of that of the protocol's own checking code, and of whether the
 // invariant has been tested yet.
-func (r *customLivenessMonitor) appendFacts(f *factList) {
-	r.customMonitor.appendFacts(f)
-	f.extend(r.result.Exercised > 0)
+func (m *customLivenessMonitor) appendFacts(f *factList) {
+	m.customMonitor.appendFacts(f)
+	f.extend(m.result.Exercised > 0)
 }
 
 // finalVerdict returns the verdict as if the run ended now. It is a violation if an event that the
 // invariant requires is overdue.
-func (r *customLivenessMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(r) }
+func (m *customLivenessMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(m) }
 
 // pending asks the protocol's own checking code whether a liveness invariant is still waiting for
-// some event. It returns a description of that event, or an empty message, and the time since which
-// it has been required. The first result is true if an event was ever required.
-func (r *customLivenessMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
-	missing, since = r.watcher.(protocols.LivenessWatcher).Pending()
-	return r.result.Exercised > 0 || !missing.IsZero(), missing, since
+// some event. missing describes that event, or is empty, and since is when it became required.
+// exercised is true if an event was ever required.
+func (m *customLivenessMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
+	missing, since = m.watcher.(protocols.LivenessWatcher).Pending()
+	return m.result.Exercised > 0 || !missing.IsZero(), missing, since
 }
 
 // livenessMonitor is the monitor of an invariant that requires some event to happen eventually. The
@@ -98,8 +98,8 @@ func (r *customLivenessMonitor) pending() (exercised bool, missing i18n.Message,
 type livenessMonitor interface {
 	monitor
 	// pending looks for an event that the liveness invariant requires and that has not happened
-	// yet. It returns a description of that event, or an empty message, and the time since which it
-	// has been required. The first result is true if an event was ever required.
+	// yet. missing describes that event, or is empty, and since is when it became required.
+	// exercised is true if an event was ever required.
 	pending() (exercised bool, missing i18n.Message, since time.Duration)
 }
 
@@ -111,17 +111,17 @@ func IsCheckedAtEnd(i protocols.Invariant) bool {
 	return err == nil && (i.Timed || set.IsLiveness(0))
 }
 
-// IsLiveness reports whether an invariant requires some event to happen eventually. The index is
-// the invariant's position in the list from which the Set was created.
+// IsLiveness reports whether an invariant requires some event to happen eventually. index is the
+// invariant's position among the arguments of NewSet.
 func (s *Set) IsLiveness(index int) bool {
 	_, ok := s.monitors[index].(livenessMonitor)
 	return ok
 }
 
-// Pending reports whether a liveness invariant would be violated if nothing more happened. The
-// index is the invariant's position in the Set. The second result describes an event that it still
-// waits for, or is empty. The first is true if it ever waited for one. Both results are zero for a
-// safety invariant, and for an invariant that is already violated.
+// Pending reports what a liveness invariant is still waiting for. index is the invariant's position
+// among the arguments of NewSet. missing describes the awaited event, or is empty. exercised is
+// true if the invariant has ever awaited one. Both are zero for a safety invariant, and for one
+// that is already violated.
 func (s *Set) Pending(index int) (exercised bool, missing i18n.Message) {
 	if d, ok := s.monitors[index].(livenessMonitor); ok && d.base().result.Status != verdict.Violated {
 		exercised, missing, _ = d.pending()
@@ -133,12 +133,12 @@ func (s *Set) Pending(index int) (exercised bool, missing i18n.Message) {
 // invariant is violated if the faults are long over and a required event is still missing after
 // minSettleTicks timer ticks. If a fault is active or too recent, the invariant counts as not
 // tested.
-func (s *Set) livenessVerdict(d livenessMonitor) verdict.Verdict {
-	f := d.base().result
+func (s *Set) livenessVerdict(m livenessMonitor) verdict.Verdict {
+	f := m.base().result
 	if f.Status == verdict.Violated {
 		return f
 	}
-	_, missing, since := d.pending()
+	_, missing, since := m.pending()
 	settled, now := s.commits.hasSettled(s)
 	switch {
 	case !settled:

@@ -30,15 +30,16 @@ type deliveryTree struct {
 	// branches holds the linear pieces of the prefix tree of delivered sequences. Index 0 starts at
 	// the root; another is added each time that a node diverges from all earlier sequences.
 	branches []branch
-	// laterPositions holds, for a transaction that was delivered after several different prefixes,
-	// its places in the tree other than the first.
+	// laterPositions maps a transaction's index to its places in the prefix tree of delivered
+	// sequences, other than the first. It has several places only if nodes delivered it after
+	// different sequences.
 	laterPositions map[int32][]position
 	// cursors[i] tracks which sequence of transactions node i+1 has delivered so far.
 	cursors []cursor
 }
 
 // txnKey is the epoch and slot of a transaction. A faulty protocol can give the same key to
-// transactions with different values; transaction.nextWithKey links them.
+// transactions with different values.
 type txnKey struct{ term, slot uint64 }
 
 // transaction is a value that was broadcast or delivered in some epoch and slot.
@@ -48,7 +49,8 @@ type transaction struct {
 	// request identifies the client request that the transaction carries, by its number in
 	// deliveryTree.requests. It is 0 if there is none.
 	request int32
-	// primary is the index of the primary that broadcast the transaction, or 0 if none has.
+	// primary is the index in deliveryTree.primaries of the leader that broadcast the transaction,
+	// or 0 if none has.
 	primary int32
 	// previous is the index of the transaction that the same primary broadcast just before this
 	// one, or 0.
@@ -70,7 +72,7 @@ type leadership struct {
 // primary records the broadcasts of one node in one epoch.
 type primary struct {
 	leadership
-	// last is the index of the transaction that the primary broadcast most recently.
+	// last is the index in deliveryTree.transactions of the primary's most recent broadcast.
 	last int32
 	// start identifies the sequence of transactions that the primary had delivered when it first
 	// broadcast in its epoch.
@@ -89,8 +91,8 @@ type position struct{ branch, depth int32 }
 // branch is a linear piece of the prefix tree of the transaction sequences that nodes have
 // delivered. It begins where a sequence diverges from all that were delivered earlier.
 type branch struct {
-	// from is the point in the prefix tree of delivered transactions at which this branch forks
-	// off: the prefix that it shares with an earlier sequence.
+	// from is the vertex at which this branch forks off in the prefix tree of delivered
+	// transactions.
 	from position
 	// deliveries holds the transactions of this branch of the prefix tree, in the order in which
 	// they were delivered.
@@ -98,7 +100,8 @@ type branch struct {
 }
 
 // delivery is an entry in the prefix tree of the transaction sequences that nodes have delivered.
-// It holds a transaction, and the node and step that first delivered it after this prefix.
+// It holds a transaction's index, and the node and simulator step that first delivered it at this
+// place in the tree.
 type delivery struct {
 	tx   int32
 	node protocols.NodeID
@@ -129,30 +132,30 @@ func newDeliveryTree() deliveryTree {
 
 // cursorOf returns the record of which transactions a node has delivered. It creates an empty one
 // if the node has none yet.
-func (h *deliveryTree) cursorOf(id protocols.NodeID) *cursor {
-	for len(h.cursors) < int(id) {
-		h.cursors = append(h.cursors, cursor{})
+func (dt *deliveryTree) cursorOf(id protocols.NodeID) *cursor {
+	for len(dt.cursors) < int(id) {
+		dt.cursors = append(dt.cursors, cursor{})
 	}
-	return &h.cursors[id-1]
+	return &dt.cursors[id-1]
 }
 
-// findOrAdd returns the index of the transaction that a node has reported as broadcast or
-// delivered. The note gives its epoch, slot and value. The transaction is added if it is new.
-func (h *deliveryTree) findOrAdd(note *protocols.Note) int32 {
+// findOrAdd returns the index in dt.transactions of the transaction with the epoch, slot and value
+// in note, a node's report of a broadcast or delivery. It adds the transaction if it is new.
+func (dt *deliveryTree) findOrAdd(note *protocols.Note) int32 {
 	k := txnKey{note.Term, note.Slot}
-	first, found := h.firstByKey[k]
-	for tx := first; tx != 0; tx = h.transactions[tx].nextWithKey {
-		if equal(h.transactions[tx].value, note.Value) {
+	first, found := dt.firstByKey[k]
+	for tx := first; tx != 0; tx = dt.transactions[tx].nextWithKey {
+		if equal(dt.transactions[tx].value, note.Value) {
 			return tx
 		}
 	}
-	tx := int32(len(h.transactions))
-	h.transactions = append(h.transactions, transaction{txnKey: k, value: note.Value, request: h.addRequest(requestOf(note.Value))})
+	tx := int32(len(dt.transactions))
+	dt.transactions = append(dt.transactions, transaction{txnKey: k, value: note.Value, request: dt.addRequest(requestOf(note.Value))})
 	if !found {
-		h.firstByKey[k] = tx
+		dt.firstByKey[k] = tx
 	} else {
-		h.transactions[tx].nextWithKey = h.transactions[first].nextWithKey
-		h.transactions[first].nextWithKey = tx
+		dt.transactions[tx].nextWithKey = dt.transactions[first].nextWithKey
+		dt.transactions[first].nextWithKey = tx
 	}
 	return tx
 }
@@ -163,205 +166,204 @@ type requestKey [2]uint64
 
 // requestNumber returns the small integer that stands for a client request in the recorded
 // transactions. It returns 0 if no transaction contains the request.
-func (h *deliveryTree) requestNumber(q requestID) int32 {
-	return h.requests[requestKey{uint64(q.client), q.number}]
+func (dt *deliveryTree) requestNumber(id requestID) int32 {
+	return dt.requests[requestKey{uint64(id.client), id.number}]
 }
 
 // addRequest returns the small integer that stands for a client request in the recorded
 // transactions. A new request gets the next free one. It returns 0 if the request has no client.
-func (h *deliveryTree) addRequest(q requestID) int32 {
-	if q.client == 0 {
+func (dt *deliveryTree) addRequest(id requestID) int32 {
+	if id.client == 0 {
 		return 0
 	}
-	k := requestKey{uint64(q.client), q.number}
-	n, known := h.requests[k]
+	k := requestKey{uint64(id.client), id.number}
+	n, known := dt.requests[k]
 	if !known {
-		n = int32(len(h.requests) + 1)
-		h.requests[k] = n
+		n = int32(len(dt.requests) + 1)
+		dt.requests[k] = n
 	}
 	return n
 }
 
 // recordBroadcast records a node's report that it has broadcast a transaction. It returns the
 // transaction's index, and whether this is its first broadcast.
-func (h *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.Note) (int32, bool) {
-	tx := h.findOrAdd(note)
-	t := &h.transactions[tx]
+func (dt *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.Note) (int32, bool) {
+	tx := dt.findOrAdd(note)
+	t := &dt.transactions[tx]
 	if t.primary != 0 {
 		return tx, false
 	}
-	p := &h.primaries[h.latestPrimary]
-	if own := (leadership{node, note.Term}); h.latestPrimary == 0 || p.leadership != own {
-		p = h.selectPrimary(own)
+	p := &dt.primaries[dt.latestPrimary]
+	if own := (leadership{node, note.Term}); dt.latestPrimary == 0 || p.leadership != own {
+		p = dt.selectPrimary(own)
 	}
-	t.primary, t.previous, p.last = h.latestPrimary, p.last, tx
+	t.primary, t.previous, p.last = dt.latestPrimary, p.last, tx
 	return tx, true
 }
 
 // selectPrimary returns the record of what one node has broadcast in one epoch, and adds one if
 // there is none. It also remembers that node as the primary that broadcast most recently.
-func (h *deliveryTree) selectPrimary(r leadership) *primary {
-	number, known := h.primaryIndex[r]
+func (dt *deliveryTree) selectPrimary(leader leadership) *primary {
+	number, known := dt.primaryIndex[leader]
 	if !known {
-		number = int32(len(h.primaries))
-		at := h.cursorOf(r.node)
-		h.primaries = append(h.primaries, primary{leadership: r, start: at.at, startKnown: !at.unknown})
-		h.primaryIndex[r] = number
-		h.maxTerm = max(h.maxTerm, r.term)
+		number = int32(len(dt.primaries))
+		at := dt.cursorOf(leader.node)
+		dt.primaries = append(dt.primaries, primary{leadership: leader, start: at.at, startKnown: !at.unknown})
+		dt.primaryIndex[leader] = number
+		dt.maxTerm = max(dt.maxTerm, leader.term)
 	}
-	h.latestPrimary = number
-	return &h.primaries[number]
+	dt.latestPrimary = number
+	return &dt.primaries[number]
 }
 
-// deliveryAfter takes a sequence of delivered transactions, and returns the first transaction that
-// any node delivered directly after it. It reports false if no node has delivered anything after
-// that sequence.
-func (h *deliveryTree) deliveryAfter(p position) (delivery, bool) {
-	b := &h.branches[p.branch]
-	if i := int(p.depth - b.from.depth); i < len(b.deliveries) {
+// deliveryAfter returns the first transaction that any node delivered directly after seq, a
+// sequence of delivered transactions. It reports false if no node has delivered anything after seq.
+func (dt *deliveryTree) deliveryAfter(seq position) (delivery, bool) {
+	b := &dt.branches[seq.branch]
+	if i := int(seq.depth - b.from.depth); i < len(b.deliveries) {
 		return b.deliveries[i], true
 	}
 	return delivery{}, false
 }
 
-// deliveryAt returns one entry of the given sequence of delivered transactions. The second argument
-// is the entry's index, counted from 1.
-func (h *deliveryTree) deliveryAt(p position, depth int32) delivery {
-	b := &h.branches[p.branch]
-	for depth <= b.from.depth {
-		b = &h.branches[b.from.branch]
+// deliveryAt returns the n-th entry, counted from 1, of seq, a sequence of delivered transactions.
+func (dt *deliveryTree) deliveryAt(seq position, n int32) delivery {
+	b := &dt.branches[seq.branch]
+	for n <= b.from.depth {
+		b = &dt.branches[b.from.branch]
 	}
-	return b.deliveries[depth-b.from.depth-1]
+	return b.deliveries[n-b.from.depth-1]
 }
 
-// tip returns the longest sequence of delivered transactions that ends on one branch of the prefix
-// tree of all such sequences. The argument is the index of the branch.
-func (h *deliveryTree) tip(number int) position {
-	b := &h.branches[number]
-	return position{int32(number), b.from.depth + int32(len(b.deliveries))}
+// tip returns the sequence of delivered transactions that leads to the end of dt.branches[index], a
+// branch of the prefix tree of all such sequences.
+func (dt *deliveryTree) tip(index int) position {
+	b := &dt.branches[index]
+	return position{int32(index), b.from.depth + int32(len(b.deliveries))}
 }
 
-// ancestor returns a prefix of a sequence of delivered transactions. The first argument is the
-// branch of the prefix tree on which the sequence ends, and the second is the length of the prefix.
-func (h *deliveryTree) ancestor(branch, depth int32) position {
-	for depth <= h.branches[branch].from.depth && branch != 0 {
-		branch = h.branches[branch].from.branch
+// ancestor returns the first length transactions of the delivered sequence that leads to the end of
+// dt.branches[branch].
+func (dt *deliveryTree) ancestor(branch, length int32) position {
+	for length <= dt.branches[branch].from.depth && branch != 0 {
+		branch = dt.branches[branch].from.branch
 	}
-	return position{branch, depth}
+	return position{branch, length}
 }
 
-// isPrefix reports whether the first sequence of delivered transactions is a prefix of the second.
-func (h *deliveryTree) isPrefix(p, end position) bool {
-	for p.branch < end.branch {
-		end = h.branches[end.branch].from
+// isPrefix reports whether a is a prefix of b. Both are sequences of delivered transactions.
+func (dt *deliveryTree) isPrefix(a, b position) bool {
+	for a.branch < b.branch {
+		b = dt.branches[b.branch].from
 	}
-	return p.branch == end.branch && p.depth <= end.depth
+	return a.branch == b.branch && a.depth <= b.depth
 }
 
 // commonPrefixLen returns the length of the longest common prefix of two sequences of delivered
 // transactions.
-func (h *deliveryTree) commonPrefixLen(a, b position) int32 {
+func (dt *deliveryTree) commonPrefixLen(a, b position) int32 {
 	for a.branch != b.branch {
 		if a.branch > b.branch {
-			a = h.branches[a.branch].from
+			a = dt.branches[a.branch].from
 		} else {
-			b = h.branches[b.branch].from
+			b = dt.branches[b.branch].from
 		}
 	}
 	return min(a.depth, b.depth)
 }
 
-// contains reports whether the given sequence of delivered transactions contains the transaction
-// with index tx.
-func (h *deliveryTree) contains(end position, tx int32) bool {
-	if at := h.transactions[tx].firstPosition; at.depth == 0 {
+// contains reports whether seq, a sequence of delivered transactions, contains the transaction with
+// index tx.
+func (dt *deliveryTree) contains(seq position, tx int32) bool {
+	if at := dt.transactions[tx].firstPosition; at.depth == 0 {
 		return false
-	} else if h.isPrefix(at, end) {
+	} else if dt.isPrefix(at, seq) {
 		return true
 	}
-	return slices.ContainsFunc(h.laterPositions[tx], func(p position) bool { return h.isPrefix(p, end) })
+	return slices.ContainsFunc(dt.laterPositions[tx], func(p position) bool { return dt.isPrefix(p, seq) })
 }
 
-// firstMissing compares two sequences of delivered transactions, and returns the first entry of the
-// first sequence that the second lacks. It reports false if there is none.
-func (h *deliveryTree) firstMissing(has, hasNot position) (delivery, bool) {
-	for depth := h.commonPrefixLen(has, hasNot) + 1; depth <= has.depth; depth++ {
-		if it := h.deliveryAt(has, depth); !h.contains(hasNot, it.tx) {
+// firstMissing returns the first transaction of a that b lacks, and false if there is none. Both
+// are sequences of delivered transactions.
+func (dt *deliveryTree) firstMissing(a, b position) (delivery, bool) {
+	for depth := dt.commonPrefixLen(a, b) + 1; depth <= a.depth; depth++ {
+		if it := dt.deliveryAt(a, depth); !dt.contains(b, it.tx) {
 			return it, true
 		}
 	}
 	return delivery{}, false
 }
 
-// newDelivery describes the first time that any node delivered a transaction after a particular
-// prefix. Only such deliveries can violate the ordering invariants; others repeat what was already
-// checked.
+// newDelivery describes a delivery that gives a node a sequence of delivered transactions that no
+// node has had before. Only such deliveries can violate the ordering invariants; others repeat what
+// was already checked.
 type newDelivery struct {
 	node protocols.NodeID
-	tx   int32
-	// from identifies the sequence of transactions that the node had delivered before this
-	// delivery. The field `at` identifies the sequence after it.
+	// tx is the index of the delivered transaction in deliveryTree.transactions.
+	tx int32
+	// from and at identify the sequence of transactions that the node had delivered before and
+	// after this delivery.
 	from, at position
-	// forked is true if nodes now disagree: a different transaction had already been delivered
-	// after the same prefix.
+	// forked is true if nodes now disagree: after the same sequence of earlier transactions, some
+	// node has already delivered a different one.
 	forked bool
 }
 
-// occursElsewhere reports whether the transaction just delivered had already been delivered after a
-// different prefix, by this node or another.
-func (h *deliveryTree) occursElsewhere(g newDelivery) bool {
-	return h.transactions[g.tx].firstPosition != g.at
+// occursElsewhere reports whether the transaction of d had already been delivered, by any node,
+// after a different sequence of earlier transactions.
+func (dt *deliveryTree) occursElsewhere(d newDelivery) bool {
+	return dt.transactions[d.tx].firstPosition != d.at
 }
 
 // advance appends the transaction with index tx to the sequence that a node has delivered. It
 // reports true if no node had delivered the resulting sequence before.
-func (h *deliveryTree) advance(node protocols.NodeID, step uint64, tx int32) (newDelivery, bool) {
-	n := h.cursorOf(node)
-	g := newDelivery{node: node, tx: tx, from: n.at}
-	next, taken := h.deliveryAfter(n.at)
+func (dt *deliveryTree) advance(node protocols.NodeID, step uint64, tx int32) (newDelivery, bool) {
+	n := dt.cursorOf(node)
+	d := newDelivery{node: node, tx: tx, from: n.at}
+	next, taken := dt.deliveryAfter(n.at)
 	if taken && next.tx == tx {
 		n.at.depth++
-		return g, false
+		return d, false
 	}
-	g.forked = taken
+	d.forked = taken
 	if taken {
-		for i := range h.branches {
-			if i > 0 && h.branches[i].from == n.at && h.branches[i].deliveries[0].tx == tx {
+		for i := range dt.branches {
+			if i > 0 && dt.branches[i].from == n.at && dt.branches[i].deliveries[0].tx == tx {
 				n.at = position{int32(i), n.at.depth + 1}
-				return g, false
+				return d, false
 			}
 		}
-		h.branches = append(h.branches, branch{from: n.at})
-		n.at.branch = int32(len(h.branches) - 1)
+		dt.branches = append(dt.branches, branch{from: n.at})
+		n.at.branch = int32(len(dt.branches) - 1)
 	}
 	n.at.depth++
-	g.at = n.at
-	b := &h.branches[n.at.branch]
+	d.at = n.at
+	b := &dt.branches[n.at.branch]
 	b.deliveries = append(b.deliveries, delivery{tx: tx, node: node, step: step})
-	if t := &h.transactions[tx]; t.firstPosition.depth == 0 {
+	if t := &dt.transactions[tx]; t.firstPosition.depth == 0 {
 		t.firstPosition = n.at
 	} else {
-		h.laterPositions[tx] = append(h.laterPositions[tx], n.at)
+		dt.laterPositions[tx] = append(dt.laterPositions[tx], n.at)
 	}
-	return g, true
+	return d, true
 }
 
 // resetCursor empties the delivered sequence of a node that restarts, and remembers the sequence
 // that it had before.
-func (h *deliveryTree) resetCursor(node protocols.NodeID) {
-	n := h.cursorOf(node)
+func (dt *deliveryTree) resetCursor(node protocols.NodeID) {
+	n := dt.cursorOf(node)
 	if n.at.depth > 0 {
 		n.previous = n.at
 	}
 	*n = cursor{previous: n.previous}
 }
 
-// restore updates which transactions a node counts as having delivered, after it loads a snapshot.
-// The snapshot ends with the given slot, in the given term unless that is 0. Among the known
-// sequences that end there, restore prefers one that agrees with what the node delivered before. If
-// none fits, it marks the node's sequence as unknown and returns false.
-func (h *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
-	n := h.cursorOf(node)
+// restore updates which transactions node counts as having delivered, after it loads a snapshot.
+// The snapshot's last transaction has the given slot, and the given term unless that is 0. Among
+// the known sequences of deliveries that end with it, restore prefers one that agrees with what the
+// node delivered before. If none fits, it marks the node's sequence as unknown and returns false.
+func (dt *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
+	n := dt.cursorOf(node)
 	own := n.at
 	if own.depth == 0 {
 		own = n.previous
@@ -370,12 +372,12 @@ func (h *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	if slot == 0 {
 		return true
 	}
-	if p, ok := h.findSlot(h.tipOf(own), term, slot); ok {
+	if p, ok := dt.findSlot(dt.tipOf(own), term, slot); ok {
 		n.at = p
 		return true
 	}
-	for i := range h.branches {
-		if p, ok := h.findSlot(h.tip(i), term, slot); ok {
+	for i := range dt.branches {
+		if p, ok := dt.findSlot(dt.tip(i), term, slot); ok {
 			n.at = p
 			return true
 		}
@@ -384,17 +386,17 @@ func (h *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	return false
 }
 
-// tipOf takes a sequence of delivered transactions, and extends it to the end of its branch in the
-// prefix tree of all such sequences.
-func (h *deliveryTree) tipOf(p position) position { return h.tip(int(p.branch)) }
+// tipOf extends seq, a sequence of delivered transactions, to the end of its branch in the prefix
+// tree of all such sequences.
+func (dt *deliveryTree) tipOf(seq position) position { return dt.tip(int(seq.branch)) }
 
-// findSlot returns the longest prefix of the given sequence of delivered transactions that ends
-// with the given slot. The term must match too, unless it is 0. It reports false if there is no
-// such prefix.
-func (h *deliveryTree) findSlot(end position, term, slot uint64) (position, bool) {
-	for depth := end.depth; depth > 0; depth-- {
-		p := h.ancestor(end.branch, depth)
-		if t := &h.transactions[h.deliveryAt(p, p.depth).tx]; t.slot == slot && (term == 0 || t.term == term) {
+// findSlot returns the longest prefix of seq, a sequence of delivered transactions, whose last
+// transaction has the given slot. The term must match too, unless it is 0. It reports false if
+// there is no such prefix.
+func (dt *deliveryTree) findSlot(seq position, term, slot uint64) (position, bool) {
+	for depth := seq.depth; depth > 0; depth-- {
+		p := dt.ancestor(seq.branch, depth)
+		if t := &dt.transactions[dt.deliveryAt(p, p.depth).tx]; t.slot == slot && (term == 0 || t.term == term) {
 			return p, true
 		}
 	}

@@ -26,14 +26,13 @@ type durabilityMonitor struct {
 	nextTxn map[int32]int32
 	// acks holds the writes that have been acknowledged to clients, in order.
 	acks []ack
-	// ackedDepth is a shortcut for checking that a new leader has all acknowledged writes. It is
-	// the length of a prefix of the first sequence of transactions that nodes delivered. That
-	// prefix contains all acknowledged writes except those in offTrunk, so a leader that has
-	// delivered it needs no check of each write.
+	// ackedDepth is a shortcut for checking that a new leader has all acknowledged writes. The
+	// first ackedDepth transactions of the agreed log (branch 0 of the deliveryTree) contain all of
+	// them, except those in offTrunk.
 	ackedDepth int32
-	// offTrunk lists acknowledged writes, by their index in acks, that must be checked one by one
-	// at each new leader. When they were acknowledged, they were missing from the first sequence of
-	// transactions that nodes delivered.
+	// offTrunk holds the indexes in acks of the writes that, when they were acknowledged, were not
+	// in the agreed log (branch 0 of the deliveryTree). Each new leader is checked for them one by
+	// one.
 	offTrunk []int
 	// maxTerm is the highest term so far that had a leader or a chosen value.
 	maxTerm uint64
@@ -65,132 +64,132 @@ func newDurabilityMonitor() *durabilityMonitor {
 }
 
 // onBroadcast indexes a transaction by the client request that it contains, if any.
-func (r *durabilityMonitor) onBroadcast(s *Set, tx int32) {
+func (m *durabilityMonitor) onBroadcast(s *Set, tx int32) {
 	number := s.tree.transactions[tx].request
 	if number == 0 {
 		return
 	}
-	r.firstTxn = growTo(r.firstTxn, number)
-	if first := r.firstTxn[number]; first != 0 {
-		r.nextTxn[tx] = r.nextTxn[first]
-		r.nextTxn[first] = tx
+	m.firstTxn = growTo(m.firstTxn, number)
+	if first := m.firstTxn[number]; first != 0 {
+		m.nextTxn[tx] = m.nextTxn[first]
+		m.nextTxn[first] = tx
 		return
 	}
-	r.firstTxn[number] = tx
+	m.firstTxn[number] = tx
 }
 
 // onAcknowledged records that a client has just received a successful reply. It reports a violation
 // if the request is a write that no node has broadcast.
-func (r *durabilityMonitor) onAcknowledged(s *Set) {
+func (m *durabilityMonitor) onAcknowledged(s *Set) {
 	c := &s.step.Client
 	if int(c.Node) > s.view.Setup().Servers() {
 		return // An application node has replied; its writes are separate requests to the servers.
 	}
 	q := requestID{c.Client, s.view.LastRequest(c.Client)}
 	number, first := s.tree.requestNumber(q), int32(0)
-	if int(number) < len(r.firstTxn) {
-		first = r.firstTxn[number]
+	if int(number) < len(m.firstTxn) {
+		first = m.firstTxn[number]
 	}
 	if first == 0 {
-		if r.isWrite(s, c.Command) {
-			r.violate(s, i18n.New("invariant.durability.not-broadcast",
+		if m.isWrite(s, c.Command) {
+			m.violate(s, i18n.New("invariant.durability.not-broadcast",
 				"Client", s.clientName(q.client), "Request", q.number, "Command", formatValue(c.Command)))
 		}
 		return
 	}
-	r.acks = append(r.acks, ack{q, number, s.step.Number, r.maxTerm})
-	for tx := first; tx != 0; tx = r.nextTxn[tx] {
+	m.acks = append(m.acks, ack{q, number, s.step.Number, m.maxTerm})
+	for tx := first; tx != 0; tx = m.nextTxn[tx] {
 		if at := s.tree.transactions[tx].firstPosition; at.depth > 0 && at.branch == 0 {
-			r.ackedDepth = max(r.ackedDepth, at.depth)
+			m.ackedDepth = max(m.ackedDepth, at.depth)
 			return
 		}
 	}
-	r.offTrunk = append(r.offTrunk, len(r.acks)-1)
+	m.offTrunk = append(m.offTrunk, len(m.acks)-1)
 }
 
 // isWrite reports whether a command must be written to the log. Queries and leadership transfers
 // need not be.
-func (r *durabilityMonitor) isWrite(s *Set, command protocols.Command) bool {
+func (m *durabilityMonitor) isWrite(s *Set, command protocols.Command) bool {
 	if _, handover := command.(protocols.TransferLeadership); handover {
 		return false
 	}
-	if r.machine == nil {
+	if m.machine == nil {
 		if s.view.Setup().NewStateMachine == nil {
 			return false
 		}
-		r.machine = s.view.Setup().NewStateMachine()
+		m.machine = s.view.Setup().NewStateMachine()
 	}
-	_, query := r.machine.Query(command)
+	_, query := m.machine.Query(command)
 	return !query
 }
 
 // onBallotNote tracks the highest Paxos ballot in which a value was chosen. Tracking leaders'
 // announcements is not enough, because a Paxos leader may reply to clients before it has finished
 // recovery and announced itself.
-func (r *durabilityMonitor) onBallotNote(_ *Set, _ protocols.NodeID, note *protocols.Note) {
+func (m *durabilityMonitor) onBallotNote(_ *Set, _ protocols.NodeID, note *protocols.Note) {
 	if note.Kind == notes.Chosen {
-		r.maxTerm = max(r.maxTerm, note.Term)
+		m.maxTerm = max(m.maxTerm, note.Term)
 	}
 }
 
 // onLeader remembers a newly established leader. At the end of the current simulator step, that
 // leader is checked for having all acknowledged writes.
-func (r *durabilityMonitor) onLeader(_ *Set, leader leadership) {
-	r.newLeaders = append(r.newLeaders, leader)
+func (m *durabilityMonitor) onLeader(_ *Set, leader leadership) {
+	m.newLeaders = append(m.newLeaders, leader)
 }
 
 // onStepEnd checks that each leader established in this step has delivered all acknowledged writes.
 // The check waits for the end of the step, because a leader may deliver the transactions of earlier
 // terms in that same step.
-func (r *durabilityMonitor) onStepEnd(s *Set, _ protocols.NodeID) {
-	for _, leader := range r.newLeaders {
+func (m *durabilityMonitor) onStepEnd(s *Set, _ protocols.NodeID) {
+	for _, leader := range m.newLeaders {
 		n := s.tree.cursorOf(leader.node)
-		positionAtLoss, lostDisk := r.positionAtDiskLoss[leader.node]
-		termsRestarted := r.terms[leader.term] || lostDisk && !s.tree.isPrefix(positionAtLoss, n.at)
-		r.maxTerm, r.terms[leader.term] = max(r.maxTerm, leader.term), true
+		positionAtLoss, lostDisk := m.positionAtDiskLoss[leader.node]
+		termsRestarted := m.terms[leader.term] || lostDisk && !s.tree.isPrefix(positionAtLoss, n.at)
+		m.maxTerm, m.terms[leader.term] = max(m.maxTerm, leader.term), true
 		if n.unknown {
 			continue
 		}
-		if trunk := s.tree.commonPrefixLen(n.at, s.tree.tip(0)); trunk < r.ackedDepth {
-			for i := range r.acks {
-				r.checkDelivered(s, leader, termsRestarted, i)
+		if trunk := s.tree.commonPrefixLen(n.at, s.tree.tip(0)); trunk < m.ackedDepth {
+			for i := range m.acks {
+				m.checkDelivered(s, leader, termsRestarted, i)
 			}
 			continue
 		}
-		if len(r.acks) > len(r.offTrunk) {
-			r.beginCheck() // The comparison with ackedDepth has checked all writes on the trunk.
+		if len(m.acks) > len(m.offTrunk) {
+			m.beginCheck() // The comparison with ackedDepth has checked all writes on the trunk.
 		}
-		for _, i := range r.offTrunk {
-			r.checkDelivered(s, leader, termsRestarted, i)
+		for _, i := range m.offTrunk {
+			m.checkDelivered(s, leader, termsRestarted, i)
 		}
 	}
-	r.newLeaders = r.newLeaders[:0]
+	m.newLeaders = m.newLeaders[:0]
 }
 
 // onBoot detects a node that had delivered transactions and now starts with an empty disk, and
 // remembers which transactions those were.
-func (r *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocols.Disk) {
+func (m *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocols.Disk) {
 	if positionAtLoss := s.tree.cursorOf(node).previous; positionAtLoss.depth > 0 && disk.IsEmpty() {
-		r.positionAtDiskLoss[node] = positionAtLoss
+		m.positionAtDiskLoss[node] = positionAtLoss
 	}
 }
 
-// checkDelivered reports a violation if a leader lacks the i-th acknowledged write, although it was
-// established after the acknowledgement. Normally the terms show which came first. If
-// termsRestarted is true, disk losses have reset the terms, and the leader counts as later whatever
-// its term.
-func (r *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
-	a := &r.acks[i]
-	if leader.term <= a.term && !termsRestarted || !r.beginCheck() {
+// checkDelivered reports a violation if leader was established after the write m.acks[i] was
+// acknowledged, but has not delivered it. Normally the terms show which came first. If
+// termsRestarted is true, disk losses have reset the terms, and leader counts as later whatever its
+// term.
+func (m *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
+	a := &m.acks[i]
+	if leader.term <= a.term && !termsRestarted || !m.beginCheck() {
 		return
 	}
 	at := s.tree.cursorOf(leader.node).at
-	first := r.firstTxn[a.requestNumber]
-	for tx := first; tx != 0; tx = r.nextTxn[tx] {
+	first := m.firstTxn[a.requestNumber]
+	for tx := first; tx != 0; tx = m.nextTxn[tx] {
 		if s.tree.contains(at, tx) {
 			return
 		}
 	}
-	r.violate(s, i18n.New("invariant.durability.lost-write", "Leader", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
+	m.violate(s, i18n.New("invariant.durability.lost-write", "Leader", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
 		"Txn", s.describeTxn(first), "Client", s.clientName(a.client), "Step", i18n.Step(a.step)))
 }

@@ -14,13 +14,13 @@ type forceOrderMonitor struct{ baseMonitor }
 
 // onSend checks that the data on which a message depends, such as a vote, is already durable on the
 // sender's disk. Writes that the node issued together with the message do not count.
-func (r *forceOrderMonitor) onSend(s *Set, send protocols.Send) {
+func (m *forceOrderMonitor) onSend(s *Set, send protocols.Send) {
 	claim, ok := send.Message.(protocols.DurableClaim)
-	if !ok || !r.beginCheck() {
+	if !ok || !m.beginCheck() {
 		return
 	}
 	if missing := claim.CheckDurable(s.view.Durable(s.step.Node)); !missing.IsZero() {
-		r.violate(s, i18n.New("invariant.force-order.unsynced", "Node", s.nodeName(s.step.Node), "To", s.nodeName(send.To),
+		m.violate(s, i18n.New("invariant.force-order.unsynced", "Node", s.nodeName(s.step.Node), "To", s.nodeName(send.To),
 			"Message", fmt.Sprintf("%T%+v", send.Message, send.Message), "Reason", missing))
 	}
 }

@@ -28,53 +28,53 @@ type leaseHolder struct {
 }
 
 // onBallotNote records that a node has acquired, renewed or given up a lease.
-func (r *leaseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *leaseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.LeaseExpired:
-		r.removeHolder(node)
+		m.removeHolder(node)
 	case notes.LeaseAcquired:
 		until, ok := note.Value.(int64)
-		if !ok || !r.beginCheck() {
+		if !ok || !m.beginCheck() {
 			return
 		}
-		for i := range r.holders {
-			if r.holders[i].node == node {
-				r.holders[i].until, r.holders[i].term = time.Duration(until), note.Term
-				r.checkOverlap(s)
+		for i := range m.holders {
+			if m.holders[i].node == node {
+				m.holders[i].until, m.holders[i].term = time.Duration(until), note.Term
+				m.checkOverlap(s)
 				return
 			}
 		}
-		r.holders = append(r.holders, leaseHolder{leadership{node, note.Term}, time.Duration(until), s.step.Number})
-		r.checkOverlap(s)
+		m.holders = append(m.holders, leaseHolder{leadership{node, note.Term}, time.Duration(until), s.step.Number})
+		m.checkOverlap(s)
 	}
 }
 
 // removeHolder forgets the lease of a node, if it has one.
-func (r *leaseMonitor) removeHolder(node protocols.NodeID) {
-	r.holders = slices.DeleteFunc(r.holders, func(h leaseHolder) bool { return h.node == node })
+func (m *leaseMonitor) removeHolder(node protocols.NodeID) {
+	m.holders = slices.DeleteFunc(m.holders, func(h leaseHolder) bool { return h.node == node })
 }
 
 // onFault removes the lease of a node that has stopped. After an injected fault it checks the
 // leases again, because setting a clock back can revive an expired lease.
-func (r *leaseMonitor) onFault(s *Set) {
+func (m *leaseMonitor) onFault(s *Set) {
 	if s.step.Stopped != 0 {
-		r.removeHolder(s.step.Stopped)
+		m.removeHolder(s.step.Stopped)
 	}
 	if s.step.Fault != nil {
-		r.checkOverlap(s)
+		m.checkOverlap(s)
 	}
 }
 
 // checkOverlap reports a violation if two nodes currently hold an unexpired lease.
-func (r *leaseMonitor) checkOverlap(s *Set) {
+func (m *leaseMonitor) checkOverlap(s *Set) {
 	var before *leaseHolder
-	for i := range r.holders {
-		h := &r.holders[i]
+	for i := range m.holders {
+		h := &m.holders[i]
 		if s.view.Clock(h.node, s.step.Time) >= h.until {
 			continue
 		}
 		if before != nil {
-			r.violate(s, i18n.New("invariant.lease.overlap",
+			m.violate(s, i18n.New("invariant.lease.overlap",
 				"Peer", s.nodeName(before.node), "PeerBallot", display.Term(before.term), "PeerStep", i18n.Step(before.step),
 				"Node", s.nodeName(h.node), "Ballot", display.Term(h.term), "Step", i18n.Step(h.step)))
 			return

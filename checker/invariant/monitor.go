@@ -25,11 +25,11 @@ type monitor interface {
 	onBroadcast(s *Set, tx int32)
 	// onNewDelivery is called when a node delivers a transaction and thereby reaches a sequence of
 	// delivered transactions that no node has had before.
-	onNewDelivery(s *Set, g newDelivery)
+	onNewDelivery(s *Set, d newDelivery)
 	// onAcknowledged is called when a client learns that its request has succeeded.
 	onAcknowledged(s *Set)
 	// onLeader is called when a node reports that it is the established leader of an epoch.
-	onLeader(s *Set, r leadership)
+	onLeader(s *Set, leader leadership)
 	// onBallotNote is called when a node reports a Paxos proposal, promise, vote or chosen value,
 	// or a change of membership, disks or leases. The shared record of such events (Set.ballots)
 	// does not include this one yet.
@@ -37,9 +37,9 @@ type monitor interface {
 	// onFault is called when a node stops or a fault is injected.
 	onFault(s *Set)
 
-	// onDecision is called when a node reports that it commits or aborts a transaction. The last
-	// argument is true if the node has not reported the same decision before.
-	onDecision(s *Set, t *distributedTxn, d txnDecision, first bool)
+	// onDecision is called when a node reports that it commits or aborts a transaction. isNew is
+	// true if the node has not reported the same decision before.
+	onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool)
 	// onTxnStep is called after a node has handled an event that matters to atomic commit. That is
 	// so if the node booted, reported progress on a transaction, or was waiting for a decision
 	// after voting YES.
@@ -64,11 +64,11 @@ type monitor interface {
 type baseMonitor struct{ result verdict.Verdict }
 
 // base returns the part that all invariant checkers share, which holds the verdict so far.
-func (r *baseMonitor) base() *baseMonitor { return r }
+func (m *baseMonitor) base() *baseMonitor { return m }
 
 // finalVerdict returns the invariant's verdict so far. Checkers that test something at the end of
 // the run override it.
-func (r *baseMonitor) finalVerdict(*Set) verdict.Verdict { return r.result }
+func (m *baseMonitor) finalVerdict(*Set) verdict.Verdict { return m.result }
 
 func (*baseMonitor) appendFacts(*factList)                                {}
 func (*baseMonitor) onUnknownDelivery(*Set, protocols.NodeID, int32)      {}
@@ -88,17 +88,17 @@ func (*baseMonitor) onStepEnd(*Set, protocols.NodeID)                     {}
 
 // beginCheck counts one occasion on which the run could have violated the invariant. It reports
 // whether the check is still needed, which is false once the invariant has been violated.
-func (r *baseMonitor) beginCheck() bool {
-	r.result.Exercised++
-	return r.result.Status != verdict.Violated
+func (m *baseMonitor) beginCheck() bool {
+	m.result.Exercised++
+	return m.result.Status != verdict.Violated
 }
 
 // violate records that the simulator step being checked violates the invariant, unless an earlier
 // violation is already recorded.
-func (r *baseMonitor) violate(s *Set, detail i18n.Message) {
-	if r.result.Status == verdict.Violated {
+func (m *baseMonitor) violate(s *Set, detail i18n.Message) {
+	if m.result.Status == verdict.Violated {
 		return
 	}
-	r.result.Status, r.result.Detail = verdict.Violated, detail
-	r.result.Step = s.step.Number
+	m.result.Status, m.result.Detail = verdict.Violated, detail
+	m.result.Step = s.step.Number
 }

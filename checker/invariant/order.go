@@ -15,12 +15,12 @@ type integrityMonitor struct{ baseMonitor }
 
 // onNewDelivery counts a delivery as an occasion on which the invariant was tested, so that its
 // verdict is not vacuous.
-func (r *integrityMonitor) onNewDelivery(*Set, newDelivery) { r.result.Exercised++ }
+func (m *integrityMonitor) onNewDelivery(*Set, newDelivery) { m.result.Exercised++ }
 
 // onUnknownDelivery reports a violation, because the node has delivered a transaction that no node
 // has broadcast.
-func (r *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx int32) {
-	r.violate(s, i18n.New("invariant.integrity.not-broadcast", "Node", s.nodeName(node), "Txn", s.describeTxn(tx)))
+func (m *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx int32) {
+	m.violate(s, i18n.New("invariant.integrity.not-broadcast", "Node", s.nodeName(node), "Txn", s.describeTxn(tx)))
 }
 
 // totalOrderMonitor checks "zab-total-order": if one node delivers a before b, every node that
@@ -32,42 +32,42 @@ func (r *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx i
 // which case a follows two different prefixes and was reported earlier.
 type totalOrderMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a violation if the transaction just delivered had already been delivered
-// after a different prefix, by this node or another.
-func (r *totalOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
+// onNewDelivery reports a violation if the transaction of d had already been delivered, by any
+// node, after a different sequence of earlier transactions.
+func (m *totalOrderMonitor) onNewDelivery(s *Set, d newDelivery) {
 	h := &s.tree
-	if !r.beginCheck() || !h.occursElsewhere(g) {
+	if !m.beginCheck() || !h.occursElsewhere(d) {
 		return
 	}
-	first := h.transactions[g.tx].firstPosition
+	first := h.transactions[d.tx].firstPosition
 	other := h.deliveryAt(first, first.depth)
-	if h.isPrefix(first, g.at) {
-		r.violate(s, i18n.New("invariant.total-order.duplicate", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+	if h.isPrefix(first, d.at) {
+		m.violate(s, i18n.New("invariant.total-order.duplicate", "Node", s.nodeName(d.node), "Txn", s.describeTxn(d.tx),
 			"Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
 		return
 	}
-	fork := h.commonPrefixLen(first, g.at)
-	if missing := h.deliveryAt(first, fork+1); missing.tx != g.tx {
-		r.violate(s, i18n.New("invariant.total-order.skipped", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+	fork := h.commonPrefixLen(first, d.at)
+	if missing := h.deliveryAt(first, fork+1); missing.tx != d.tx {
+		m.violate(s, i18n.New("invariant.total-order.skipped", "Node", s.nodeName(d.node), "Txn", s.describeTxn(d.tx),
 			"Earlier", s.describeTxn(missing.tx), "Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
 		return
 	}
-	r.violate(s, i18n.New("invariant.total-order.inserted", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
-		"Earlier", s.describeTxn(h.deliveryAt(g.at, fork+1).tx), "Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
+	m.violate(s, i18n.New("invariant.total-order.inserted", "Node", s.nodeName(d.node), "Txn", s.describeTxn(d.tx),
+		"Earlier", s.describeTxn(h.deliveryAt(d.at, fork+1).tx), "Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
 }
 
 // prefixMonitor checks "prefix": of the sequences of transactions that any two nodes deliver, one
 // is a prefix of the other.
 type prefixMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a violation if a different transaction had already been delivered after the
-// same prefix.
-func (r *prefixMonitor) onNewDelivery(s *Set, g newDelivery) {
-	if !r.beginCheck() || !g.forked {
+// onNewDelivery reports a violation if, after the same sequence of earlier transactions, some node
+// has already delivered a different transaction than that of d.
+func (m *prefixMonitor) onNewDelivery(s *Set, d newDelivery) {
+	if !m.beginCheck() || !d.forked {
 		return
 	}
-	other, _ := s.tree.deliveryAfter(g.from)
-	r.violate(s, i18n.New("invariant.prefix.diverged", "Position", g.at.depth, "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+	other, _ := s.tree.deliveryAfter(d.from)
+	m.violate(s, i18n.New("invariant.prefix.diverged", "Position", d.at.depth, "Node", s.nodeName(d.node), "Txn", s.describeTxn(d.tx),
 		"Peer", s.nodeName(other.node), "PeerTxn", s.describeTxn(other.tx), "Step", i18n.Step(other.step)))
 }
 
@@ -78,20 +78,20 @@ type zabAgreementMonitor struct{ baseMonitor }
 
 // onNewDelivery reports a violation if the node's delivered sequence and some other delivered
 // sequence now each contain a transaction that the other lacks.
-func (r *zabAgreementMonitor) onNewDelivery(s *Set, g newDelivery) {
+func (m *zabAgreementMonitor) onNewDelivery(s *Set, d newDelivery) {
 	h := &s.tree
-	if !r.beginCheck() || len(h.branches) == 1 {
+	if !m.beginCheck() || len(h.branches) == 1 {
 		return
 	}
 	for i := range h.branches {
 		tip := h.tip(i)
-		if !g.forked && h.contains(tip, g.tx) {
+		if !d.forked && h.contains(tip, d.tx) {
 			continue // The new transaction is in this branch too, so the comparison has not changed.
 		}
-		own, differs := h.firstMissing(g.at, tip)
-		other, both := h.firstMissing(tip, g.at)
+		own, differs := h.firstMissing(d.at, tip)
+		other, both := h.firstMissing(tip, d.at)
 		if differs && both {
-			r.violate(s, i18n.New("invariant.zab-agreement.diverged", "Node", s.nodeName(g.node), "Txn", s.describeTxn(own.tx),
+			m.violate(s, i18n.New("invariant.zab-agreement.diverged", "Node", s.nodeName(d.node), "Txn", s.describeTxn(own.tx),
 				"Peer", s.nodeName(other.node), "PeerTxn", s.describeTxn(other.tx), "Step", i18n.Step(other.step)))
 			return
 		}

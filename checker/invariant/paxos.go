@@ -26,10 +26,10 @@ type agreementMonitor struct{ baseMonitor }
 
 // onBallotNote checks that a newly chosen value equals any value chosen earlier in the same slot.
 // It acts when a node reports a value as chosen, or casts the vote that completes a quorum.
-func (r *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.Chosen:
-		r.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
+		m.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
 	case notes.Accepted:
 		members := s.members(note.Slot)
 		voters := s.voters(note.Slot, note.Term, note.Value)
@@ -37,23 +37,23 @@ func (r *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *pro
 			return
 		}
 		if len(voters)+1 == s.quorumSize("q2", len(members)) {
-			r.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
+			m.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
 		}
 	}
 }
 
 // checkChosen records the first value that Paxos chose in a slot, and reports a violation if a
-// later one differs. The argument `now` is the value that has just been chosen.
-func (r *agreementMonitor) checkChosen(s *Set, now chosenValue, slot uint64) {
+// value chosen later differs from it.
+func (m *agreementMonitor) checkChosen(s *Set, chosen chosenValue, slot uint64) {
 	d := s.ballots.slot(slot)
 	if d.chosen == nil {
-		d.chosen = &now
+		d.chosen = &chosen
 	}
-	if before := d.chosen; r.beginCheck() && !equal(before.value, now.value) {
-		r.violate(s, i18n.New("invariant.agreement.two-values", "Slot", display.Slot(slot),
+	if before := d.chosen; m.beginCheck() && !equal(before.value, chosen.value) {
+		m.violate(s, i18n.New("invariant.agreement.two-values", "Slot", display.Slot(slot),
 			"EarlierValue", s.describeValue(before.value), "EarlierBallot", display.Term(before.ballot),
 			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step),
-			"Value", s.describeValue(now.value), "Ballot", display.Term(now.ballot), "Node", s.nodeName(now.node)))
+			"Value", s.describeValue(chosen.value), "Ballot", display.Term(chosen.ballot), "Node", s.nodeName(chosen.node)))
 	}
 }
 
@@ -63,19 +63,19 @@ type validityMonitor struct{ baseMonitor }
 
 // onBallotNote reports a violation if a node announces as chosen a value that was never proposed,
 // or a request that its client never sent.
-func (r *validityMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Chosen || !r.beginCheck() {
+func (m *validityMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Chosen || !m.beginCheck() {
 		return
 	}
 	q := requestOf(note.Value)
 	application := q.client > protocols.MaxClientID && s.view.Setup().Protocol.Lab.Applications > 0 // The View does not count the requests of application nodes.
 	if q.client != 0 && !application && s.view.LastRequest(q.client) < q.number {
-		r.violate(s, i18n.New("invariant.validity.not-requested",
+		m.violate(s, i18n.New("invariant.validity.not-requested",
 			"Node", s.nodeName(node), "Slot", display.Slot(note.Slot), "Value", s.describeValue(note.Value)))
 		return
 	}
 	if !slices.ContainsFunc(s.ballots.slot(note.Slot).proposals, func(p ballotValue) bool { return equal(p.value, note.Value) }) {
-		r.violate(s, i18n.New("invariant.validity.not-proposed",
+		m.violate(s, i18n.New("invariant.validity.not-proposed",
 			"Node", s.nodeName(node), "Slot", display.Slot(note.Slot), "Value", s.describeValue(note.Value)))
 	}
 }
@@ -86,20 +86,20 @@ type oneValueMonitor struct{ baseMonitor }
 
 // onBallotNote compares a proposal or vote with the earlier proposals and votes for the same slot
 // and ballot.
-func (r *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Proposed && note.Kind != notes.Accepted || !r.beginCheck() {
+func (m *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Proposed && note.Kind != notes.Accepted || !m.beginCheck() {
 		return
 	}
 	d := s.ballots.slot(note.Slot)
 	for _, p := range d.proposals {
 		if p.ballot == note.Term && !equal(p.value, note.Value) {
-			r.violate(s, i18n.New("invariant.one-value.differs-from-proposal", "Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
+			m.violate(s, i18n.New("invariant.one-value.differs-from-proposal", "Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
 				"Node", s.nodeName(node), "Value", s.describeValue(note.Value), "EarlierValue", s.describeValue(p.value)))
 		}
 	}
 	for _, v := range d.votes {
 		if v.ballot == note.Term && !equal(v.value, note.Value) {
-			r.violate(s, i18n.New("invariant.one-value.differs-from-vote", "Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
+			m.violate(s, i18n.New("invariant.one-value.differs-from-vote", "Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
 				"Node", s.nodeName(node), "Value", s.describeValue(note.Value), "Peer", s.nodeName(v.node), "EarlierValue", s.describeValue(v.value)))
 		}
 	}
@@ -112,8 +112,8 @@ type p2cMonitor struct{ baseMonitor }
 
 // onBallotNote checks that a new proposal is allowed by the promises and earlier votes of the
 // slot's acceptors.
-func (r *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Proposed || note.Term == 0 || !r.beginCheck() {
+func (m *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Proposed || note.Term == 0 || !m.beginCheck() {
 		return
 	}
 	d := s.ballots.slot(note.Slot)
@@ -135,21 +135,21 @@ func (r *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols
 		lastVotes = append(lastVotes, last)
 	}
 	if len(lastVotes) < quorumSize {
-		r.violate(s, i18n.New("invariant.p2c.no-quorum", "Node", s.nodeName(node), "Value", s.describeValue(note.Value),
+		m.violate(s, i18n.New("invariant.p2c.no-quorum", "Node", s.nodeName(node), "Value", s.describeValue(note.Value),
 			"Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
 			"Promised", len(lastVotes), "Members", s.describeNodes(members), "Quorum", quorumSize))
 		return
 	}
 	if !isSafeToPropose(lastVotes, quorumSize, note.Value) {
-		r.violate(s, i18n.New("invariant.p2c.wrong-value", "Node", s.nodeName(node), "Value", s.describeValue(note.Value),
+		m.violate(s, i18n.New("invariant.p2c.wrong-value", "Node", s.nodeName(node), "Value", s.describeValue(note.Value),
 			"Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term)))
 	}
 }
 
-// isSafeToPropose reports whether Paxos's condition P2c allows proposing the given value. The slice
-// holds the latest vote of each acceptor that has promised, with a nil value if it has none. There
-// must be a quorum of these acceptors in which nobody has voted, or in which the vote with the
-// highest ballot is for this value.
+// isSafeToPropose reports whether Paxos's condition P2c allows proposing value. lastVotes holds the
+// latest vote of each acceptor that has promised, with a nil value if it has none. There must be a
+// quorum of these acceptors in which nobody has voted, or in which the vote with the highest ballot
+// is for value.
 func isSafeToPropose(lastVotes []ballotValue, quorumSize int, value any) bool {
 	atMost := func(ballot uint64, nothing bool) int {
 		count := 0
@@ -175,8 +175,8 @@ type promiseMonitor struct{ baseMonitor }
 
 // onBallotNote reports a violation if an acceptor promises or votes in a ballot below its highest
 // promise.
-func (r *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Promised && note.Kind != notes.Accepted || !r.beginCheck() {
+func (m *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Promised && note.Kind != notes.Accepted || !m.beginCheck() {
 		return
 	}
 	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot && note.Kind == notes.Accepted {
@@ -186,10 +186,10 @@ func (r *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *proto
 	switch {
 	case note.Term >= highest:
 	case note.Kind == notes.Promised:
-		r.violate(s, i18n.New("invariant.promise.promised-lower",
+		m.violate(s, i18n.New("invariant.promise.promised-lower",
 			"Node", s.nodeName(node), "Ballot", display.Term(note.Term), "Promised", display.Term(highest)))
 	default:
-		r.violate(s, i18n.New("invariant.promise.accepted-lower",
+		m.violate(s, i18n.New("invariant.promise.accepted-lower",
 			"Node", s.nodeName(node), "Ballot", display.Term(note.Term), "Promised", display.Term(highest)))
 	}
 }
@@ -200,25 +200,25 @@ func (r *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *proto
 type configurationMonitor struct{ baseMonitor }
 
 // onBallotNote checks a node's report that a value was chosen or that the membership has changed.
-func (r *configurationMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *configurationMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.Chosen:
-		r.checkChosen(s, node, note)
+		m.checkChosen(s, node, note)
 	case protocols.MembershipChanged:
-		r.checkMembershipChange(s, node, note)
+		m.checkMembershipChange(s, node, note)
 	}
 }
 
 // checkChosen reports a violation if a node announces as chosen a value that no quorum of the
 // slot's configuration has accepted.
-func (r *configurationMonitor) checkChosen(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if !r.beginCheck() {
+func (m *configurationMonitor) checkChosen(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if !m.beginCheck() {
 		return
 	}
 	members := s.members(note.Slot)
 	voters := s.voters(note.Slot, note.Term, note.Value)
 	if quorumSize := s.quorumSize("q2", len(members)); len(voters) < quorumSize {
-		r.violate(s, i18n.New("invariant.configuration.no-quorum", "Node", s.nodeName(node), "Slot", note.Slot, "Ballot", display.Term(note.Term),
+		m.violate(s, i18n.New("invariant.configuration.no-quorum", "Node", s.nodeName(node), "Slot", note.Slot, "Ballot", display.Term(note.Term),
 			"Members", s.describeNodes(members), "Voters", s.describeNodes(voters), "Quorum", quorumSize))
 	}
 }
@@ -227,25 +227,25 @@ func (r *configurationMonitor) checkChosen(s *Set, node protocols.NodeID, note *
 // other nodes reported for the same slot, and must take effect after all slots that are already
 // chosen. It must also take effect at least alpha slots after the one that chose it, where alpha is
 // the Multi-Paxos parameter.
-func (r *configurationMonitor) checkMembershipChange(s *Set, node protocols.NodeID, note *protocols.Note) {
+func (m *configurationMonitor) checkMembershipChange(s *Set, node protocols.NodeID, note *protocols.Note) {
 	now, ok := note.Value.(protocols.Reconfigure)
-	if !ok || !r.beginCheck() {
+	if !ok || !m.beginCheck() {
 		return
 	}
 	members := now.Members
 	if at, known := s.ballots.findConfiguration(note.Slot); known {
 		if c := s.ballots.configurations[at]; !slices.Equal(c.members, members) {
-			r.violate(s, i18n.New("invariant.configuration.conflict", "Slot", note.Slot, "Node", s.nodeName(node), "Members", s.describeNodes(members),
+			m.violate(s, i18n.New("invariant.configuration.conflict", "Slot", note.Slot, "Node", s.nodeName(node), "Members", s.describeNodes(members),
 				"Peer", s.nodeName(c.node), "PeerMembers", s.describeNodes(c.members), "Step", i18n.Step(c.step)))
 		}
 		return
 	}
 	if alpha, given := parsePositive(s.view.Setup().Parameters["alpha"]); given && note.Term > 0 && note.Slot < note.Term+uint64(alpha) {
-		r.violate(s, i18n.New("invariant.configuration.too-early",
+		m.violate(s, i18n.New("invariant.configuration.too-early",
 			"Node", s.nodeName(node), "Members", s.describeNodes(members), "Slot", note.Slot, "ChosenIn", note.Term, "Alpha", alpha))
 	}
 	if note.Term > 0 && s.ballots.maxChosenSlot >= note.Slot {
-		r.violate(s, i18n.New("invariant.configuration.too-late",
+		m.violate(s, i18n.New("invariant.configuration.too-late",
 			"Node", s.nodeName(node), "Members", s.describeNodes(members), "Slot", note.Slot, "ChosenSlot", s.ballots.maxChosenSlot))
 	}
 }

@@ -15,14 +15,14 @@ type localOrderMonitor struct{ baseMonitor }
 
 // onNewDelivery reports a violation if a node delivers a transaction without having delivered the
 // one that the same primary broadcast just before.
-func (r *localOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
+func (m *localOrderMonitor) onNewDelivery(s *Set, d newDelivery) {
 	h := &s.tree
-	t := &h.transactions[g.tx]
-	if t.previous == 0 || !r.beginCheck() || h.contains(g.from, t.previous) {
+	t := &h.transactions[d.tx]
+	if t.previous == 0 || !m.beginCheck() || h.contains(d.from, t.previous) {
 		return
 	}
 	p := &h.primaries[t.primary]
-	r.violate(s, i18n.New("invariant.local-order.gap", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+	m.violate(s, i18n.New("invariant.local-order.gap", "Node", s.nodeName(d.node), "Txn", s.describeTxn(d.tx),
 		"Earlier", s.describeTxn(t.previous), "Primary", s.nodeName(p.node), "Epoch", p.term))
 }
 
@@ -32,20 +32,20 @@ type globalOrderMonitor struct{ baseMonitor }
 
 // onNewDelivery reports a violation if a node delivers a transaction of a lower epoch than the one
 // that it delivered last.
-func (r *globalOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
+func (m *globalOrderMonitor) onNewDelivery(s *Set, d newDelivery) {
 	h := &s.tree
-	t := &h.transactions[g.tx]
-	if t.primary == 0 || g.from.depth == 0 || !r.beginCheck() {
+	t := &h.transactions[d.tx]
+	if t.primary == 0 || d.from.depth == 0 || !m.beginCheck() {
 		return
 	}
 	// The previous delivery has the highest epoch so far, because it passed the same check.
 	// Transactions that no node broadcast are skipped.
-	for depth := g.from.depth; depth > 0; depth-- {
-		last := h.deliveryAt(g.from, depth)
+	for depth := d.from.depth; depth > 0; depth-- {
+		last := h.deliveryAt(d.from, depth)
 		if before := &h.transactions[last.tx]; before.primary == 0 {
 			continue
 		} else if before.term > t.term {
-			r.violate(s, i18n.New("invariant.global-order.reversed", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+			m.violate(s, i18n.New("invariant.global-order.reversed", "Node", s.nodeName(d.node), "Txn", s.describeTxn(d.tx),
 				"Epoch", t.term, "Previous", s.describeTxn(last.tx), "PreviousEpoch", before.term))
 		}
 		return
@@ -58,11 +58,11 @@ type primaryIntegrityMonitor struct{ baseMonitor }
 
 // onBroadcast checks, at a primary's first broadcast, that the primary has delivered all
 // transactions of earlier epochs that other nodes have delivered so far.
-func (r *primaryIntegrityMonitor) onBroadcast(s *Set, tx int32) {
+func (m *primaryIntegrityMonitor) onBroadcast(s *Set, tx int32) {
 	h := &s.tree
 	t := &h.transactions[tx]
 	p := &h.primaries[t.primary]
-	if t.previous != 0 || !p.startKnown || !r.beginCheck() {
+	if t.previous != 0 || !p.startKnown || !m.beginCheck() {
 		return
 	}
 	for i := range h.branches {
@@ -72,8 +72,8 @@ func (r *primaryIntegrityMonitor) onBroadcast(s *Set, tx int32) {
 		first := max(h.commonPrefixLen(tip, p.start), h.branches[i].from.depth) + 1
 		for depth := first; depth <= tip.depth; depth++ {
 			it := h.deliveryAt(tip, depth)
-			if r.startedWithout(s, p, it.tx) {
-				r.violate(s, i18n.New("invariant.primary-integrity.behind", "Primary", s.nodeName(p.node), "Epoch", p.term,
+			if m.startedWithout(s, p, it.tx) {
+				m.violate(s, i18n.New("invariant.primary-integrity.behind", "Primary", s.nodeName(p.node), "Epoch", p.term,
 					"Txn", s.describeTxn(tx), "Earlier", s.describeTxn(it.tx), "Peer", s.nodeName(it.node), "Step", i18n.Step(it.step)))
 				return
 			}
@@ -83,29 +83,29 @@ func (r *primaryIntegrityMonitor) onBroadcast(s *Set, tx int32) {
 
 // onNewDelivery checks that every primary of a later epoch had delivered the transaction before its
 // first broadcast.
-func (r *primaryIntegrityMonitor) onNewDelivery(s *Set, g newDelivery) {
+func (m *primaryIntegrityMonitor) onNewDelivery(s *Set, d newDelivery) {
 	h := &s.tree
-	t := &h.transactions[g.tx]
+	t := &h.transactions[d.tx]
 	if t.term >= h.maxTerm {
-		r.result.Exercised++
+		m.result.Exercised++
 		return
 	}
 	for i := range h.primaries {
 		p := &h.primaries[i]
-		if !p.startKnown || p.term <= t.term || !r.beginCheck() {
+		if !p.startKnown || p.term <= t.term || !m.beginCheck() {
 			continue
 		}
-		if r.startedWithout(s, p, g.tx) {
-			r.violate(s, i18n.New("invariant.primary-integrity.late-delivery", "Node", s.nodeName(g.node),
-				"Txn", s.describeTxn(g.tx), "Primary", s.nodeName(p.node), "Epoch", p.term))
+		if m.startedWithout(s, p, d.tx) {
+			m.violate(s, i18n.New("invariant.primary-integrity.late-delivery", "Node", s.nodeName(d.node),
+				"Txn", s.describeTxn(d.tx), "Primary", s.nodeName(p.node), "Epoch", p.term))
 			return
 		}
 	}
 }
 
-// startedWithout reports whether a primary began to broadcast without having delivered a
-// transaction from an earlier epoch. The argument tx is the index of that transaction.
-func (r *primaryIntegrityMonitor) startedWithout(s *Set, p *primary, tx int32) bool {
+// startedWithout reports whether the transaction with index tx was broadcast in an earlier epoch
+// than that of primary p, and p began to broadcast without having delivered it.
+func (m *primaryIntegrityMonitor) startedWithout(s *Set, p *primary, tx int32) bool {
 	t := &s.tree.transactions[tx]
 	return t.primary != 0 && t.term < p.term && !s.tree.contains(p.start, tx)
 }
@@ -128,19 +128,19 @@ type leaderRecord struct {
 }
 
 // onLeader records the first leader of each epoch, and reports a violation if another node leads
-// that epoch too. If r.establishOnce is set, it is a violation even for the same node to establish
+// that epoch too. If m.establishOnce is set, it is a violation even for the same node to establish
 // the epoch again.
-func (r *epochLeaderMonitor) onLeader(s *Set, leader leadership) {
-	r.result.Exercised++
-	before, hadLeader := r.leaders[leader.term]
+func (m *epochLeaderMonitor) onLeader(s *Set, leader leadership) {
+	m.result.Exercised++
+	before, hadLeader := m.leaders[leader.term]
 	switch {
 	case !hadLeader:
-		r.leaders[leader.term] = leaderRecord{leader, s.step.Number}
-	case r.establishOnce:
-		r.violate(s, i18n.New("invariant.epoch.reused", "Node", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
+		m.leaders[leader.term] = leaderRecord{leader, s.step.Number}
+	case m.establishOnce:
+		m.violate(s, i18n.New("invariant.epoch.reused", "Node", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
 			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
 	case before.node != leader.node:
-		r.violate(s, i18n.New("invariant.epoch.two-leaders", "Node", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
+		m.violate(s, i18n.New("invariant.epoch.two-leaders", "Node", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
 			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
 	}
 }

@@ -84,8 +84,8 @@ func newReplayer() *replayer {
 
 // canReplay reports whether the delivered transactions can be executed to compute the expected
 // state. That needs a state machine, and every delivered request must expose its command.
-func (p *replayer) canReplay(s *Set) bool {
-	return !p.sawOpaqueRequest && s.view.Setup().NewStateMachine != nil
+func (r *replayer) canReplay(s *Set) bool {
+	return !r.sawOpaqueRequest && s.view.Setup().NewStateMachine != nil
 }
 
 // newReplica returns a model of a correct node, with a state machine that has executed nothing yet.
@@ -96,7 +96,7 @@ func newReplica(s *Set) *replica {
 // execute applies the client command in a delivered transaction to this reference replica, and
 // returns the result. It returns false, and changes nothing, if the transaction has no command or
 // repeats a request that was already executed.
-func (r *replica) execute(value any) (result protocols.Result, now bool) {
+func (r *replica) execute(value any) (result protocols.Result, executed bool) {
 	carrier, ok := value.(protocols.CommandCarrier)
 	if !ok {
 		return nil, false
@@ -124,118 +124,117 @@ func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	return result, true
 }
 
-// executeNewDelivery executes a delivered transaction on the reference state machine, and records
-// the expected result. It is called only for the first node that delivers the transaction after a
-// particular prefix.
-func (p *replayer) executeNewDelivery(s *Set, g newDelivery) {
-	t := &s.tree.transactions[g.tx]
+// executeNewDelivery executes a delivered transaction on a reference state machine, and records the
+// expected result. It is called only for the first node that delivers the transaction after a
+// particular sequence of earlier ones.
+func (r *replayer) executeNewDelivery(s *Set, d newDelivery) {
+	t := &s.tree.transactions[d.tx]
 	value := t.value
 	_, carries := value.(protocols.CommandCarrier)
 	_, stands := value.(protocols.ClientRequest)
-	p.sawOpaqueRequest = p.sawOpaqueRequest || stands && !carries
-	if !p.canReplay(s) {
+	r.sawOpaqueRequest = r.sawOpaqueRequest || stands && !carries
+	if !r.canReplay(s) {
 		return
 	}
-	for len(p.tips) <= int(g.at.branch) {
-		p.tips = append(p.tips, nil)
+	for len(r.tips) <= int(d.at.branch) {
+		r.tips = append(r.tips, nil)
 	}
-	if p.tips[g.at.branch] == nil {
-		p.tips[g.at.branch] = p.replayTo(s, g.from)
+	if r.tips[d.at.branch] == nil {
+		r.tips[d.at.branch] = r.replayTo(s, d.from)
 	}
-	if result, now := p.tips[g.at.branch].execute(value); now && t.request != 0 {
-		p.executions, p.firstExecuted = growTo(p.executions, g.tx), growTo(p.firstExecuted, t.request)
-		p.recordResult(t.request, g.tx, result)
+	if result, now := r.tips[d.at.branch].execute(value); now && t.request != 0 {
+		r.executions, r.firstExecuted = growTo(r.executions, d.tx), growTo(r.firstExecuted, t.request)
+		r.recordResult(t.request, d.tx, result)
 	}
 }
 
-// recordResult stores the expected result of a transaction, and notes that the transaction executed
-// a certain client request. The first two arguments are the internal numbers of the request and of
-// the transaction.
-func (p *replayer) recordResult(request, tx int32, result protocols.Result) {
-	o := &p.executions[tx]
+// recordResult stores the expected result of the transaction with index tx, and records that it
+// executed a client request. request is the request's number in deliveryTree.requests.
+func (r *replayer) recordResult(request, tx int32, result protocols.Result) {
+	o := &r.executions[tx]
 	if o.result = result; o.executed {
 		return
 	}
 	o.executed = true
-	last := &p.firstExecuted[request]
+	last := &r.firstExecuted[request]
 	for *last != 0 {
-		last = &p.executions[*last].next
+		last = &r.executions[*last].next
 	}
 	*last = tx
 }
 
 // firstExecution returns the index of the first transaction that executed a client request, or 0 if
-// none has. The argument is the request's internal number.
-func (p *replayer) firstExecution(request int32) int32 {
-	if int(request) < len(p.firstExecuted) {
-		return p.firstExecuted[request]
+// none has. request is the request's number in deliveryTree.requests.
+func (r *replayer) firstExecution(request int32) int32 {
+	if int(request) < len(r.firstExecuted) {
+		return r.firstExecuted[request]
 	}
 	return 0
 }
 
 // isRetry reports whether the client request in transaction tx is a duplicate of one that was first
 // executed in a different slot.
-func (p *replayer) isRetry(s *Set, tx int32) bool {
+func (r *replayer) isRetry(s *Set, tx int32) bool {
 	t := &s.tree.transactions[tx]
-	first := p.firstExecution(t.request)
+	first := r.firstExecution(t.request)
 	return first != 0 && s.tree.transactions[first].slot != t.slot
 }
 
-// replayTo returns a new reference state machine that has executed the given sequence of delivered
+// replayTo returns a new reference state machine that has executed seq, a sequence of delivered
 // transactions.
-func (p *replayer) replayTo(s *Set, at position) *replica {
-	w := positionedReplica{newReplica(s), position{branch: at.branch}}
-	w.advanceTo(s, at)
+func (r *replayer) replayTo(s *Set, seq position) *replica {
+	w := positionedReplica{newReplica(s), position{branch: seq.branch}}
+	w.advanceTo(s, seq)
 	return w.replica
 }
 
-// advanceTo executes further transactions until the reference state machine has executed the whole
-// given sequence, which must extend the one that it has executed so far.
-func (w *positionedReplica) advanceTo(s *Set, to position) {
-	for w.at.depth < to.depth {
-		w.at.depth++
-		w.execute(s.tree.transactions[s.tree.deliveryAt(to, w.at.depth).tx].value)
+// advanceTo executes the rest of seq, a sequence of delivered transactions, on the reference state
+// machine. What the machine has executed so far must be a prefix of seq.
+func (r *positionedReplica) advanceTo(s *Set, seq position) {
+	for r.at.depth < seq.depth {
+		r.at.depth++
+		r.execute(s.tree.transactions[s.tree.deliveryAt(seq, r.at.depth).tx].value)
 	}
 }
 
 // replicaForLaggingNode returns a reference state machine that has executed the same transactions
 // as a node that is behind the others. It continues the machine from that node's previous check,
 // because starting over each time would take quadratic time while a restarted node catches up.
-func (p *replayer) replicaForLaggingNode(s *Set, node protocols.NodeID, at position) *replica {
-	w := p.lagging[node]
-	if w == nil || w.at.branch != at.branch || w.at.depth > at.depth {
-		w = &positionedReplica{newReplica(s), position{branch: at.branch}}
-		if p.lagging == nil {
-			p.lagging = map[protocols.NodeID]*positionedReplica{}
+func (r *replayer) replicaForLaggingNode(s *Set, node protocols.NodeID, seq position) *replica {
+	w := r.lagging[node]
+	if w == nil || w.at.branch != seq.branch || w.at.depth > seq.depth {
+		w = &positionedReplica{newReplica(s), position{branch: seq.branch}}
+		if r.lagging == nil {
+			r.lagging = map[protocols.NodeID]*positionedReplica{}
 		}
-		p.lagging[node] = w
+		r.lagging[node] = w
 	}
-	w.advanceTo(s, at)
+	w.advanceTo(s, seq)
 	return w.replica
 }
 
 // describeDifference compares a node's state machine and cached replies with the result of
-// executing the given sequence of delivered transactions. It returns the first difference, or an
-// empty message if there is none or if the node does not expose its state.
-func (p *replayer) describeDifference(s *Set, node protocols.NodeID, at position) i18n.Message {
+// executing seq, the transactions that the node has delivered. It returns the first difference, or
+// an empty message if there is none or if the node does not expose its state.
+func (r *replayer) describeDifference(s *Set, node protocols.NodeID, seq position) i18n.Message {
 	nodeReplica, ok := protocols.As[protocols.Replica](s.view.Node(node))
 	if !ok || nodeReplica.StateMachine() == nil {
 		return i18n.Message{}
 	}
 	var want *replica
-	if b := int(at.branch); at == s.tree.tip(b) && b < len(p.tips) && p.tips[b] != nil {
-		want = p.tips[b]
+	if b := int(seq.branch); seq == s.tree.tip(b) && b < len(r.tips) && r.tips[b] != nil {
+		want = r.tips[b]
 	} else {
-		want = p.replicaForLaggingNode(s, node, at)
+		want = r.replicaForLaggingNode(s, node, seq)
 	}
 	got := nodeReplica.StateMachine()
-	if p.wantPosition != at { // Several nodes usually reach the same position in a row.
-		p.wantBytes, p.wantPosition = p.encoder.Append(p.wantBytes[:0], want.machine), at
+	if r.wantPosition != seq { // Several nodes usually reach the same position in a row.
+		r.wantBytes, r.wantPosition = r.encoder.Append(r.wantBytes[:0], want.machine), seq
 	}
-	p.gotBytes = p.encoder.Append(p.gotBytes[:0], got)
+	r.gotBytes = r.encoder.Append(r.gotBytes[:0], got)
 	// Fields that a state machine omits from its snapshot, such as the changes that a Journal keeps
 	// for watchers, are not part of the replicated state.
-	if !bytes.Equal(p.wantBytes, p.gotBytes) && len(codec.Diff(want.machine.Snapshot(), got.Snapshot())) > 0 {
+	if !bytes.Equal(r.wantBytes, r.gotBytes) && len(codec.Diff(want.machine.Snapshot(), got.Snapshot())) > 0 {
 		change := codec.Diff(want.machine, got)[0]
 		if change.Path == "" {
 			return i18n.New("invariant.difference.state", "Got", describeJSON(change.After), "Want", describeJSON(change.Before))
@@ -276,9 +275,8 @@ func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i
 	return i18n.Message{}
 }
 
-// describeJSON formats one side of a difference between a node's state and the expected state. The
-// argument is the JSON of the differing field. If it is empty, the field does not exist, and the
-// result is "absent".
+// describeJSON returns text, the JSON of a field in a node's actual or expected state, as a
+// message. If text is empty, the field does not exist, and the message is "absent".
 func describeJSON(text string) i18n.Message {
 	return i18n.First(i18n.Plain(text), i18n.New("invariant.absent"))
 }

@@ -205,7 +205,7 @@ func (s *Set) checkNodeStep(node protocols.NodeID) {
 }
 
 // topicOf returns the group, such as deliveries or Paxos votes, to which a kind of node-reported
-// event belongs. The second result is false if no standard invariant looks at such events.
+// event belongs. known is false if no standard invariant looks at such events.
 func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 	switch kind {
 	case protocols.Delivered, protocols.Broadcast, protocols.Restored:
@@ -302,21 +302,21 @@ func (s *Set) recordDeliveryNote(node protocols.NodeID, note *protocols.Note) {
 }
 
 // recordDelivery appends a transaction to the sequence that a node has delivered, and checks the
-// ordering invariants. It skips them in the usual case, in which the same transaction has already
-// been delivered after the same prefix.
+// ordering invariants. It skips them in the usual case, in which some node has already delivered
+// the same sequence.
 func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
-	h := &s.tree
-	n := h.cursorOf(node)
-	if next, ok := h.deliveryAfter(n.at); ok && !n.unknown {
-		t := &h.transactions[next.tx]
+	tree := &s.tree
+	n := tree.cursorOf(node)
+	if next, ok := tree.deliveryAfter(n.at); ok && !n.unknown {
+		t := &tree.transactions[next.tx]
 		if t.slot == note.Slot && t.term == note.Term && equal(t.value, note.Value) {
 			n.at.depth++
 			s.detectRetry(next.tx)
 			return
 		}
 	}
-	tx := h.findOrAdd(note)
-	if h.transactions[tx].primary == 0 {
+	tx := tree.findOrAdd(note)
+	if tree.transactions[tx].primary == 0 {
 		for _, r := range s.subscribers[topicDeliveries] {
 			r.onUnknownDelivery(s, node, tx)
 		}
@@ -324,16 +324,16 @@ func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
 	if n.unknown {
 		return
 	}
-	g, added := h.advance(node, s.step.Number, tx)
+	d, added := tree.advance(node, s.step.Number, tx)
 	if added && s.replay != nil {
-		s.replay.executeNewDelivery(s, g)
+		s.replay.executeNewDelivery(s, d)
 	}
 	s.detectRetry(tx)
 	if !added {
 		return
 	}
 	for _, r := range s.subscribers[topicDeliveries] {
-		r.onNewDelivery(s, g)
+		r.onNewDelivery(s, d)
 	}
 }
 

@@ -103,9 +103,9 @@ func (f *factList) appendValue(v any) {
 }
 
 // sortedBytes finishes the encoding of the invariant checkers' state, and returns it. The collected
-// facts are sorted, freed of duplicates and prefixed with their lengths. The argument is the number
-// of leading bytes in the buffer that belong to the caller and are kept.
-func (f *factList) sortedBytes(from int) []byte {
+// facts are sorted, deduplicated and prefixed with their lengths. The first keep bytes of f.data
+// belong to the caller and stay in front.
+func (f *factList) sortedBytes(keep int) []byte {
 	fact := func(s span) []byte { return f.data[s.from:s.to] }
 	slices.SortFunc(f.spans, func(a, b span) int { return bytes.Compare(fact(a), fact(b)) })
 	end := len(f.data)
@@ -114,37 +114,37 @@ func (f *factList) sortedBytes(from int) []byte {
 			f.data = append(binary.AppendUvarint(f.data, uint64(s.to-s.from)), fact(s)...)
 		}
 	}
-	return append(f.data[:from], f.data[end:]...)
+	return append(f.data[:keep], f.data[end:]...)
 }
 
 // appendFacts adds the broadcasts, all delivered sequences and each node's progress in them to f,
 // the encoding by which the model checker tells states apart.
-func (h *deliveryTree) appendFacts(f *factList) {
-	for tx := 1; tx < len(h.transactions); tx++ {
-		if t := &h.transactions[tx]; t.primary != 0 {
-			before := &h.transactions[t.previous]
-			f.add("broadcast", h.primaries[t.primary].node, t.term, t.slot, before.slot)
+func (dt *deliveryTree) appendFacts(f *factList) {
+	for tx := 1; tx < len(dt.transactions); tx++ {
+		if t := &dt.transactions[tx]; t.primary != 0 {
+			before := &dt.transactions[t.previous]
+			f.add("broadcast", dt.primaries[t.primary].node, t.term, t.slot, before.slot)
 			f.appendValue(t.value)
 			f.appendValue(before.value)
 		}
 	}
-	for i := range h.primaries {
-		if p := &h.primaries[i]; i > 0 && !p.startKnown { // A known start is not a fact: primary-integrity has already checked it.
+	for i := range dt.primaries {
+		if p := &dt.primaries[i]; i > 0 && !p.startKnown { // A known start is not a fact: primary-integrity has already checked it.
 			f.add("displaced", p.node, p.term)
 		}
 	}
-	for i := range h.branches {
-		b := &h.branches[i]
+	for i := range dt.branches {
+		b := &dt.branches[i]
 		if i > 0 {
 			f.add("parts", i, b.from.branch, b.from.depth)
 		}
 		for at, it := range b.deliveries {
-			t := &h.transactions[it.tx]
+			t := &dt.transactions[it.tx]
 			f.add("delivered", i, at, t.term, t.slot)
 			f.appendValue(t.value)
 		}
 	}
-	for i, n := range h.cursors {
+	for i, n := range dt.cursors {
 		if n.at.depth+n.previous.branch > 0 || n.unknown {
 			f.add("at", i, n.at.branch, n.at.depth, n.previous.branch, n.unknown)
 		}
@@ -184,16 +184,16 @@ func (l *ballotLog) appendFacts(f *factList) {
 	f.add("ballots", l.promisesPerSlot, l.maxChosenSlot)
 }
 
-// appendFacts adds the votes and decisions of every transaction to f, the encoding by which the
-// model checker tells states apart. The second argument is the number of nodes in the cluster.
-func (c *commitTracker) appendFacts(f *factList, nodes int) {
+// appendFacts adds the votes and decisions of nodes 1 to nodeCount on every transaction to f, the
+// encoding by which the model checker tells states apart.
+func (c *commitTracker) appendFacts(f *factList, nodeCount int) {
 	f.add("faulty", c.hadFault)
 	for _, t := range c.transactions {
 		f.add("transaction", t.id, t.started, t.timedOut)
 		for _, node := range t.participants {
 			f.extend("with", node)
 		}
-		for node := protocols.NodeID(1); int(node) <= nodes; node++ {
+		for node := protocols.NodeID(1); int(node) <= nodeCount; node++ {
 			if b := t.voteOf(node); b != nil {
 				locks := 0 // The number of locks matters only while the participant is in doubt.
 				if b.isInDoubt() {
@@ -212,51 +212,51 @@ func (c *commitTracker) appendFacts(f *factList, nodes int) {
 
 // appendFacts adds the first leader of each epoch to f, the encoding by which the model checker
 // tells states apart.
-func (r *epochLeaderMonitor) appendFacts(f *factList) {
-	for _, term := range slices.Sorted(maps.Keys(r.leaders)) {
-		f.add("leads", term, r.leaders[term].node)
+func (m *epochLeaderMonitor) appendFacts(f *factList) {
+	for _, term := range slices.Sorted(maps.Keys(m.leaders)) {
+		f.add("leads", term, m.leaders[term].node)
 	}
 }
 
 // appendFacts adds the acknowledged requests, the terms that have had a leader and the disk losses
 // to f, the encoding by which the model checker tells states apart.
-func (r *durabilityMonitor) appendFacts(f *factList) {
-	for _, a := range r.acks {
+func (m *durabilityMonitor) appendFacts(f *factList) {
+	for _, a := range m.acks {
 		f.add("acked", a.client, a.number, a.term)
 	}
-	for _, term := range slices.Sorted(maps.Keys(r.terms)) {
+	for _, term := range slices.Sorted(maps.Keys(m.terms)) {
 		f.add("established", term)
 	}
-	for _, node := range slices.Sorted(maps.Keys(r.positionAtDiskLoss)) {
-		f.add("forgotten", node, r.positionAtDiskLoss[node].branch, r.positionAtDiskLoss[node].depth)
+	for _, node := range slices.Sorted(maps.Keys(m.positionAtDiskLoss)) {
+		f.add("forgotten", node, m.positionAtDiskLoss[node].branch, m.positionAtDiskLoss[node].depth)
 	}
 }
 
 // appendFacts adds the current holder of each lock to f, the encoding by which the model checker
 // tells states apart.
-func (r *lockMonitor) appendFacts(f *factList) {
-	for _, lock := range slices.Sorted(maps.Keys(r.holders)) {
-		f.add("holds", lock, r.holders[lock].node, r.holders[lock].session)
+func (m *lockMonitor) appendFacts(f *factList) {
+	for _, lock := range slices.Sorted(maps.Keys(m.holders)) {
+		f.add("holds", lock, m.holders[lock].node, m.holders[lock].session)
 	}
 }
 
 // appendFacts adds each resource's highest accepted fencing token, and the holder of each token, to
 // f, the encoding by which the model checker tells states apart.
-func (r *fencingMonitor) appendFacts(f *factList) {
-	for _, resource := range slices.Sorted(maps.Keys(r.highest)) {
-		f.add("admitted", resource, r.highest[resource].token)
+func (m *fencingMonitor) appendFacts(f *factList) {
+	for _, resource := range slices.Sorted(maps.Keys(m.highest)) {
+		f.add("admitted", resource, m.highest[resource].token)
 	}
-	for _, g := range slices.SortedFunc(maps.Keys(r.holders), func(a, b lockToken) int {
+	for _, g := range slices.SortedFunc(maps.Keys(m.holders), func(a, b lockToken) int {
 		return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.token, b.token))
 	}) {
-		f.add("granted", g.lock, g.token, r.holders[g].node, r.holders[g].session)
+		f.add("granted", g.lock, g.token, m.holders[g].node, m.holders[g].session)
 	}
 }
 
 // appendFacts adds whether each scheduled run of a job is due, and how often it was done, to f, the
 // encoding by which the model checker tells states apart.
-func (r *jobMonitor) appendFacts(f *factList) {
-	for _, job := range r.runs {
+func (m *jobMonitor) appendFacts(f *factList) {
+	for _, job := range m.runs {
 		f.add("job", job.job, job.dueMillis, job.due, job.doneCount)
 	}
 }

@@ -7,10 +7,10 @@ import (
 
 // compareWithReplay compares a node's state with the result of executing the transactions that it
 // has delivered. It returns the difference, or an empty message if there is none or if the
-// comparison is impossible. The comparison counts as one test of the invariant that r checks.
-func (s *Set) compareWithReplay(r *baseMonitor, node protocols.NodeID) i18n.Message {
+// comparison is impossible. The comparison counts as one test of the invariant that m checks.
+func (s *Set) compareWithReplay(m *baseMonitor, node protocols.NodeID) i18n.Message {
 	n := s.tree.cursorOf(node)
-	if n.unknown || !s.replay.canReplay(s) || !r.beginCheck() {
+	if n.unknown || !s.replay.canReplay(s) || !m.beginCheck() {
 		return i18n.Message{}
 	}
 	return s.replay.describeDifference(s, node, n.at)
@@ -22,12 +22,12 @@ type snapshotMonitor struct{ baseMonitor }
 
 // onStepEnd checks a node that has just restored a snapshot. Its state must equal the result of
 // executing the transactions that the snapshot covers.
-func (r *snapshotMonitor) onStepEnd(s *Set, node protocols.NodeID) {
+func (m *snapshotMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.summary.restored {
 		return
 	}
-	if difference := s.compareWithReplay(&r.baseMonitor, node); !difference.IsZero() {
-		r.violate(s, i18n.New("invariant.snapshot.wrong-state",
+	if difference := s.compareWithReplay(&m.baseMonitor, node); !difference.IsZero() {
+		m.violate(s, i18n.New("invariant.snapshot.wrong-state",
 			"Node", s.nodeName(node), "Count", s.tree.cursorOf(node).at.depth, "Difference", difference))
 	}
 }
@@ -43,14 +43,14 @@ type exactlyOnceMonitor struct{ baseMonitor }
 // onStepEnd checks the replies that a node has just sent to clients against a reference execution
 // of the delivered transactions. It also checks the node's state, after a duplicate request and at
 // regular intervals.
-func (r *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
+func (m *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.replay.canReplay(s) {
 		return
 	}
 	if s.summary.replied {
 		for i := range s.step.Effects {
 			if e, ok := s.step.Effects[i].(protocols.Reply); ok && e.Refusal == "" {
-				r.checkReply(s, node, &e)
+				m.checkReply(s, node, &e)
 			}
 		}
 	}
@@ -59,25 +59,25 @@ func (r *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.summary.deliveredRetry && !routine {
 		return
 	}
-	if difference := s.compareWithReplay(&r.baseMonitor, node); !difference.IsZero() {
-		r.violate(s, i18n.New("invariant.exactly-once.wrong-state",
+	if difference := s.compareWithReplay(&m.baseMonitor, node); !difference.IsZero() {
+		m.violate(s, i18n.New("invariant.exactly-once.wrong-state",
 			"Node", s.nodeName(node), "Count", at.depth, "Difference", difference))
 	}
 }
 
 // checkReply compares a node's reply to a client with the result of a reference execution of the
 // delivered transactions. It does nothing if the node has not delivered the request.
-func (r *exactlyOnceMonitor) checkReply(s *Set, node protocols.NodeID, e *protocols.Reply) {
+func (m *exactlyOnceMonitor) checkReply(s *Set, node protocols.NodeID, e *protocols.Reply) {
 	n := s.tree.cursorOf(node)
 	if n.unknown {
 		return
 	}
 	for tx := s.replay.firstExecution(s.tree.requestNumber(requestID{e.Client, e.Request})); tx != 0; tx = s.replay.executions[tx].next {
-		if !s.tree.contains(n.at, tx) || !r.beginCheck() {
+		if !s.tree.contains(n.at, tx) || !m.beginCheck() {
 			continue
 		}
 		if result := s.replay.executions[tx].result; !equal(result, e.Result) {
-			r.violate(s, i18n.New("invariant.exactly-once.wrong-reply", "Node", s.nodeName(node), "Client", s.clientName(e.Client),
+			m.violate(s, i18n.New("invariant.exactly-once.wrong-reply", "Node", s.nodeName(node), "Client", s.clientName(e.Client),
 				"Request", e.Request, "Got", formatValue(e.Result), "Want", formatValue(result)))
 		}
 		return

@@ -66,8 +66,8 @@ type MissingEvidence [evidenceCount]i18n.Message
 
 // whyUnknown explains why the invariant cannot be checked in a run that lacks the given kinds of
 // information, such as real time. It returns an empty message if the invariant can be checked.
-func (e *definition) whyUnknown(missing MissingEvidence) i18n.Message {
-	for _, evidence := range e.evidence {
+func (d *definition) whyUnknown(missing MissingEvidence) i18n.Message {
+	for _, evidence := range d.evidence {
 		if !missing[evidence].IsZero() {
 			return missing[evidence]
 		}

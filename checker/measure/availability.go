@@ -69,16 +69,15 @@ type SideShare struct {
 	Share
 }
 
-// FaultWindows returns the intervals in which availability is measured. The arguments are the
-// interval of each fault, the latency limit for an operation, and the time at which the run ended.
-// Faults that overlap, or lie closer together than the latency limit, are merged, because a waiting
-// client cannot distinguish them.
+// FaultWindows returns the intervals in which availability is measured, given the interval of each
+// fault. Faults that overlap or are less than maxLatency apart are merged, because a client that
+// waits that long cannot distinguish them. All times are in nanoseconds.
 //
 // If all faults are instantaneous, such as a clock jump, it returns one interval from the first
-// fault to the end. Without faults it returns the whole run.
-func FaultWindows(faults []Window, deadline, end int64) []Window {
+// fault to runEnd. Without faults it returns the whole run.
+func FaultWindows(faults []Window, maxLatency, runEnd int64) []Window {
 	if len(faults) == 0 {
-		return []Window{{math.MinInt64, end}}
+		return []Window{{math.MinInt64, runEnd}}
 	}
 	sorted := slices.Clone(faults)
 	slices.SortFunc(sorted, func(a, b Window) int { return cmp.Compare(a.From, b.From) })
@@ -87,31 +86,30 @@ func FaultWindows(faults []Window, deadline, end int64) []Window {
 		last := len(windows) - 1
 		switch {
 		case f.From == f.To:
-		case last >= 0 && f.From-windows[last].To < deadline:
+		case last >= 0 && f.From-windows[last].To < maxLatency:
 			windows[last].To = max(windows[last].To, f.To)
 		default:
 			windows = append(windows, f)
 		}
 	}
 	if windows == nil {
-		return []Window{{sorted[0].From, end}}
+		return []Window{{sorted[0].From, runEnd}}
 	}
 	return windows
 }
 
-// Availability counts how many operations were answered within the given deadline, for each group
-// of clients and kind of operation. The last argument is the time at which the run ended. Only
-// operations scheduled in one of the given windows count. Operations that a blocked client never
-// started count as unanswered.
+// Availability counts how many operations were answered within maxLatency nanoseconds, for each
+// group of clients and kind of operation. Only operations that were scheduled to start in one of
+// windows count. Those that a blocked client never started count as unanswered.
 //
 // Three kinds of operation are omitted: unsupported ones, those answered in time but after their
-// window had ended, and unanswered ones whose deadline lies after the end of the run.
-func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64) []SideShare {
+// window had ended, and unanswered ones that were scheduled less than maxLatency before runEnd.
+func Availability(ops iter.Seq[Operation], windows []Window, maxLatency, runEnd int64) []SideShare {
 	var shares []SideShare
 	for op := range ops {
-		window := slices.IndexFunc(during, func(w Window) bool { return w.Contains(op.Intended) })
-		answered := op.isAnsweredWithin(deadline)
-		if window < 0 || op.Error == Unsupported || answered && op.Return > during[window].To || op.isCutOff(deadline, end) {
+		window := slices.IndexFunc(windows, func(w Window) bool { return w.Contains(op.Intended) })
+		answered := op.isAnsweredWithin(maxLatency)
+		if window < 0 || op.Error == Unsupported || answered && op.Return > windows[window].To || op.isCutOff(maxLatency, runEnd) {
 			continue
 		}
 		at := slices.IndexFunc(shares, func(s SideShare) bool { return s.Side == op.Side && s.Kind == op.Kind })
@@ -127,8 +125,7 @@ func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64)
 	return shares
 }
 
-// count adds one operation to the total, and also to the number of answered operations if the
-// argument is true.
+// count adds one operation to s.Total, and also to s.Answered if answered is true.
 func (s *Share) count(answered bool) {
 	s.Total++
 	if answered {
@@ -145,36 +142,36 @@ type SideTimeline struct {
 	Shares []Share
 }
 
-// AvailabilityOverTime divides a run into intervals of equal length. For each group of clients and
-// each interval, it counts how many of the operations scheduled then were answered in time. The
-// operations must be sorted by scheduled start. The other arguments are the length of an interval,
-// the latency limit, and the time at which the run ended.
-func AvailabilityOverTime(ops []Operation, span, deadline, end int64) []SideTimeline {
+// AvailabilityOverTime divides a run into intervals of length intervalLength. For each group of
+// clients and each interval, it counts how many of the operations scheduled then were answered
+// within maxLatency. Operations that the end of the run cut short at runEnd are omitted. ops must
+// be sorted by scheduled start. All times are in nanoseconds.
+func AvailabilityOverTime(ops []Operation, intervalLength, maxLatency, runEnd int64) []SideTimeline {
 	var sides []SideTimeline
 	for i := range ops {
 		op := &ops[i]
-		if op.Intended < 0 || op.isCutOff(deadline, end) {
+		if op.Intended < 0 || op.isCutOff(maxLatency, runEnd) {
 			continue
 		}
 		at := slices.IndexFunc(sides, func(s SideTimeline) bool { return s.Side == op.Side })
 		if at < 0 {
 			at = len(sides)
-			sides = append(sides, SideTimeline{Side: op.Side, Shares: make([]Share, ops[len(ops)-1].Intended/span+1)})
+			sides = append(sides, SideTimeline{Side: op.Side, Shares: make([]Share, ops[len(ops)-1].Intended/intervalLength+1)})
 		}
-		sides[at].Shares[op.Intended/span].count(op.isAnsweredWithin(deadline))
+		sides[at].Shares[op.Intended/intervalLength].count(op.isAnsweredWithin(maxLatency))
 	}
 	return sides
 }
 
 // CAPAvailability measures availability as the CAP theorem defines it (Gilbert and Lynch, 2002). Of
-// the requests that reached a node during the window, it counts those that ever got a result. It
-// omits unsupported requests, and those whose node crashed before replying. It also omits
-// unanswered requests that arrived within the given timeout of the run's end.
-func CAPAvailability(requests []Request, during Window, timeout, end int64) Share {
+// the requests that reached a node during window, it counts those that ever got a result. It omits
+// unsupported requests, those whose node crashed before replying, and unanswered ones that arrived
+// less than timeout before runEnd. All times are in nanoseconds.
+func CAPAvailability(requests []Request, window Window, timeout, runEnd int64) Share {
 	var share Share
 	for _, r := range requests {
-		late := end-r.At < timeout && !r.Answered
-		if !during.Contains(r.At) || r.Crashed || late || r.Refusal == Unsupported {
+		late := runEnd-r.At < timeout && !r.Answered
+		if !window.Contains(r.At) || r.Crashed || late || r.Refusal == Unsupported {
 			continue
 		}
 		share.count(r.Answered)
@@ -184,17 +181,17 @@ func CAPAvailability(requests []Request, during Window, timeout, end int64) Shar
 
 // Goodput returns the number of operations per second that returned successfully during the window.
 // ok is false if the window has no length.
-func Goodput(ops []Operation, during Window) (perSecond float64, ok bool) {
-	if during.To <= during.From {
+func Goodput(ops []Operation, window Window) (perSecond float64, ok bool) {
+	if window.To <= window.From {
 		return 0, false
 	}
 	answered := 0
 	for i := range ops {
-		if ops[i].Started && ops[i].Outcome == history.OK && during.Contains(ops[i].Return) {
+		if ops[i].Started && ops[i].Outcome == history.OK && window.Contains(ops[i].Return) {
 			answered++
 		}
 	}
-	return float64(answered) / during.Seconds(), true
+	return float64(answered) / window.Seconds(), true
 }
 
 // ErrorCount counts the operations that ended with one particular error.
@@ -209,11 +206,11 @@ type ErrorCount struct {
 
 // CountErrors counts the unsuccessful operations that were invoked during the window, by error. The
 // most frequent error comes first.
-func CountErrors(ops []Operation, during Window) []ErrorCount {
+func CountErrors(ops []Operation, window Window) []ErrorCount {
 	var counts []ErrorCount
 	for i := range ops {
 		op := &ops[i]
-		if !op.Started || op.Outcome == history.OK || !during.Contains(op.Invoke) {
+		if !op.Started || op.Outcome == history.OK || !window.Contains(op.Invoke) {
 			continue
 		}
 		name := cmp.Or(op.Error, "unknown")
@@ -239,9 +236,9 @@ func SortErrors(counts []ErrorCount) {
 	})
 }
 
-// FailoverTime returns the time from the start of a fault until the first success of an operation
-// that was invoked after that start. Only operations that the given filter accepts count. The
-// boolean is false if no such operation succeeded during the fault.
+// FailoverTime returns the nanoseconds from the start of a fault until the first success of an
+// operation that was invoked during the fault. Only operations for which include returns true
+// count. ok is false if none succeeded before the fault ended.
 func FailoverTime(ops []Operation, fault Window, include func(*Operation) bool) (after int64, ok bool) {
 	for i := range ops {
 		op := &ops[i]
@@ -262,21 +259,20 @@ const (
 )
 
 // RecoveryTime returns the time from the end of a fault until availability is back at 95% of its
-// earlier level for good. Availability is the share of operations answered within the deadline,
-// over a sliding window of two seconds.
+// level during beforeFault. It must stay there until workEnds, when the clients stop. Availability
+// is the share of operations answered within maxLatency, over a sliding window of two seconds.
 //
-// The earlier level is measured in the first of the given windows. The argument workEnds is the
-// time at which the clients stop; availability must stay high until then. The boolean is false if
-// it never recovers, or if there are no operations to compare.
-func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int64) (after int64, ok bool) {
-	baseline, known := answeredIn(ops, before, deadline).Ratio()
+// All times are in nanoseconds. ok is false if availability never recovers, or if there are no
+// operations to compare.
+func RecoveryTime(ops []Operation, beforeFault, fault Window, workEnds, maxLatency int64) (after int64, ok bool) {
+	baseline, known := answeredIn(ops, beforeFault, maxLatency).Ratio()
 	if !known || baseline == 0 {
 		return 0, false
 	}
 	const enough = 0.95
 	seen := false
 	for from := fault.To; from+recoveryWindowLength <= workEnds; from += recoveryWindowStep {
-		ratio, some := answeredIn(ops, Window{from, from + recoveryWindowLength - 1}, deadline).Ratio()
+		ratio, some := answeredIn(ops, Window{from, from + recoveryWindowLength - 1}, maxLatency).Ratio()
 		seen = seen || some
 		switch {
 		case some && ratio < enough*baseline:
@@ -288,15 +284,15 @@ func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int6
 	return after, ok && seen
 }
 
-// answeredIn counts the operations that were scheduled during the window, and how many of them were
-// answered within the given deadline.
-func answeredIn(ops []Operation, during Window, deadline int64) Share {
+// answeredIn counts the operations that were scheduled during window, and how many of them were
+// answered within maxLatency nanoseconds.
+func answeredIn(ops []Operation, window Window, maxLatency int64) Share {
 	var share Share
 	for i := range ops {
-		if !during.Contains(ops[i].Intended) {
+		if !window.Contains(ops[i].Intended) {
 			continue
 		}
-		share.count(ops[i].isAnsweredWithin(deadline))
+		share.count(ops[i].isAnsweredWithin(maxLatency))
 	}
 	return share
 }

@@ -13,31 +13,31 @@ import (
 type DivergenceLevel struct {
 	// At is the time, in nanoseconds, at which the replicas began to disagree by this amount.
 	At int64
-	// Extra is the largest number of distinct values among the replicas of any key, minus one. It
-	// is 0 if all replicas agree.
+	// Extra is the number of distinct values, minus one, of the key on which the replicas disagree
+	// most. It is 0 if all replicas agree.
 	Extra int
 }
 
 // Divergence returns a time series of how much the replicas disagree, with a point for each change.
-// The updates must be in order of time. The map gives, for each key of interest, the nodes that
-// should store it. Nodes that are down are ignored, and a missing value counts as a distinct value.
+// updates must be in order of time. replicas maps each key of interest to the nodes that should
+// store it. Nodes that are down are ignored, and a missing value counts as a distinct value.
 func Divergence(updates []ReplicaValue, replicas map[string][]string) []DivergenceLevel {
 	current := map[string]map[string]history.Value{} // The current values, by key and node.
 	up := map[string]bool{}
 	var levels []DivergenceLevel
-	for i, h := range updates {
-		up[h.Node] = !h.Down
-		if h.Down {
+	for i, update := range updates {
+		up[update.Node] = !update.Down
+		if update.Down {
 			for _, key := range slices.Sorted(maps.Keys(current)) {
-				delete(current[key], h.Node)
+				delete(current[key], update.Node)
 			}
 		} else {
-			if current[h.Key] == nil {
-				current[h.Key] = map[string]history.Value{}
+			if current[update.Key] == nil {
+				current[update.Key] = map[string]history.Value{}
 			}
-			current[h.Key][h.Node] = h.Value
+			current[update.Key][update.Node] = update.Value
 		}
-		if i+1 < len(updates) && updates[i+1].At == h.At {
+		if i+1 < len(updates) && updates[i+1].At == update.At {
 			continue
 		}
 		highest := 0
@@ -45,14 +45,14 @@ func Divergence(updates []ReplicaValue, replicas map[string][]string) []Divergen
 			highest = max(highest, countExtraValues(replicas[key], current[key], up))
 		}
 		if len(levels) == 0 && highest > 0 || len(levels) > 0 && levels[len(levels)-1].Extra != highest {
-			levels = append(levels, DivergenceLevel{h.At, highest})
+			levels = append(levels, DivergenceLevel{update.At, highest})
 		}
 	}
 	return levels
 }
 
 // countExtraValues returns the number of distinct values that the running replicas of a key have,
-// minus one.
+// minus one. replicas names the nodes that store the key, and current holds each node's value.
 func countExtraValues(replicas []string, current map[string]history.Value, up map[string]bool) int {
 	var values []history.Value
 	for _, node := range replicas {
@@ -63,17 +63,17 @@ func countExtraValues(replicas []string, current map[string]history.Value, up ma
 	return max(0, len(values)-1)
 }
 
-// ConvergenceTime returns how long the replicas went on disagreeing after a fault ended, or 0 if
-// they already agreed. The arguments are the time series of their disagreement, and the time at
-// which the fault ended. The boolean is false if they still disagree at the end of the series.
-func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bool) {
+// ConvergenceTime returns for how many nanoseconds the replicas went on disagreeing after a fault
+// ended at faultEnd, or 0 if they already agreed. levels is the time series of their disagreement.
+// ok is false if they still disagree at the end of the series.
+func ConvergenceTime(levels []DivergenceLevel, faultEnd int64) (after int64, ok bool) {
 	ok = true
 	for i, l := range levels {
 		if l.Extra > 0 {
 			ok = i+1 < len(levels)
 			continue
 		}
-		after = max(after, l.At-healed)
+		after = max(after, l.At-faultEnd)
 	}
 	return max(0, after), ok
 }
@@ -81,24 +81,24 @@ func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bo
 // MaxDivergence takes a time series of how much the replicas disagree, and returns its maximum
 // during the window. That is the largest number of distinct values that any key had at once, minus
 // one.
-func MaxDivergence(levels []DivergenceLevel, during Window) int {
+func MaxDivergence(levels []DivergenceLevel, window Window) int {
 	highest := 0
 	for i, l := range levels {
-		ends := during.To
+		ends := window.To
 		if i+1 < len(levels) {
 			ends = levels[i+1].At - 1
 		}
-		if l.At <= during.To && ends >= during.From {
+		if l.At <= window.To && ends >= window.From {
 			highest = max(highest, l.Extra)
 		}
 	}
 	return highest
 }
 
-// UnchangedKeys maps a key to true if it was written before the given time, and no operation
-// invoked since then may have changed it. Only the replicas of such keys can be expected to
-// converge.
-func UnchangedKeys(ops history.History, from int64) map[string]bool {
+// UnchangedKeys maps a key to true if it was written before the time quietFrom, in nanoseconds, and
+// no operation invoked since then may have changed it. Only the replicas of such keys can be
+// expected to converge.
+func UnchangedKeys(ops history.History, quietFrom int64) map[string]bool {
 	unchanged := map[string]bool{}
 	for i := range ops {
 		if op := &ops[i]; op.Kind == history.Write && op.Outcome != history.Fail {
@@ -107,7 +107,7 @@ func UnchangedKeys(ops history.History, from int64) map[string]bool {
 	}
 	for i := range ops {
 		op := &ops[i]
-		if op.Kind != history.Read && op.Outcome != history.Fail && op.Invoke >= from {
+		if op.Kind != history.Read && op.Outcome != history.Fail && op.Invoke >= quietFrom {
 			unchanged[op.Key] = false
 			if op.Kind == history.Transfer {
 				unchanged[op.To] = false
@@ -118,8 +118,8 @@ func UnchangedKeys(ops history.History, from int64) map[string]bool {
 }
 
 // LostWrites returns the IDs of the acknowledged writes that the last read of their key did not
-// return. A write is considered only if that read began after it, and nothing can have overwritten
-// its value. The second result is the number of writes that were considered.
+// return. A write is checked only if it ended before that read began, and no other operation can
+// have overwritten it. checked is the number of such writes.
 func LostWrites(ops history.History) (lost []int, checked int) {
 	last := map[string]*history.Operation{}
 	for i := range ops {
@@ -190,10 +190,10 @@ func SpreadOf(values []float64) (spread Spread, ok bool) {
 	return Spread{quartile(sorted, 2), quartile(sorted, 1), quartile(sorted, 3), len(sorted)}, true
 }
 
-// quartile returns a quartile of the sorted values, with linear interpolation. The second argument,
-// 1, 2 or 3, says which.
-func quartile(sorted []float64, quarters int) float64 {
-	at := (len(sorted) - 1) * quarters
+// quartile returns the first, second or third quartile of sorted, for n = 1, 2 or 3. It
+// interpolates linearly between values.
+func quartile(sorted []float64, n int) float64 {
+	at := (len(sorted) - 1) * n
 	index, part := at/4, at%4
 	if part == 0 {
 		return sorted[index]

@@ -11,18 +11,18 @@ import (
 type Operation struct {
 	// Operation holds the client's request and response, with their actual times.
 	history.Operation
-	// Intended is the time at which the operation was scheduled to start. It equals the actual
-	// start if the schedule is unknown.
+	// Intended is the time, in nanoseconds, at which the operation was scheduled to start. It
+	// equals the actual start if the schedule is unknown.
 	Intended int64
 	// Started is false if the run ended before the client sent the request. The times and the
 	// outcome in Operation are then meaningless.
 	Started bool
 }
 
-// isAnsweredWithin reports whether the system processed the operation within the given time of its
-// scheduled start.
-func (o *Operation) isAnsweredWithin(deadline int64) bool {
-	return o.Started && IsServed(&o.Operation) && o.Return-o.Intended <= deadline
+// isAnsweredWithin reports whether the system processed the operation within maxLatency nanoseconds
+// of its scheduled start.
+func (o *Operation) isAnsweredWithin(maxLatency int64) bool {
+	return o.Started && IsServed(&o.Operation) && o.Return-o.Intended <= maxLatency
 }
 
 // IsServed reports whether the system processed an operation. It did if the operation succeeded, or
@@ -31,10 +31,10 @@ func IsServed(op *history.Operation) bool {
 	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
 }
 
-// isCutOff reports whether the run ended too early to judge the operation: it was still unanswered,
-// and its deadline had not yet passed.
-func (o *Operation) isCutOff(deadline, end int64) bool {
-	return end-o.Intended < deadline && (!o.Started || o.Return == history.Never)
+// isCutOff reports whether the run ended too early to tell if the operation is answered in time: at
+// runEnd it was unanswered, and less than maxLatency had passed since its scheduled start.
+func (o *Operation) isCutOff(maxLatency, runEnd int64) bool {
+	return runEnd-o.Intended < maxLatency && (!o.Started || o.Return == history.Never)
 }
 
 // FromHistory prepares a history for measurement when the scheduled start times are unknown. It

@@ -22,8 +22,8 @@ type ReadStaleness struct {
 	// SinceLatest is the time in nanoseconds from the latest acknowledged write of the key to the
 	// start of the read. It is negative if there was no such write.
 	SinceLatest int64
-	// SawLatest is true unless the read missed the last write of its key that was acknowledged
-	// before it began, and returned an older value. Bailis et al. call this t-visibility.
+	// SawLatest is false if the read returned an older value than the last write of its key that
+	// was acknowledged before the read began. Bailis et al. call this t-visibility.
 	SawLatest bool
 }
 
@@ -98,10 +98,11 @@ func (k *keyHistory) add(op *history.Operation) {
 	}
 }
 
-// markVisible records that the value v had taken effect by the given time.
-func (k *keyHistory) markVisible(v history.Value, by int64) {
-	if before, known := k.visibleBy[v]; !known || by < before {
-		k.visibleBy[v] = by
+// markVisible records that the write of value v had taken effect no later than visibleAt, in
+// nanoseconds.
+func (k *keyHistory) markVisible(v history.Value, visibleAt int64) {
+	if before, known := k.visibleBy[v]; !known || visibleAt < before {
+		k.visibleBy[v] = visibleAt
 	}
 }
 
@@ -122,15 +123,15 @@ func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 	return latest, true
 }
 
-// measureRead returns the staleness of a read. The second argument is the time by which the
+// measureRead returns the staleness of read. writtenBy is the time, in nanoseconds, by which the
 // returned value had certainly been written. Writes invoked after that time count as newer.
-func (k *keyHistory) measureRead(read *history.Operation, settled int64) ReadStaleness {
+func (k *keyHistory) measureRead(read *history.Operation, writtenBy int64) ReadStaleness {
 	r := ReadStaleness{ID: read.ID, SinceLatest: -1, SawLatest: true}
 	for _, w := range k.acked {
 		if w.Return >= read.Invoke {
 			continue
 		}
-		missed := w.Invoke > settled
+		missed := w.Invoke > writtenBy
 		if missed {
 			r.K++
 			r.Age = max(r.Age, read.Invoke-w.Return)
@@ -143,14 +144,14 @@ func (k *keyHistory) measureRead(read *history.Operation, settled int64) ReadSta
 }
 
 // StaleByVersion counts the reads that returned an older version than a write that was acknowledged
-// before they began. Versions are ordered by when each first appeared on some replica, according to
-// the given changes of replica values. This orders even concurrent writes. The second result is the
-// number of successful reads whose value appears among those changes.
+// before they began. Versions are ordered by their first appearance on any replica in updates,
+// which orders even concurrent writes. checked is the number of successful reads whose value
+// appears in updates.
 func StaleByVersion(ops history.History, updates []ReplicaValue) (stale, checked int) {
 	versions := map[string][]history.Value{}
-	for _, h := range updates {
-		if !h.Down && !slices.Contains(versions[h.Key], h.Value) {
-			versions[h.Key] = append(versions[h.Key], h.Value)
+	for _, update := range updates {
+		if !update.Down && !slices.Contains(versions[update.Key], update.Value) {
+			versions[update.Key] = append(versions[update.Key], update.Value)
 		}
 	}
 	type acked struct {

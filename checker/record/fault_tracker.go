@@ -15,15 +15,16 @@ type FaultTracker struct {
 	// normal returns the delay, loss rate and other settings that a network link had before any
 	// fault.
 	normal func(from, to protocols.NodeID) network.Conditions
-	spans  []span
+	// spans holds the interval of each fault so far, ordered by start.
+	spans []span
 	// degraded lists the links that are now slower or less reliable than normal.
 	degraded []network.Pair
 	// currentMTUs holds the MTU, or 0 for none, of each link whose settings a fault has changed.
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
 	faultyMTUs map[network.Pair]uint64
-	// mtusChangedAt is the last time at which a fault reconfigured the network's links. Only
-	// changes count before or after which some link had an abnormal MTU.
+	// mtusChangedAt is the last time at which a fault changed the settings of any link while some
+	// link had an abnormal MTU, just before or after the change.
 	mtusChangedAt time.Duration
 	diskLosses    []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
@@ -143,8 +144,8 @@ func (t *FaultTracker) addInstant(kind FaultKind, affected target, now time.Dura
 	t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: now})
 }
 
-// setActive records the start of a fault on the given node or partition if the first argument is
-// true, and the fault's end otherwise.
+// setActive records that the fault identified by affected starts now if active is true, and that it
+// ends now otherwise.
 func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, now time.Duration) {
 	if active {
 		t.begin(kind, affected, now)
@@ -161,15 +162,16 @@ func (t *FaultTracker) begin(kind FaultKind, affected target, now time.Duration)
 	}
 }
 
-// end records that the given fault ends now. It does nothing if the fault is not active.
+// end records that the fault identified by affected ends now. It does nothing if that fault is not
+// active.
 func (t *FaultTracker) end(affected target, now time.Duration) {
 	if i := t.activeSpan(affected); i >= 0 {
 		t.spans[i].to = now
 	}
 }
 
-// activeSpan returns the index in t.spans of the interval in which the given fault is still active,
-// or -1 if it is not active.
+// activeSpan returns the index in t.spans of the still open interval of the fault identified by
+// affected, or -1 if that fault is not active.
 func (t *FaultTracker) activeSpan(affected target) int {
 	return slices.IndexFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target == affected })
 }
@@ -199,17 +201,18 @@ func (t *FaultTracker) updateDegraded(f *sim.Fault) {
 	}
 }
 
-// isDegraded reports whether a link is slower or less reliable than normal. A delay that never
-// exceeds the normal typical delay does not count, and neither does the MTU.
-func isDegraded(now, normal network.Conditions) bool {
-	d := &now.Delay
+// isDegraded reports whether a link's current conditions are slower or less reliable than its
+// normal ones. A delay that never exceeds the normal typical delay does not count, and neither does
+// the MTU.
+func isDegraded(current, normal network.Conditions) bool {
+	d := &current.Delay
 	if d.Kind != network.LogNormal && max(d.Min, d.Max)+d.Spike.Max <= normal.Delay.Typical() {
-		now.Delay = normal.Delay
+		current.Delay = normal.Delay
 	}
-	now.Loss, now.Duplicate = max(now.Loss, normal.Loss), max(now.Duplicate, normal.Duplicate)
-	now.Reorder, now.Corrupt = max(now.Reorder, normal.Reorder), max(now.Corrupt, normal.Corrupt)
-	now.MTU = normal.MTU
-	return now != normal
+	current.Loss, current.Duplicate = max(current.Loss, normal.Loss), max(current.Duplicate, normal.Duplicate)
+	current.Reorder, current.Corrupt = max(current.Reorder, normal.Reorder), max(current.Corrupt, normal.Corrupt)
+	current.MTU = normal.MTU
+	return current != normal
 }
 
 // updateMTUs records the limits on message size (MTUs) that a fault sets on links. They are tracked
@@ -232,15 +235,15 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 	}
 }
 
-// health summarizes which links are degraded, and which disks hang or have lost data. The argument
-// is the number of nodes in the cluster.
-func (t *FaultTracker) health(nodes int) Health {
+// health summarizes which links are degraded, and which disks hang or have lost data, in a cluster
+// of nodeCount nodes.
+func (t *FaultTracker) health(nodeCount int) Health {
 	h := Health{
 		LinksDegraded: len(t.degraded) > 0, FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses,
 		DiskHangs: slices.ContainsFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target.fault == sim.HangDisk }),
 	}
-	for from := protocols.NodeID(1); int(from) <= nodes; from++ {
-		for to := protocols.NodeID(1); int(to) <= nodes; to++ {
+	for from := protocols.NodeID(1); int(from) <= nodeCount; from++ {
+		for to := protocols.NodeID(1); int(to) <= nodeCount; to++ {
 			pair := network.Pair{From: from, To: to}
 			mtu, changed := t.currentMTUs[pair]
 			if !changed && from != to {

@@ -43,9 +43,10 @@ type FaultSpan struct {
 	Node string
 	// Groups lists the groups of nodes that a partition leaves connected, the largest first.
 	Groups [][]string
-	// From is the virtual time at which the fault began.
+	// From is the time since the start of the run at which the fault began.
 	From time.Duration
-	// To is the virtual time at which the fault ended. It equals From for an instantaneous fault.
+	// To is the time since the start of the run at which the fault ended. It equals From for an
+	// instantaneous fault.
 	To time.Duration
 	// Open is true if the fault was still active when the run ended. To is then the end of the run.
 	Open bool
@@ -68,8 +69,8 @@ type Health struct {
 	LinksWithMTU []network.Pair
 	// FaultyMTUs holds the MTU, in bytes, of each link that has one because of a fault.
 	FaultyMTUs map[network.Pair]uint64
-	// MTUsChangedAt is the last time at which a fault reconfigured the network's links. Only
-	// changes count before or after which some link had an abnormal MTU.
+	// MTUsChangedAt is the last time at which a fault changed the settings of any link while some
+	// link had an abnormal MTU, just before or after the change.
 	MTUsChangedAt time.Duration
 	// DiskHangs is true if some node's disk still hangs.
 	DiskHangs bool
@@ -160,8 +161,8 @@ func (r *Recording) HistoryFaults() []history.Fault {
 	return faults
 }
 
-// IsImpaired reports whether a fault in the node itself, such as a pause or a slow disk, was still
-// active at the end of the run.
+// IsImpaired reports whether a fault in the node itself, such as a crash, a pause or a slow disk,
+// was still active at the end of the run.
 func (r *Recording) IsImpaired(node protocols.NodeID) bool {
 	name := r.World.Setup().Name(node)
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Node == name })

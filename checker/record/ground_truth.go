@@ -18,8 +18,8 @@ type GroundTruth struct {
 	// ReplicaValues lists every change of a key's value at a node, in order. It is empty if the
 	// nodes do not expose their data (protocols.Replica).
 	ReplicaValues []measure.ReplicaValue
-	// Owners maps each key to the nodes that are responsible for it and are running at the end.
-	// It is nil if the protocol stores each key only once (protocols.Protocol.Sharded).
+	// Owners maps each key to the names of the nodes that should store it and are running at the
+	// end of the run. It is nil if the protocol stores each key on only one node.
 	Owners map[string][]string
 	// Requests lists the client requests that reached a node, in order.
 	Requests []measure.Request
@@ -31,8 +31,8 @@ type GroundTruth struct {
 	// Superseded lists the IDs of the acknowledged writes that no node has at the end because a
 	// concurrent write won, as happens under last-writer-wins.
 	Superseded []int
-	// LostKnown is true if it could be determined which acknowledged writes are missing at the end
-	// of the run. That takes at least one running replica.
+	// LostKnown is true if the fields Lost and Superseded, which list missing writes, are valid.
+	// That takes at least one replica that is running at the end of the run.
 	LostKnown bool
 }
 
@@ -117,9 +117,9 @@ func (t *truthRecorder) recordCrash(w *sim.World, step *sim.Step) {
 // recordValues inspects the node that acted in the given simulator step, and records the keys whose
 // values have changed since its last inspection.
 func (t *truthRecorder) recordValues(w *sim.World, step *sim.Step) {
-	cell := &w.Nodes[step.Node-1]
-	node, ok := protocols.As[protocols.Replica](cell.Node)
-	if !ok || !cell.Up {
+	machine := &w.Nodes[step.Node-1]
+	node, ok := protocols.As[protocols.Replica](machine.Node)
+	if !ok || !machine.Up {
 		return
 	}
 	store, ok := node.StateMachine().(*kv.KV)
@@ -170,8 +170,8 @@ func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 	return &t.truth
 }
 
-// owners returns, for each key that any node ever stored, the names of the replicas that are
-// responsible for it. Only the given replicas are considered.
+// owners maps each key that any node ever stored to the names of those of replicas that should
+// store it.
 func (t *truthRecorder) owners(replicas []Replica) map[string][]string {
 	owners := map[string][]string{}
 	for _, v := range t.truth.ReplicaValues {

@@ -78,12 +78,11 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// recordLostCall records that the network lost a request or reply of a client operation. The second
-// argument identifies one attempt of a client to get a reply. Nothing is recorded if no client is
-// still waiting for that attempt.
-func (r *historyRecorder) recordLostCall(w *sim.World, call uint64) {
+// recordLostCall records that the network lost the client request callID, or the reply to it. It
+// does nothing if no client is still waiting for that request.
+func (r *historyRecorder) recordLostCall(w *sim.World, callID uint64) {
 	for i := range w.Clients {
-		if client := &w.Clients[i]; client.Open && client.Call == call {
+		if client := &w.Clients[i]; client.Open && client.Call == callID {
 			r.lostCalls[client.Script[client.Next-1].Number] = true
 		}
 	}

@@ -16,10 +16,11 @@ import (
 type InDoubt struct {
 	// Run is the name of the scenario's run in which the blocking was measured.
 	Run string `json:"run"`
-	// Branches counts the transactions that were in doubt, once for each participant.
+	// Branches counts how often a participant voted yes and so had to wait for the decision: once
+	// for each transaction and participant.
 	Branches int `json:"branches"`
-	// Open counts the transactions that were still in doubt at the end of the run, once for each
-	// participant.
+	// Open counts the yes votes whose participant still had not learned the decision at the end of
+	// the run.
 	Open int `json:"open"`
 	// LongestSeconds is the longest time that a participant waited for the decision after voting
 	// yes.
@@ -53,7 +54,7 @@ type inDoubtMeter struct {
 	// longest is the longest completed wait for a decision. lockTime is the sum of the completed
 	// waits, each multiplied by the number of locks held.
 	longest, lockTime time.Duration
-	// branches counts the transactions that have ever been in doubt, once for each participant.
+	// branches counts the yes votes so far: one for each transaction and participant.
 	branches int
 	// bystanders contains the client requests that were blocked by a lock of a transaction in
 	// doubt.
@@ -106,8 +107,8 @@ func (m *inDoubtMeter) observeNote(w *sim.World, step *sim.Step, note *protocols
 	}
 }
 
-// countLocks returns how many locks a transaction holds at one participant. The argument b names
-// the transaction and the participant.
+// countLocks returns how many locks the participant b.node holds for b.transaction, or 0 if the
+// node is down.
 func countLocks(w *sim.World, b branch) int {
 	if p, ok := protocols.As[commit.Participant](w.Nodes[b.node-1].Node); ok {
 		if resource := p.Resource(); resource != nil {
@@ -117,8 +118,8 @@ func countLocks(w *sim.World, b branch) int {
 	return 0
 }
 
-// addInterval records that a participant waited for a commit decision from its yes vote until the
-// given time. It updates the longest wait and the total time for which locks were held.
+// addInterval records that a participant waited for a commit decision from its yes vote until end.
+// It updates the longest wait and the total time for which locks were held.
 func (m *inDoubtMeter) addInterval(vote yesVote, end time.Duration) {
 	m.longest = max(m.longest, end-vote.at)
 	m.lockTime += time.Duration(vote.locks) * (end - vote.at)

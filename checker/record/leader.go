@@ -8,7 +8,9 @@ import (
 // LeaderTracker keeps track of the current leader by watching nodes announce their leadership and
 // crash.
 type LeaderTracker struct {
+	// node is the current leader, or 0 if there is none.
 	node protocols.NodeID
+	// term is the highest term in which a node has announced its leadership.
 	term uint64
 }
 

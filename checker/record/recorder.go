@@ -46,19 +46,27 @@ type Recorder struct {
 	// Faults tracks the faults that have taken effect. A fault injector may query it during the run.
 	Faults FaultTracker
 
-	config     Config
-	world      *sim.World
-	schedule   []ScheduledOperation
+	config Config
+	world  *sim.World
+	// schedule holds the planned operations of all clients. Operation n is at index n-1.
+	schedule []ScheduledOperation
+	// clients builds the history of client operations.
 	clients    historyRecorder
 	milestones milestoneTracker
 	inDoubt    inDoubtMeter
 	lock       lockTracker
 	invariants *invariant.Set
-	// stability checks that the leader does not change without a fault. This field and the next
-	// three are nil unless the configuration asks for their checks.
-	stability  *stabilityChecker
-	expiry     *expiryChecker
-	truth      *truthRecorder
+	// stability checks that the leader does not change without a fault. It is nil unless the
+	// scenario expects that.
+	stability *stabilityChecker
+	// expiry checks that the ZooKeeper sessions of crashed clients expire in time. It is nil unless
+	// the scenario expects that.
+	expiry *expiryChecker
+	// truth collects facts that clients cannot observe, such as each replica's values. It is nil
+	// unless Config.GroundTruth is set.
+	truth *truthRecorder
+	// refinement checks each step against the protocol's formal specification. It is nil unless
+	// Config.Refine is set and the protocol has one.
 	refinement *refine.Checker
 	// noteKinds selects which kinds of note the recording keeps. A note is an event that a node
 	// reports, such as winning an election.
@@ -175,8 +183,8 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// MarkExplored tells the recorder that the model checker chose the most recent steps of the run.
-// The argument is the number of steps that preceded them.
+// MarkExplored tells the recorder that the model checker chose all steps of the run so far, except
+// the first stepsBefore.
 //
 // The model checker's steps all happen at one simulated instant. The recorder therefore adds a
 // nanosecond per step to the times of their client operations, which preserves their order for the
@@ -194,9 +202,9 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	r.explored = true
 }
 
-// Finish returns the recording of a run that has ended after the given number of steps. The failure
-// is nil unless a node ended the run, for example by panicking. The recording's Membership is set
-// to the initial voters; a caller that changes the membership during the run must replace it.
+// Finish returns the recording of a run that has ended after the given number of steps. failure is
+// nil unless a node ended the run, for example by panicking. The recording's Membership is set to
+// the initial voters; a caller that changes the membership during the run must replace it.
 func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	w := r.world
 	voters := w.Setup().Members
@@ -282,8 +290,7 @@ func (t *lockTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// set records that a node has acquired the distributed lock at the given time or, if the last
-// argument is false, has released it.
+// set records whether node holds the distributed lock from the time now on.
 func (t *lockTracker) set(now time.Duration, node protocols.NodeID, holds bool) {
 	if i := slices.Index(t.holders, node); i >= 0 {
 		t.holders, t.releasedAt = slices.Delete(t.holders, i, i+1), now
@@ -293,8 +300,8 @@ func (t *lockTracker) set(now time.Duration, node protocols.NodeID, holds bool) 
 	}
 }
 
-// lastHeld returns the latest time at which the distributed lock had a holder, or 0 if it never had
-// one. The argument is the current time.
+// lastHeld returns the latest time at which the distributed lock had a holder: now if it still has
+// one, and 0 if it never had one.
 func (t *lockTracker) lastHeld(now time.Duration) time.Duration {
 	if len(t.holders) > 0 {
 		return now

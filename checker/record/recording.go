@@ -21,7 +21,7 @@ type Recording struct {
 	// Steps is the number of events, such as message deliveries and timeouts, that the simulator
 	// executed.
 	Steps uint64
-	// Duration is the virtual time at which the run ended.
+	// Duration is how long the run lasted, in simulated time for a simulation.
 	Duration time.Duration
 	// Failure is the panic or nondeterminism of a node that ended the run early, or nil.
 	Failure *sim.Failure
@@ -81,7 +81,7 @@ type Recording struct {
 type Plan struct {
 	// Name is the name of the run within its scenario.
 	Name string
-	// Until is the virtual time at which the run is planned to end.
+	// Until is the time since its start at which the run is planned to end.
 	Until time.Duration
 	// Deadline is the time within which a client operation must succeed for the system to count as
 	// available.
@@ -132,7 +132,7 @@ type Note struct {
 // Membership holds the sets of voters that may be in force. There can be several, because an
 // observer cannot tell whether a change of membership has been committed.
 type Membership struct {
-	// Latest is the newest set of voters that any node uses, judged by its position in the log.
+	// Latest is the newest set of voters that any node uses: the one with the highest log position.
 	Latest []protocols.NodeID
 	// Possible lists every set of voters that is in force at some member or may yet take effect.
 	Possible [][]protocols.NodeID
@@ -156,7 +156,7 @@ func InitialWrites(initial map[string]string) history.History {
 }
 
 // SettleTime returns how long replicas may take to converge once faults and writes have ended. It
-// is three times the latency limit for a client operation.
+// is three times p.Deadline, the latency limit for a client operation.
 func (p *Plan) SettleTime() time.Duration { return 3 * p.Deadline }
 
 // ScheduledOperations yields all planned client operations: first those that were started, then

@@ -25,12 +25,12 @@ type Replica struct {
 func (r *Recording) Replicas() []Replica {
 	var replicas []Replica
 	for i := range r.World.Nodes {
-		cell := &r.World.Nodes[i]
-		name := r.World.Setup().Name(cell.ID)
+		machine := &r.World.Nodes[i]
+		name := r.World.Setup().Name(machine.ID)
 		isDown := slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Kind == Crash && f.Node == name })
-		if node, ok := protocols.As[protocols.Replica](cell.Node); ok && node.StateMachine() != nil && !isDown {
+		if node, ok := protocols.As[protocols.Replica](machine.Node); ok && node.StateMachine() != nil && !isDown {
 			shard, _ := protocols.As[protocols.ShardReplica](node)
-			replicas = append(replicas, Replica{ID: cell.ID, Name: name, Machine: node.StateMachine(), Shard: shard})
+			replicas = append(replicas, Replica{ID: machine.ID, Name: name, Machine: node.StateMachine(), Shard: shard})
 		}
 	}
 	return replicas
@@ -80,8 +80,8 @@ func IndexWrites(ops history.History) WritesByKey {
 	return writes
 }
 
-// IsLast reports whether every other write to the key of op had finished before op began, so that
-// none can have overwritten it. A write with an unknown outcome may take effect at any later time.
+// IsLast reports whether every other write to op.Key had finished before op began, so that none can
+// have overwritten op. A write with an unknown outcome never counts as finished.
 func (w WritesByKey) IsLast(op *history.Operation) bool {
 	for _, other := range slices.Backward(w[op.Key]) { // The latest write nearly always decides.
 		if other.ID != op.ID && (other.Outcome == history.Info || other.Return >= op.Invoke) {

@@ -31,10 +31,11 @@ type expiryChecker struct {
 	orphans []orphanSession
 	// expired counts the sessions of crashed clients that expired in time.
 	expired uint64
-	// violation describes the first session that expired too late. The field step is the number of
-	// the simulator step at which that was noticed.
+	// violation describes the first session that expired too late, or is empty.
 	violation i18n.Message
-	step      uint64
+	// step is the number of the simulator step at which a session was found to have expired too
+	// late.
+	step uint64
 }
 
 // clientSession is a ZooKeeper session.
@@ -85,11 +86,11 @@ func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession
 	if !c.violation.IsZero() || slices.ContainsFunc(c.faults.spans, affectsServers) {
 		return
 	}
-	for _, cell := range w.Nodes[:servers] {
-		server, _ := protocols.As[*zookeeper.Server](cell.Node)
+	for _, machine := range w.Nodes[:servers] {
+		server, _ := protocols.As[*zookeeper.Server](machine.Node)
 		if _, open := server.StateMachine().(*tree.Tree).Sessions[orphan.id]; open {
 			c.violation = i18n.New("check.session-expiry.late", "Client", w.Setup().Name(orphan.client), "CrashedAt", orphan.crashedAt,
-				"Server", w.Setup().Name(cell.ID), "Timeout", orphan.timeout, "At", step.Time)
+				"Server", w.Setup().Name(machine.ID), "Timeout", orphan.timeout, "At", step.Time)
 			c.step = step.Number
 			return
 		}

@@ -23,10 +23,11 @@ type stabilityChecker struct {
 	leader protocols.NodeID
 	// steps counts the simulator steps in which the leader's stability was checked.
 	steps uint64
-	// violation describes the first loss of the leader or of a client's connection, and step is the
-	// simulator step in which it happened.
+	// violation describes the first loss of the leader or of a client's connection, or is empty.
 	violation i18n.Message
-	step      uint64
+	// step is the number of the simulator step in which the leader or a client's connection was
+	// first lost.
+	step uint64
 }
 
 // shouldCheck reports whether the leader must still be stable at the given simulator step. It need

@@ -19,7 +19,7 @@ type Narrator struct {
 	// ClientName returns the name of a client.
 	ClientName func(protocols.ClientID) string
 	// MaxValueLength is the number of characters after which a value is cut off. If it is 0, values
-	// are shown in full and with their nonces, so that different values look different.
+	// are shown in full, including fields of type protocols.Nonce, which are otherwise hidden.
 	MaxValueLength int
 }
 

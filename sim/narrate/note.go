@@ -62,8 +62,8 @@ func (n *Narrator) NodeNote(node protocols.NodeID, note *protocols.Note) i18n.Me
 }
 
 // Note describes a note, a milestone that a node has reported, without naming the node: "leads,
-// term 3". A kind of note that has no text of its own reads "notes KIND", where KIND is translated
-// under the ID "note.kind.KIND".
+// term 3". For a kind of note that has no text of its own, it gives the name of the kind,
+// translated under the ID "note.kind.KIND".
 func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	var action i18n.Message
 	if id, shared := noteMessageIDs[note.Kind]; !shared {

@@ -120,7 +120,7 @@ func Keys(commands []protocols.Command) []string {
 	return slices.Sorted(maps.Keys(keys))
 }
 
-// None stands for an empty set or a missing value in a table.
+// None is the text that is displayed for an empty set or a missing value.
 const None = "–"
 
 // State returns the complete state of a node, as one line "path: value" for each non-zero field.
@@ -136,12 +136,12 @@ func (n *Narrator) State(node protocols.Node) (lines []string) {
 var keyFieldNames = strings.Fields("Ballot Epoch Term Zxid LastZxid Slot Transaction Vote Decision Leader Promised Commit Committed Chosen Granted Key Value")
 
 // maxLabelFields is the largest number of fields that a message may have and still be shown in full
-// on its arrow in a diagram.
+// on its arrow in a space-time diagram.
 const maxLabelFields = 3
 
-// MessageLabel returns the label of a message's arrow in a diagram: its type, its ballot, epoch or
-// term, and the command or value that it carries. A message that is small or has no such fields is
-// shown in full.
+// MessageLabel returns the label of a message's arrow in a space-time diagram: the message's type
+// and its most important fields, such as a term or a command. A message with few fields, or with no
+// important one, is shown in full.
 func (n *Narrator) MessageLabel(message protocols.Message) string {
 	var names, all, chosen []string
 	n.visitLeaves(reflect.ValueOf(message), "", true, func(path string, v reflect.Value) {
@@ -165,9 +165,9 @@ func (n *Narrator) MessageLabel(message protocols.Message) string {
 	return TypeName(message) + " " + strings.Join(chosen, ", ")
 }
 
-// visitLeaves calls visit for every non-zero field of v and of the structs nested in it, with the
-// field's path of names. The argument path is that of v itself. If enterSlices is true, it also
-// descends into the last element of each slice.
+// visitLeaves calls visit for every non-zero field of v and of the structs nested in it. It passes
+// each field's dotted name, appended to path. If enterSlices is true, it also descends into the
+// last element of each slice.
 func (n *Narrator) visitLeaves(v reflect.Value, path string, enterSlices bool, visit func(path string, v reflect.Value)) {
 	if !v.IsValid() || v.IsZero() || !v.CanInterface() {
 		return

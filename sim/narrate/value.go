@@ -14,9 +14,9 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Value formats plain data. Client commands appear as people write them ("write x=1"), and other
-// values by type and fields. Fields with the zero value are left out, and nodes and clients appear
-// by name.
+// Value formats a message, a command or any other value for the user. Client commands appear as
+// people write them ("write x=1"), and structs as their type and non-zero fields. Nodes and clients
+// appear by name. The text is cut off after n.MaxValueLength characters.
 func (n *Narrator) Value(v any) string {
 	text := n.formatValue(reflect.ValueOf(v), true)
 	if runes := []rune(text); n.MaxValueLength > 0 && len(runes) > n.MaxValueLength {
@@ -138,16 +138,16 @@ func formatString(text string) string {
 	return strconv.Quote(text)
 }
 
-// formatTransaction formats the commands of a transaction. Two leading additions of opposite
-// amounts are shown as a transfer.
-func formatTransaction(all []kv.Command) string {
+// formatTransaction formats the commands of a transaction. If the first two subtract an amount from
+// one key and add it to another, they are shown as a transfer.
+func formatTransaction(commands []kv.Command) string {
 	var parts []string
-	if len(all) > 1 && all[0].Op == kv.Add && all[1].Op == kv.Add && all[0].Value == "-"+all[1].Value {
-		parts = append(parts, fmt.Sprintf("transfer %s from %s to %s", all[1].Value, all[0].Key, all[1].Key))
-		all = all[2:]
+	if len(commands) > 1 && commands[0].Op == kv.Add && commands[1].Op == kv.Add && commands[0].Value == "-"+commands[1].Value {
+		parts = append(parts, fmt.Sprintf("transfer %s from %s to %s", commands[1].Value, commands[0].Key, commands[1].Key))
+		commands = commands[2:]
 	}
-	for i := range all {
-		parts = append(parts, formatCommand(&all[i]))
+	for i := range commands {
+		parts = append(parts, formatCommand(&commands[i]))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -170,9 +170,8 @@ func formatCommand(c *kv.Command) string {
 	return fmt.Sprintf("%s %s to %s", c.Op, formatString(c.Value), c.Key)
 }
 
-// describeResult describes the result of a client's command to the user. The command is nil if the
-// caller does not know it; the description of a result that is a mere acknowledgement is then
-// empty.
+// describeResult describes the result of a client's command to the user. command may be nil if the
+// caller does not know it. A result that carries no value then has an empty description.
 func (n *Narrator) describeResult(command protocols.Command, result protocols.Result) i18n.Message {
 	switch result := result.(type) {
 	case nil:

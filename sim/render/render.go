@@ -69,8 +69,8 @@ func load(lang, path string) *goi18n.Localizer {
 // English returns the English text of a message.
 func English(m i18n.Message) string { return In("en", m) }
 
-// In returns the text of a message in the language with the given code. If the language or the
-// translation is missing, it returns English; if the ID is unknown, it returns m.String().
+// In returns the text of m in the language lang, such as "en". It falls back to English if there is
+// no translation, and to m.String() if m.ID is unknown.
 func In(lang string, m i18n.Message) string {
 	switch {
 	case m.ID == "":
@@ -95,8 +95,8 @@ func In(lang string, m i18n.Message) string {
 	return m.String()
 }
 
-// fill returns the translated text with the given ID, with values put into its placeholders. It
-// reports false if neither the given language nor English has such a text.
+// fill returns the text with the given ID in the language lang, or else in English, with values put
+// into its placeholders. It reports false if neither language has the text.
 func fill(lang, id string, values map[string]any) (string, bool) {
 	config := &goi18n.LocalizeConfig{MessageID: id, TemplateData: values}
 	if count, ok := values["Count"].(int64); ok {
@@ -116,8 +116,8 @@ func fill(lang, id string, values map[string]any) (string, bool) {
 	return "", false
 }
 
-// list renders m, a message whose arguments are the items of a list, in the given language. In "a,
-// b and c" only the last two items are joined by the conjunction.
+// list renders m, a message whose arguments are the items of a list, in the language lang. A
+// conjunction joins only the last two items, as in "a, b and c".
 func list(lang string, m i18n.Message) string {
 	text := In(lang, m.Args[0].Message)
 	for i := 1; i < len(m.Args); i++ {

@@ -17,9 +17,9 @@ func (p *player) clientNamed(name string) protocols.ClientID {
 	return protocols.ClientID(1 + slices.IndexFunc(p.setup.Clients, func(c sim.Client) bool { return c.Name == name }))
 }
 
-// clientCommand executes a test script's line that begins with a client's name, given the words
-// after the name. With "asks NODE [then NODE]…: COMMAND" the client sends a request, and with
-// "gives up" its request times out.
+// clientCommand executes a line of a test script that begins with a client's name. words is the
+// rest of the line: "asks NODE [then NODE]…: COMMAND" sends a request, and "gives up" makes it time
+// out.
 func (p *player) clientCommand(id protocols.ClientID, words []string) {
 	client := &p.sim.World.Clients[id-1]
 	if strings.Join(words, " ") == "gives up" {

@@ -48,9 +48,9 @@ func (p *player) expect(words []string) {
 }
 
 // expectNote executes the script assertion "expect [no] note PHRASE [at NODE] [once | N times]". It
-// checks how often nodes have reported a note, a milestone such as becoming leader. The first
-// argument is true if the line says "no".
-func (p *player) expectNote(no bool, words []string) {
+// checks how often nodes have reported a note, a milestone such as becoming leader. negated is true
+// if the line says "no", and words holds what follows "note".
+func (p *player) expectNote(negated bool, words []string) {
 	want := -1
 	if last := len(words) - 1; words[last] == "once" {
 		want, words = 1, words[:last]
@@ -62,7 +62,7 @@ func (p *player) expectNote(no bool, words []string) {
 		words, at = p.cutAtNode(words)
 	}
 	n := p.countNotes(0, strings.Join(words, " "), at)
-	if no && n == 0 || !no && (n == want || n > 0 && want < 0) {
+	if negated && n == 0 || !negated && (n == want || n > 0 && want < 0) {
 		return
 	}
 	var made []string
@@ -112,8 +112,8 @@ func parseNumber(word string) int {
 	return n
 }
 
-// requireMessageType aborts the script if the protocol has no type with this name, so that a
-// misspelled "expect no …" cannot pass.
+// requireMessageType aborts the test script if the protocol has no message type named kind, so that
+// an assertion such as "expect no Akc sent" cannot pass because of a typo.
 func (p *player) requireMessageType(kind string) {
 	known := []string{breakKind}
 	for _, v := range p.setup.Protocol.Types.Values() {
@@ -183,8 +183,8 @@ func (p *player) stateMachine(id protocols.NodeID) protocols.StateMachine {
 	return replica.StateMachine()
 }
 
-// expectValue checks, for a test script, the value of a key in a node's state machine. The expected
-// value "nothing" means that the key must be absent.
+// expectValue checks, for a test script, that key has the value want in the state machine of node
+// id. If want is "nothing", the key must be absent.
 func (p *player) expectValue(id protocols.NodeID, key, want string) {
 	get := kv.Command{Op: kv.Get, Key: key}
 	result, is := p.stateMachine(id).Query(get)

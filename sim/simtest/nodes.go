@@ -12,13 +12,12 @@ import (
 	"quorumlab/sim"
 )
 
-// faultCommand returns a script command that injects a fault of the given kind into the nodes that
-// it names. The last argument is the state that each node must be in beforehand: "up", "down" or
-// "paused".
-func (p *player) faultCommand(kind sim.FaultKind, from string) func([]string) {
+// faultCommand returns a test script command that injects a fault of the given kind into the nodes
+// listed after it. Each node must be in requiredState beforehand: "up", "down" or "paused".
+func (p *player) faultCommand(kind sim.FaultKind, requiredState string) func([]string) {
 	return func(words []string) {
 		for _, id := range p.nodes(words) {
-			p.requireState(id, from)
+			p.requireState(id, requiredState)
 			p.injectFault(sim.Fault{Kind: kind, Node: id})
 		}
 	}
@@ -102,15 +101,15 @@ func (p *player) cutAtNode(words []string) (what []string, id protocols.NodeID) 
 	return words[:last-1], p.node(words[last])
 }
 
-// findTimer returns the node's pending timer that the words of a script line identify by name, or
-// by name and key. It returns an error unless exactly one timer matches.
-func (p *player) findTimer(what []string, id protocols.NodeID) (sim.PendingTimer, error) {
+// findTimer returns the pending timer of node id that words, taken from a test script, identify by
+// name, or by name and key. It returns an error unless exactly one timer matches.
+func (p *player) findTimer(words []string, id protocols.NodeID) (sim.PendingTimer, error) {
 	var found, set []string
 	var armed sim.PendingTimer
 	for _, t := range p.machine(id).Timers {
 		withKey := display.Timer(t.Timer)
 		set = append(set, withKey)
-		if wanted := strings.Join(what, " "); wanted == withKey || wanted == t.Timer.Name {
+		if wanted := strings.Join(words, " "); wanted == withKey || wanted == t.Timer.Name {
 			armed, found = t, append(found, withKey)
 		}
 	}
@@ -157,8 +156,8 @@ func (p *player) copyDisk(words []string) {
 	p.copies[id] = p.machine(id).Disk.Copy()
 }
 
-// replaceDisk returns a test script command that replaces the disk of a stopped node. The new disk
-// is the node's saved copy in the given map, or an empty disk if the map has none.
+// replaceDisk returns a test script command that replaces the disk of a stopped node with the
+// node's entry in copies, or with an empty disk if it has none.
 func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]string) {
 	return func(words []string) {
 		id := p.parseDiskNode(words)

@@ -39,8 +39,9 @@ func (p *player) packetsInFlight(pairs []network.Pair) (packets []packet) {
 	return packets
 }
 
-// selectPackets returns the packets in flight that the words "[next|last|all] [TYPE] [LINKS]"
-// select, and whether the words say "all". It aborts the script if no packet matches.
+// selectPackets returns the packets in flight that a test script selects with words of the form
+// "[next|last|all] [TYPE] [LINKS]". The result all is true if the first word is "all". It aborts
+// the script if no packet matches.
 func (p *player) selectPackets(words []string) (picked []packet, all bool) {
 	which := "next"
 	if len(words) > 0 && slices.Contains([]string{"next", "last", "all"}, words[0]) {

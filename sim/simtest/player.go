@@ -20,15 +20,17 @@ type player struct {
 	sim      *sim.Simulator
 	text     strings.Builder // the output so far
 	narrator *narrate.Narrator
-	// brief limits the output of steps to notes and replies.
+	// brief limits the script's output to replies to clients and milestones that nodes report.
 	brief bool
 	// verbosity is the current line's prefix "closely" or "quietly", or "" if it has none.
 	verbosity string
 	// muted suppresses all output.
 	muted bool
-	// notes holds the notes since the start or since the last "from here on".
+	// notes holds the milestones that nodes have reported since the script began, or since its last
+	// command "from here on".
 	notes []nodeNote
-	// sent holds the messages sent in the same period.
+	// sent holds the messages that nodes have sent since the script began, or since its last
+	// command "from here on".
 	sent []packet
 	// answers holds the last reply to each client, as the output shows it.
 	answers map[protocols.ClientID]string
@@ -38,11 +40,12 @@ type player struct {
 	currentPacket packet
 	// cuts counts the partitions so far, to give each a unique name.
 	cuts int
-	// count holds the totals for the summary that the command run prints.
+	// count holds the numbers of delivered packets, lost packets and fsyncs since the script's last
+	// "run" command began.
 	count struct{ delivered, lost, fsyncs int }
 }
 
-// nodeNote is a protocol event, such as an election won, together with the node that reported it.
+// nodeNote is a milestone, such as an election won, together with the node that reported it.
 type nodeNote struct {
 	node protocols.NodeID
 	note protocols.Note
@@ -85,8 +88,7 @@ func (p *player) commands() map[string]func(words []string) {
 	}
 }
 
-// catch calls the given function and returns the test script error with which it panics, or nil.
-// Other panics propagate.
+// catch calls do and returns the scriptError with which it panics, or nil. Other panics propagate.
 func catch(do func()) (failure *scriptError) {
 	defer func() {
 		switch thrown := recover().(type) {

@@ -53,11 +53,11 @@ func Output(protocol protocols.Protocol, content string) (string, error) {
 	return text, errors.Join(problems...)
 }
 
-// checkScript executes a test script twice, and returns the content of its file with the actual
-// output in place of the expected one. It reports problems if a line of the script fails or the two
-// executions differ. Unless renew is true, it also reports output that differs from the expected
-// one.
-func checkScript(protocol protocols.Protocol, file string, content []byte, renew bool) (updated []byte, problems []error) {
+// checkScript executes the test script in content twice, and returns content with the actual output
+// in place of the expected output. It reports problems if a line of the script fails or the two
+// executions differ. Unless acceptChanges is true, unexpected output is a problem too. file is used
+// only in error messages.
+func checkScript(protocol protocols.Protocol, file string, content []byte, acceptChanges bool) (updated []byte, problems []error) {
 	text, end, problems := executeScript(protocol, file, content)
 	if problems != nil {
 		return nil, problems
@@ -66,7 +66,7 @@ func checkScript(protocol protocols.Protocol, file string, content []byte, renew
 		return nil, []error{fmt.Errorf("%s: two runs of the script differ, so the protocol is not deterministic:\n%s", file, diff.Diff("first", []byte(text), "second", []byte(again)))}
 	}
 	script, _, _ := strings.Cut(string(content), outputMarker+"\n")
-	if updated = []byte(script + outputMarker + "\n" + text); !renew && !bytes.Equal(updated, content) {
+	if updated = []byte(script + outputMarker + "\n" + text); !acceptChanges && !bytes.Equal(updated, content) {
 		return nil, []error{fmt.Errorf("the output has changed (run with -update to accept it):\n%s", diff.Diff(file, content, "now", updated))}
 	}
 	return updated, nil
@@ -76,9 +76,10 @@ func checkScript(protocol protocols.Protocol, file string, content []byte, renew
 // expected output.
 const setupMarker, scriptMarker, outputMarker = "-- setup --", "-- script --", "-- output --"
 
-// executeScript executes a script file once. It returns the output, the canonical encoding of the
-// final cluster state, and the problems of failed lines.
-func executeScript(protocol protocols.Protocol, file string, content []byte) (text, end string, problems []error) {
+// executeScript executes the test script in content once. It returns the output, a deterministic
+// encoding of the cluster's final state, and an error for each line that failed. file is used only
+// in error messages.
+func executeScript(protocol protocols.Protocol, file string, content []byte) (output, finalState string, problems []error) {
 	if prose := bytes.TrimSpace(content); bytes.HasPrefix(prose, []byte("-- ")) {
 		return "", "", []error{fmt.Errorf("%s: a script file must begin with a comment that explains what happens and why it matters", file)}
 	}

@@ -60,8 +60,8 @@ func (p *player) applySetting(line string) {
 	}
 }
 
-// parseNames returns the given names or, if words is a single count, that many names of the form
-// prefix1, prefix2, ….
+// parseNames parses a test script's list of nodes or clients. It returns words itself or, if words
+// is a single number n, the n names prefix1, prefix2 and so on.
 func parseNames(words []string, prefix string) []string {
 	if n, err := strconv.Atoi(strings.Join(words, " ")); err == nil {
 		words = nil

@@ -37,8 +37,8 @@ func (p *player) settleOne() (moved bool) {
 		}
 	}
 	for i := range p.sim.World.Nodes {
-		cell := &p.sim.World.Nodes[i]
-		if cell.Up && cell.Disk.Syncing > 0 && p.choose(sim.Choice{Kind: sim.Sync, Node: cell.ID}) {
+		machine := &p.sim.World.Nodes[i]
+		if machine.Up && machine.Disk.Syncing > 0 && p.choose(sim.Choice{Kind: sim.Sync, Node: machine.ID}) {
 			return true
 		}
 	}
@@ -92,9 +92,9 @@ func parseDuration(words []string) time.Duration {
 }
 
 // summarize prints how many packets arrived or were lost, and how many fsyncs completed, during a
-// "run" command. The argument is a prefix for that line, such as "after 2s: ".
-func (p *player) summarize(when string) {
-	p.printLine("  (%sarrived %d, lost %d, forced %d)", when, p.count.delivered, p.count.lost, p.count.fsyncs)
+// test script's "run" command. The line begins with prefix, such as "after 2s: ".
+func (p *player) summarize(prefix string) {
+	p.printLine("  (%sarrived %d, lost %d, forced %d)", prefix, p.count.delivered, p.count.lost, p.count.fsyncs)
 }
 
 // parseCondition parses the condition of the script command "run until", and returns a function
@@ -133,13 +133,13 @@ func (p *player) isQuiet() bool {
 		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
-// countNotes counts the notes (milestones that nodes have reported) that match a phrase from a test
-// script, starting at the given index in p.notes. The phrase is a note's kind, its quoted text, or
-// its kind and unquoted text. If the last argument is not 0, only that node's notes count.
-func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int) {
+// countNotes counts the milestones that nodes have reported in p.notes[from:] and that match
+// phrase. The phrase is a milestone's kind, its quoted text, or its kind and unquoted text. If node
+// is not 0, only that node's milestones count.
+func (p *player) countNotes(from int, phrase string, node protocols.NodeID) (n int) {
 	for _, noted := range p.notes[from:] {
 		kind, text := string(noted.note.Kind), noted.note.Text
-		if (at == 0 || at == noted.node) && (phrase == kind || phrase == `"`+text+`"` || phrase == kind+" "+text) {
+		if (node == 0 || node == noted.node) && (phrase == kind || phrase == `"`+text+`"` || phrase == kind+" "+text) {
 			n++
 		}
 	}

@@ -41,16 +41,16 @@ func (p *Problem) Error() string {
 // steps in which a node recovers with its whole log.
 const MaxLineBytes = 64 << 20
 
-// Reader reads a trace file section by section. A section records one run: a header line, one line
+// Reader reads a trace file, which records one or more runs. Each run has a header line, one line
 // per step, and an end line.
 type Reader struct {
 	lines  *bufio.Reader
 	number int    // number is the number of the last line read.
 	hash   uint64 // hash is the rolling hash of the header and of the records checked so far.
-	// again is a line that was pushed back to be read again. torn is true if the file ends in the
-	// middle of the last line read.
+	// again is a line that was pushed back to be read again, or nil.
 	again []byte
-	torn  bool
+	// torn is true if the file ends in the middle of the last line read.
+	torn bool
 }
 
 // NewReader returns a reader of a trace.
@@ -90,8 +90,8 @@ func (r *Reader) Next() (Header, error) {
 	return header, err
 }
 
-// Sections calls the given function with the header of each run recorded in the trace, and stops at
-// the first error. The function must consume all lines of that run.
+// Sections calls read with the header of each run recorded in the trace, and stops at the first
+// error. read must consume all lines of that run.
 func (r *Reader) Sections(read func(Header) error) error {
 	for {
 		header, err := r.Next()
@@ -161,8 +161,8 @@ func (r *Reader) line() ([]byte, error) {
 	}
 }
 
-// problem returns an error located at the given column of the trace line that was read last. The
-// other arguments describe the error and suggest a cause or remedy.
+// problem returns an error at the given column of the trace line that was read last. what describes
+// the error, and hint suggests a cause or remedy.
 func (r *Reader) problem(column int, what, hint string) *Problem {
 	return &Problem{Line: r.number, Column: column, What: what, Hint: hint}
 }
@@ -199,14 +199,14 @@ func (c *comparer) Write(line []byte) (int, error) {
 	return len(line), c.reader.compare(found, want)
 }
 
-// compare returns a *Problem if a line of the recorded trace (the first argument) differs from the
-// line that the replay wrote (the second).
-func (r *Reader) compare(found, want []byte) error {
-	if !bytes.Equal(found, want) {
-		return r.difference(found, want)
+// compare returns a *Problem if a recorded line of the trace differs from the replayed line.
+// Otherwise it adds the line to the trace's rolling hash.
+func (r *Reader) compare(recorded, replayed []byte) error {
+	if !bytes.Equal(recorded, replayed) {
+		return r.difference(recorded, replayed)
 	}
-	if i := bytes.LastIndex(found, hashKey); i >= 0 {
-		r.hash = sum(r.hash, found[:i])
+	if i := bytes.LastIndex(recorded, hashKey); i >= 0 {
+		r.hash = sum(r.hash, recorded[:i])
 	}
 	return nil
 }
@@ -223,42 +223,42 @@ var (
 // hintAltered is the explanation that the user gets for a trace line that does not match its hash.
 const hintAltered = "the file was changed after it was written"
 
-// sum returns the next value of the trace's rolling hash, given its previous value and the JSON
+// sum returns the next value of a trace's rolling hash, given its previous value and the JSON
 // record of the next simulation step.
-func sum(before uint64, record []byte) uint64 {
-	return xxhash.Sum64(append(binary.LittleEndian.AppendUint64(nil, before), record...))
+func sum(previous uint64, record []byte) uint64 {
+	return xxhash.Sum64(append(binary.LittleEndian.AppendUint64(nil, previous), record...))
 }
 
 // difference returns the error for a recorded line that differs from the replay's. It uses the
 // line's hash to tell whether the file was altered or the replay has diverged.
-func (r *Reader) difference(found, want []byte) error {
+func (r *Reader) difference(recorded, replayed []byte) error {
 	column := 0
-	for column < min(len(found), len(want)) && found[column] == want[column] {
+	for column < min(len(recorded), len(replayed)) && recorded[column] == replayed[column] {
 		column++
 	}
 	from := max(0, column-24)
-	what := fmt.Sprintf("found %s, expected %s", excerpt(found[min(from, len(found)):]), excerpt(want[min(from, len(want)):]))
+	what := fmt.Sprintf("found %s, expected %s", excerpt(recorded[min(from, len(recorded)):]), excerpt(replayed[min(from, len(replayed)):]))
 	p := r.problem(column+1, what, hintAltered)
-	at, end := bytes.LastIndex(found, hashKey), bytes.HasPrefix(found, endKey)
+	at, end := bytes.LastIndex(recorded, hashKey), bytes.HasPrefix(recorded, endKey)
 	switch {
-	case at >= 0 && !(end && bytes.HasPrefix(want, endKey)) && r.matchesHash(found, at, end):
+	case at >= 0 && !(end && bytes.HasPrefix(replayed, endKey)) && r.matchesHash(recorded, at, end):
 		p.Diverged = true
 		p.Hint = "the file is intact, but this program behaves differently from the one that wrote it"
-	case bytes.HasPrefix(found, verdictKey):
+	case bytes.HasPrefix(recorded, verdictKey):
 		p.Hint = "all steps are the same: either the file was changed, or this program reaches another verdict"
 	}
 	return p
 }
 
-// matchesHash reports whether the hash at the given offset in a trace line correctly continues the
-// rolling hash of the earlier lines. The argument end is true for the last line of a recorded run,
-// which must repeat the previous hash.
-func (r *Reader) matchesHash(line []byte, at int, end bool) bool {
-	stored := line[at+len(hashKey):]
-	if end {
+// matchesHash reports whether the hash in a trace line correctly continues the rolling hash of the
+// earlier lines. The JSON member "hash" begins at line[hashAt]. isEnd is true for the last line of
+// a recorded run, which must repeat the previous hash.
+func (r *Reader) matchesHash(line []byte, hashAt int, isEnd bool) bool {
+	stored := line[hashAt+len(hashKey):]
+	if isEnd {
 		return string(stored) == string(appendHash(nil, r.hash))+`"}}`
 	}
-	return string(stored) == string(appendHash(nil, sum(r.hash, line[:at])))+`"}`
+	return string(stored) == string(appendHash(nil, sum(r.hash, line[:hashAt])))+`"}`
 }
 
 // excerpt returns the beginning of a line, quoted.

@@ -12,34 +12,36 @@ import (
 // debugger, such as injecting a fault. Afterwards the simulation continues with the same seed and
 // its remaining scheduled faults. Exactly one of Choose, InjectFault, Delay and Cancel is set.
 type Intervention struct {
-	// After is the number of steps that precede the intervention. If the timeline is in the middle
-	// of an action at that step, the action completes first.
+	// After is the number of simulation steps that precede the intervention. If a scheduled fault
+	// that takes several steps is being injected at that point, it is completed first.
 	After uint64 `json:"after"`
-	// Choose is a scheduling choice that is made at once, ahead of its time.
+	// Choose is an event, such as a delivery, that the user makes happen at once, ahead of its
+	// time.
 	Choose *sim.Choice `json:"choose,omitempty"`
 	// InjectFault is a fault that is injected at once.
 	InjectFault *sim.Fault `json:"fault,omitempty"`
-	// Delay postpones a scheduled choice.
+	// Delay postpones a scheduled event, such as a delivery.
 	Delay *Delay `json:"delay,omitempty"`
-	// Cancel is the number, from 1, of an entry of the timeline that is skipped.
+	// Cancel skips one entry of the scenario's timeline, its list of scheduled faults and other
+	// actions. It is the entry's number, from 1.
 	Cancel int `json:"cancel,omitempty"`
 }
 
 // Delay is a user's action in the interactive debugger that postpones a scheduled event, such as
 // the delivery of a message.
 type Delay struct {
-	// Choice is the scheduled choice, such as the delivery of a message.
+	// Choice is the event that is postponed, such as the delivery of a message.
 	Choice sim.Choice `json:"choice"`
 	// By is how much later it happens.
 	By time.Duration `json:"by"`
 }
 
 // Check returns an error if this action of a user in the debugger is malformed, or refers to
-// something that the simulation lacks. The arguments are the simulation's numbers of nodes, of
-// clients, and of scheduled actions such as faults.
-func (d *Intervention) Check(nodes, clients, entries int) error {
+// something that the simulation lacks. The simulation has nodeCount nodes, clientCount clients, and
+// actionCount scheduled actions such as faults.
+func (in *Intervention) Check(nodeCount, clientCount, actionCount int) error {
 	set := 0
-	for _, is := range []bool{d.Choose != nil, d.InjectFault != nil, d.Delay != nil, d.Cancel != 0} {
+	for _, is := range []bool{in.Choose != nil, in.InjectFault != nil, in.Delay != nil, in.Cancel != 0} {
 		if is {
 			set++
 		}
@@ -47,30 +49,29 @@ func (d *Intervention) Check(nodes, clients, entries int) error {
 	switch {
 	case set != 1:
 		return fmt.Errorf("an intervention is one of choose, fault, delay and cancel, found %d of them", set)
-	case d.Choose != nil && !inRange(*d.Choose, nodes, clients):
-		return fmt.Errorf("no such choice: %+v", *d.Choose)
-	case d.InjectFault != nil:
-		return checkFault(d.InjectFault, nodes)
-	case d.Delay != nil && (d.Delay.By <= 0 || !inRange(d.Delay.Choice, nodes, clients)):
-		return fmt.Errorf("cannot delay %+v by %v", d.Delay.Choice, d.Delay.By)
-	case d.Cancel < 0 || d.Cancel > entries:
-		return fmt.Errorf("the timeline has no entry %d, it has %d", d.Cancel, entries)
+	case in.Choose != nil && !inRange(*in.Choose, nodeCount, clientCount):
+		return fmt.Errorf("no such choice: %+v", *in.Choose)
+	case in.InjectFault != nil:
+		return checkFault(in.InjectFault, nodeCount)
+	case in.Delay != nil && (in.Delay.By <= 0 || !inRange(in.Delay.Choice, nodeCount, clientCount)):
+		return fmt.Errorf("cannot delay %+v by %v", in.Delay.Choice, in.Delay.By)
+	case in.Cancel < 0 || in.Cancel > actionCount:
+		return fmt.Errorf("the timeline has no entry %d, it has %d", in.Cancel, actionCount)
 	}
 	return nil
 }
 
-// inRange reports whether the event c refers only to nodes and clients that exist, given how many
-// there are.
-func inRange(c sim.Choice, nodes, clients int) bool {
-	return c.Kind != 0 && int(c.Node) <= nodes && int(c.Peer) <= nodes && int(c.Client) <= clients
+// inRange reports whether the event c has a kind, and refers to no node above nodeCount and no
+// client above clientCount.
+func inRange(c sim.Choice, nodeCount, clientCount int) bool {
+	return c.Kind != 0 && int(c.Node) <= nodeCount && int(c.Peer) <= nodeCount && int(c.Client) <= clientCount
 }
 
-// checkFault returns an error if a user of the interactive debugger may not inject this kind of
-// fault, or if the fault refers to a node that does not exist. The second argument is the number of
-// nodes.
-func checkFault(f *sim.Fault, nodes int) error {
+// checkFault returns an error if a user of the interactive debugger may not inject f's kind of
+// fault, or if f is invalid in a cluster of nodeCount nodes.
+func checkFault(f *sim.Fault, nodeCount int) error {
 	traits := f.Kind.Traits()
-	there := func(id protocols.NodeID) bool { return id >= 1 && int(id) <= nodes }
+	there := func(id protocols.NodeID) bool { return id >= 1 && int(id) <= nodeCount }
 	switch {
 	case !traits.IsManual:
 		return fmt.Errorf("the fault %q cannot be injected by hand", f.Kind)
@@ -81,7 +82,7 @@ func checkFault(f *sim.Fault, nodes int) error {
 	}
 	for _, p := range f.Pairs {
 		if !there(p.From) || !there(p.To) || p.From == p.To {
-			return fmt.Errorf("no link from node %d to node %d among %d nodes", p.From, p.To, nodes)
+			return fmt.Errorf("no link from node %d to node %d among %d nodes", p.From, p.To, nodeCount)
 		}
 	}
 	return nil

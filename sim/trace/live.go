@@ -33,7 +33,7 @@ type Live struct {
 	Tick time.Duration `json:"tick"`
 	// Parameters holds the protocol's parameters.
 	Parameters map[string]string `json:"parameters,omitempty"`
-	// Started is the wall-clock time at which the incarnation began. The section's times count from
+	// Started is the wall-clock time at which the node started. The times in its trace count from
 	// it.
 	Started time.Time `json:"started"`
 	// Host names the machine whose clock Started was read from.
@@ -46,16 +46,16 @@ type liveDocument struct {
 	Live *Live `json:"live"`
 }
 
-// Header returns the trace header for a real node that starts with this configuration. The
-// arguments are the name of the planted bug, if any, and the version of the program.
-func (l *Live) Header(mutant, code string) (Header, error) {
+// Header returns the trace header for a real node that starts with this configuration. mutant names
+// the bug that was planted for mutation testing, if any, and version is the program's version.
+func (l *Live) Header(mutant, version string) (Header, error) {
 	document, err := json.Marshal(liveDocument{l})
 	if err != nil {
 		return Header{}, fmt.Errorf("trace: %w", err)
 	}
 	h := Header{
 		Scenario: "live", Run: fmt.Sprintf("node %d of %s", l.Self, l.Cluster), Mutant: mutant,
-		Clients: []string{}, Document: document, Code: code,
+		Clients: []string{}, Document: document, Code: version,
 	}
 	for _, node := range l.Nodes {
 		h.Nodes = append(h.Nodes, fmt.Sprint(node))
@@ -116,7 +116,7 @@ type Player struct {
 	Live *Live
 	// Node is the node that is being replayed.
 	Node protocols.Node
-	// Incomplete is true if the section has no end line, because the node was killed or is still
+	// Incomplete is true if the recording has no end line, because the node was killed or is still
 	// running.
 	Incomplete bool
 	// Step is the step that was executed last.
@@ -125,16 +125,18 @@ type Player struct {
 	reader   *Reader
 	recorder *Recorder
 	codec    *codec.Codec
-	want     bytes.Buffer
-	// line is the record of the next step after Peek has read it, and next is its decoded form.
+	// want receives the trace line that the replay of the current step produces.
+	want bytes.Buffer
+	// line is the trace line of the next step after Peek has read it, and otherwise nil.
 	line []byte
+	// next is the step that Peek has decoded and that has not been replayed yet.
 	next sim.Step
 	over bool // over is true after the end line has been read.
 }
 
-// NewPlayer returns a Player, which replays the recorded events of a real server's node. The reader
-// must just have read the given header of that recording. The node must have been created with the
-// configuration in the header, and must not have handled any event yet.
+// NewPlayer returns a Player, which replays the recorded events of a real server's node. header
+// must be the last thing that reader has read. node must have been created with the configuration
+// in header, and must not have handled any event yet.
 func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols.Node) (*Player, error) {
 	p := &Player{Live: header.Live(), Node: node, reader: reader, codec: codec}
 	var err error
@@ -152,8 +154,8 @@ type liveLine struct {
 	End   json.RawMessage  `json:"end"`
 }
 
-// Peek returns the next recorded step with its event but without effects, and does not execute it.
-// It returns io.EOF after the last step, and a *Problem if the line is damaged.
+// Peek returns the next recorded step without executing it. The step has the event, but not the
+// node's response. Peek returns io.EOF after the last step, and a *Problem if the line is damaged.
 func (p *Player) Peek() (*sim.Step, error) {
 	switch {
 	case p.over:

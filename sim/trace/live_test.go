@@ -29,18 +29,18 @@ func parametersOf(p protocols.Protocol) map[string]string {
 	return values
 }
 
-// lives records the lives of one node of a run as a real node's driver does: what
+// liveTrace records the incarnations of one node of a run as a real node's driver does: what
 // it is given, and what it does, and nothing of the rest.
-type lives struct {
-	t    *testing.T
-	node protocols.NodeID
-	file bytes.Buffer
-	sim  *sim.Simulator
-	life *trace.Recorder
-	kept int
+type liveTrace struct {
+	t        *testing.T
+	node     protocols.NodeID
+	file     bytes.Buffer
+	sim      *sim.Simulator
+	recorder *trace.Recorder
+	kept     int
 }
 
-func (l *lives) Observe(_ *sim.World, step *sim.Step) {
+func (l *liveTrace) Observe(_ *sim.World, step *sim.Step) {
 	if step.Node != l.node || step.Event == nil {
 		return
 	}
@@ -49,22 +49,22 @@ func (l *lives) Observe(_ *sim.World, step *sim.Step) {
 		if err != nil {
 			l.t.Fatal(err)
 		}
-		if l.life, err = trace.NewRecorder(&l.file, l.sim.World.Setup().Codec, header); err != nil {
+		if l.recorder, err = trace.NewRecorder(&l.file, l.sim.World.Setup().Codec, header); err != nil {
 			l.t.Fatal(err)
 		}
 	}
 	l.kept++
-	if err := l.life.Record(&sim.Step{Time: step.Time, Node: step.Node, Clock: step.Clock, Event: step.Event, Effects: step.Effects}); err != nil {
+	if err := l.recorder.Record(&sim.Step{Time: step.Time, Node: step.Node, Clock: step.Clock, Event: step.Event, Effects: step.Effects}); err != nil {
 		l.t.Fatal(err)
 	}
 }
 
-// recordLives returns the trace of node 3, which is killed and starts again, and
+// recordLiveTrace returns the trace of node 3, which is killed and starts again, and
 // how many steps are in it.
-func recordLives(t *testing.T) ([]byte, int) {
+func recordLiveTrace(t *testing.T) ([]byte, int) {
 	t.Helper()
 	s := newRun(t, 1)
-	l := &lives{t: t, node: 3, sim: s}
+	l := &liveTrace{t: t, node: 3, sim: s}
 	s.Watch(l)
 	hash, err := trace.NewRecorder(nil, s.World.Setup().Codec, header)
 	if err != nil {
@@ -77,14 +77,14 @@ func recordLives(t *testing.T) ([]byte, int) {
 	if _, err := s.RunUntil(s.World.Now+time.Second, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.life.Close(); err != nil {
+	if err := l.recorder.Close(); err != nil {
 		t.Fatal(err)
 	}
 	return l.file.Bytes(), l.kept
 }
 
-// playLives executes a trace of lives.
-func playLives(t *testing.T, file []byte) (steps, sections, cut int, err error) {
+// replayLiveTrace executes the trace of a real node.
+func replayLiveTrace(t *testing.T, file []byte) (steps, sections, cut int, err error) {
 	t.Helper()
 	codec := newRun(t, 1).World.Setup().Codec
 	reader := trace.NewReader(bytes.NewReader(file))
@@ -124,14 +124,14 @@ func playLives(t *testing.T, file []byte) (steps, sections, cut int, err error) 
 	}
 }
 
-func TestARealNodesLivesReplay(t *testing.T) {
-	file, kept := recordLives(t)
-	steps, sections, cut, err := playLives(t, file)
+func TestEachIncarnationOfARealNodeReplays(t *testing.T) {
+	file, kept := recordLiveTrace(t)
+	steps, sections, cut, err := replayLiveTrace(t, file)
 	if err != nil || steps != kept || sections != 2 || cut != 1 {
 		t.Errorf("replayed %d of %d steps, %d sections, %d without an end: %v", steps, kept, sections, cut, err)
 	}
 	// A kill tears the last line.
-	steps, sections, cut, err = playLives(t, file[:len(file)-200])
+	steps, sections, cut, err = replayLiveTrace(t, file[:len(file)-200])
 	if err != nil || steps >= kept || sections != 2 || cut != 2 {
 		t.Errorf("torn: replayed %d of %d steps, %d sections, %d without an end: %v", steps, kept, sections, cut, err)
 	}
@@ -139,7 +139,7 @@ func TestARealNodesLivesReplay(t *testing.T) {
 
 // TestWhatANodeDidNotDoDiverges: the same event, another effect.
 func TestWhatANodeDidNotDoDiverges(t *testing.T) {
-	file, kept := recordLives(t)
+	file, kept := recordLiveTrace(t)
 	lines := bytes.SplitAfter(file, []byte("\n"))
 	for at, change := range map[int]string{1: "a byte of the file", 5: "a byte of an event"} {
 		damaged := bytes.Clone(file)
@@ -150,7 +150,7 @@ func TestWhatANodeDidNotDoDiverges(t *testing.T) {
 			offset += bytes.Index(lines[at], []byte(`"effects"`)) + 20
 		}
 		damaged[offset] ^= 1
-		_, _, _, err := playLives(t, damaged)
+		_, _, _, err := replayLiveTrace(t, damaged)
 		problem, ok := errors.AsType[*trace.Problem](err)
 		if !ok || problem.Line != at+1 || problem.Diverged {
 			t.Errorf("%s of line %d: %v", change, at+1, err)
@@ -158,18 +158,18 @@ func TestWhatANodeDidNotDoDiverges(t *testing.T) {
 	}
 	// The file is sound, but another node wrote it: one with another identity.
 	other := bytes.ReplaceAll(file, []byte(`"self":3`), []byte(`"self":2`))
-	steps, _, _, err := playLives(t, other)
+	steps, _, _, err := replayLiveTrace(t, other)
 	if problem, ok := errors.AsType[*trace.Problem](err); !ok || steps > kept || !strings.Contains(problem.Error(), "line 2") {
 		t.Errorf("another node: %v", err)
 	}
 	// Sound to its last hash, and yet not what the node does.
-	_, _, _, err = playLives(t, forged(t))
+	_, _, _, err = replayLiveTrace(t, forged(t))
 	if problem, ok := errors.AsType[*trace.Problem](err); !ok || !problem.Diverged {
-		t.Errorf("a forged life: %v", err)
+		t.Errorf("a forged incarnation: %v", err)
 	}
 }
 
-// forged returns a life in which the node does nothing when it boots.
+// forged returns the trace of an incarnation in which the node does nothing when it boots.
 func forged(t *testing.T) []byte {
 	header, err := live.Header("", "")
 	if err != nil {
@@ -189,7 +189,7 @@ func forged(t *testing.T) []byte {
 	return file.Bytes()
 }
 
-func TestASimulatedRunIsNoLife(t *testing.T) {
+func TestASimulatedRunHasNoLiveConfig(t *testing.T) {
 	for _, h := range []trace.Header{header, {Scenario: "live", Document: json.RawMessage(`[]`)}, {Scenario: "live"}} {
 		if h.Live() != nil {
 			t.Errorf("%s is taken for a real node's", h.Scenario)

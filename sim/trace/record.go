@@ -171,33 +171,33 @@ func appendClient(b []byte, codec *codec.Codec, c *sim.ClientStep) []byte {
 	return append(b, '}')
 }
 
-// appendTimer appends a timer's name, and its key unless that is 0. The argument name is the JSON
-// text that precedes them, such as `"timer":`.
-func appendTimer(b []byte, name string, codec *codec.Codec, t protocols.Timer) []byte {
-	b = appendQuoted(append(b, name...), codec, t.Name)
+// appendTimer appends to b prefix, such as `"timer":`, and the name of t as a JSON string. If t.Key
+// is not 0, it also appends the member "key".
+func appendTimer(b []byte, prefix string, codec *codec.Codec, t protocols.Timer) []byte {
+	b = appendQuoted(append(b, prefix...), codec, t.Name)
 	return appendNonzero(b, `,"key":`, t.Key)
 }
 
-// appendValue appends name, a JSON key with its punctuation, and the value as JSON. It appends
-// nothing if the value is nil.
-func appendValue(b []byte, name string, codec *codec.Codec, value any) []byte {
+// appendValue appends to b prefix, such as `,"result":`, and value as JSON. It appends nothing if
+// value is nil.
+func appendValue(b []byte, prefix string, codec *codec.Codec, value any) []byte {
 	if value == nil {
 		return b
 	}
-	return codec.AppendJSON(append(b, name...), value)
+	return codec.AppendJSON(append(b, prefix...), value)
 }
 
-// appendText appends name, a JSON key with its punctuation, and text as a JSON string. It appends
-// nothing if the text is empty.
-func appendText(b []byte, name string, codec *codec.Codec, text string) []byte {
+// appendText appends to b prefix, such as `,"reason":`, and text as a JSON string. It appends
+// nothing if text is empty.
+func appendText(b []byte, prefix string, codec *codec.Codec, text string) []byte {
 	if text == "" {
 		return b
 	}
-	return appendQuoted(append(b, name...), codec, text)
+	return appendQuoted(append(b, prefix...), codec, text)
 }
 
-// appendQuoted appends a JSON string. It bypasses the codec for text that needs no escapes, which
-// is nearly all, because converting it to an interface would dominate the cost.
+// appendQuoted appends text to b as a JSON string. It uses codec only if text needs escapes,
+// because the conversion to an interface would dominate the cost.
 func appendQuoted(b []byte, codec *codec.Codec, text string) []byte {
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
@@ -209,21 +209,21 @@ func appendQuoted(b []byte, codec *codec.Codec, text string) []byte {
 	return append(b, '"')
 }
 
-// appendUint appends name, a JSON key with its punctuation, and n in decimal.
-func appendUint(b []byte, name string, n uint64) []byte {
-	return strconv.AppendUint(append(b, name...), n, 10)
+// appendUint appends to b prefix, such as `,"node":`, and n in decimal.
+func appendUint(b []byte, prefix string, n uint64) []byte {
+	return strconv.AppendUint(append(b, prefix...), n, 10)
 }
 
-// appendNonzero appends name, a JSON key with its punctuation, and n in decimal. It appends nothing
-// if n is 0.
-func appendNonzero(b []byte, name string, n uint64) []byte {
+// appendNonzero appends to b prefix, such as `,"node":`, and n in decimal. It appends nothing if n
+// is 0.
+func appendNonzero(b []byte, prefix string, n uint64) []byte {
 	if n == 0 {
 		return b
 	}
-	return appendUint(b, name, n)
+	return appendUint(b, prefix, n)
 }
 
-// appendInt appends name, a JSON key with its punctuation, and n in decimal.
-func appendInt(b []byte, name string, n int64) []byte {
-	return strconv.AppendInt(append(b, name...), n, 10)
+// appendInt appends to b prefix, such as `,"clock":`, and n in decimal.
+func appendInt(b []byte, prefix string, n int64) []byte {
+	return strconv.AppendInt(append(b, prefix...), n, 10)
 }

@@ -21,7 +21,7 @@ const Version = 2
 // Header is the first line of a run's record in a trace file. It holds everything that is needed to
 // repeat the run.
 type Header struct {
-	// Trace is the Version of the format.
+	// Trace is the version of the trace format.
 	Trace int `json:"trace"`
 	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
@@ -29,12 +29,12 @@ type Header struct {
 	Run string `json:"run"`
 	// Seed is the seed of the run.
 	Seed uint64 `json:"seed"`
-	// Mutant is the name of the planted bug, or "".
+	// Mutant is the name of the bug that was planted for mutation testing, or "".
 	Mutant string `json:"mutant,omitempty"`
-	// Refine is true if the run is also checked against its protocol's specification. That changes
-	// no step, so it is not part of the hash.
+	// Refine is true if the run is also checked for refinement of its protocol's specification.
+	// That changes no step, so it is not part of the trace's hash.
 	Refine bool `json:"refine,omitempty"`
-	// Interventions holds the user's actions in the run, in order.
+	// Interventions holds what the user did during the run in the interactive debugger, in order.
 	Interventions []Intervention `json:"interventions,omitempty"`
 	// Nodes holds the names of the nodes. Node i is at index i-1.
 	Nodes []string `json:"nodes"`
@@ -61,7 +61,7 @@ func (h Header) initialHash() (uint64, error) {
 // End is the last line of a run's record in a trace file. It holds the number of steps and the
 // final hash.
 type End struct {
-	// Steps is the number of steps in the section.
+	// Steps is the number of steps in the run.
 	Steps uint64 `json:"steps"`
 	// Time is the time of the last step.
 	Time time.Duration `json:"time"`
@@ -74,7 +74,9 @@ type End struct {
 type Recorder struct {
 	codec *codec.Codec
 	w     io.Writer
-	buf   []byte
+	// buf is reused to build each line.
+	buf []byte
+	// raw is reused for the binary encoding of a real node's events.
 	raw   []byte
 	hash  uint64
 	steps uint64
@@ -82,8 +84,8 @@ type Recorder struct {
 	err   error
 }
 
-// NewRecorder writes the header and returns a recorder for the steps. With a
-// nil writer it only computes the hash.
+// NewRecorder writes header to w and returns a Recorder for the steps of the run. If w is nil, the
+// Recorder writes nothing and only computes the trace's hash.
 func NewRecorder(w io.Writer, codec *codec.Codec, header Header) (*Recorder, error) {
 	header.Trace = Version
 	line, err := json.Marshal(header)
@@ -102,14 +104,14 @@ func NewRecorder(w io.Writer, codec *codec.Codec, header Header) (*Recorder, err
 func (r *Recorder) Observe(_ *sim.World, step *sim.Step) { r.observe(step, nil) }
 
 // observe writes the trace line of one step (an event and a node's response), and adds it to the
-// trace's rolling hash. The second argument is the binary encoding of the event for a real server's
-// node, and nil in a simulation.
-func (r *Recorder) observe(step *sim.Step, event []byte) {
+// trace's rolling hash. encodedEvent is the binary encoding of the event for a real server's node,
+// and nil in a simulation.
+func (r *Recorder) observe(step *sim.Step, encodedEvent []byte) {
 	r.buf = binary.LittleEndian.AppendUint64(r.buf[:0], r.hash)
 	r.buf = appendStep(r.buf, r.codec, step)
-	if event != nil {
+	if encodedEvent != nil {
 		r.buf = append(r.buf, `,"bytes":"`...)
-		r.buf = base64.StdEncoding.AppendEncode(r.buf, event)
+		r.buf = base64.StdEncoding.AppendEncode(r.buf, encodedEvent)
 		r.buf = append(r.buf, '"')
 	}
 	r.hash = xxhash.Sum64(r.buf)

@@ -46,9 +46,9 @@ type FileResult struct {
 }
 
 // Check reads a history of client operations from r, and checks its consistency against the data
-// type in the options. If no response in the history could have been wrong, the status is Unknown
-// rather than Holds. The errors are those of [Decode], [ParseInitial] and history.Check; the result
-// then holds whatever had been decoded.
+// type options.Model. If no response in the history could have been wrong, the status is Unknown
+// rather than Holds. The errors are those of [Decode], [ParseInitial] and history.Check. Unless
+// decoding failed, the result holds the history even after an error.
 func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
 	model := options.Model
 	ops, report, err := Decode(r, DecodeOptions{Model: model, IgnoreTimes: options.SessionOrder})

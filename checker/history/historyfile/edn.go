@@ -26,11 +26,15 @@ const maxNesting = 64
 type ednReader struct {
 	in           *bufio.Reader
 	line, column int // line and column are the position of the next character.
-	size         int // size counts the bytes read for the current event.
-	depth        int
-	started      bool
-	closer       rune // closer ends the collection that encloses all events, or is 0.
-	err          error
+	// size counts the bytes read for the current entry of the history file.
+	size int
+	// depth is the number of values that are being parsed inside each other.
+	depth int
+	// started is true once the reader has looked for a bracket that encloses the whole file.
+	started bool
+	// closer is the closing bracket of the vector or list that encloses the whole file, or 0.
+	closer rune
+	err    error
 }
 
 // endOfInput is the character that an ednReader returns at the end of the input and after an error.
@@ -182,8 +186,8 @@ func (e *ednReader) readForm() form {
 	return f
 }
 
-// readCollection parses the elements of a vector, set or map, from its opening bracket to the given
-// closing bracket. It returns the given value with these elements added.
+// readCollection parses a vector, set or map, from its opening bracket to the bracket closer. It
+// returns f with the elements appended to f.items.
 func (e *ednReader) readCollection(f form, closer rune) form {
 	e.readRune()
 	for {

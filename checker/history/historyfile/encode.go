@@ -42,16 +42,18 @@ type eventJSON struct {
 // transferJSON holds the details of a bank transfer in a history file, where it is the field
 // "value" of the operation.
 type transferJSON struct {
-	From   string  `json:"from"`
-	To     string  `json:"to"`
-	Amount int64   `json:"amount"`
-	Look   string  `json:"look,omitempty"`
-	Found  *string `json:"found,omitempty"`
+	From   string `json:"from"`
+	To     string `json:"to"`
+	Amount int64  `json:"amount"`
+	// Look is a third account that the transfer reads, or "".
+	Look string `json:"look,omitempty"`
+	// Found is the balance that the transfer read from a third account, or nil.
+	Found *string `json:"found,omitempty"`
 }
 
-// Encode writes the operations in their given order, followed by the faults, in the JSON format
-// described in the package comment. It writes transactions as transactions on lists. It returns
-// an error if the history is invalid or writing fails.
+// Encode writes ops to w, in order and followed by faults, in the JSON format described in the
+// package comment. Every write within a transaction is encoded as an append to a list. Encode
+// returns an error if the history is invalid or writing fails.
 func Encode(w io.Writer, ops history.History, faults ...history.Fault) error {
 	if err := ops.Validate(); err != nil {
 		return err

@@ -38,8 +38,8 @@ type decoder struct {
 	// fields have the form [KEY VALUE]. It is 0 until that field has been read.
 	firstValueLine int
 	// bareScalarKind keeps scalars with the same text distinct, such as the string "1" and the
-	// number 1. It records the type that occurred first in the file. Values of that type keep their
-	// plain text, and those of the other get their type appended.
+	// number 1. It is whichever of the two types occurred first in the file. Values of that type
+	// keep their plain text, and those of the other get the name of their type appended.
 	bareScalarKind formKind
 	// unused counts the occurrences of each unknown field.
 	unused map[string]int
@@ -156,10 +156,10 @@ func (d *decoder) advanceClock(event form) error {
 }
 
 // parseTime parses a time in nanoseconds. It returns a *SyntaxError if the value is not an integer.
-func parseTime(at form) (int64, error) {
-	time, err := strconv.ParseInt(at.text, 10, 64)
-	if err != nil || at.kind != intForm || time == history.Never {
-		return 0, at.syntaxError("the time "+at.describe(), "an integer, in nanoseconds")
+func parseTime(field form) (int64, error) {
+	time, err := strconv.ParseInt(field.text, 10, 64)
+	if err != nil || field.kind != intForm || time == history.Never {
+		return 0, field.syntaxError("the time "+field.describe(), "an integer, in nanoseconds")
 	}
 	return time, nil
 }
@@ -230,21 +230,21 @@ func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
 	return nil
 }
 
-// readReturnTime sets the return time of an operation that the history file gives as one entry,
-// rather than as an invocation and a completion. The second argument is that entry's field
-// "return".
-func (d *decoder) readReturnTime(op *history.Operation, at form) error {
+// readReturnTime sets op.Return from returnField, the field "return" of an entry that holds a whole
+// operation. If the field is missing or null, the operation never returned. It is an error if op
+// returns before it is invoked.
+func (d *decoder) readReturnTime(op *history.Operation, returnField form) error {
 	var err error
 	switch {
-	case !at.isPresent():
+	case !returnField.isPresent():
 		op.Return = history.Never
 		d.report.Open++
 	case d.report.Clock == history.LineNumbers:
 	default:
-		op.Return, err = parseTime(at)
+		op.Return, err = parseTime(returnField)
 	}
 	if err == nil && op.Return < op.Invoke {
-		return at.syntaxError("a return before the invocation", "a later time; if the clocks were skewed, check the order of each session instead")
+		return returnField.syntaxError("a return before the invocation", "a later time; if the clocks were skewed, check the order of each session instead")
 	}
 	return err
 }

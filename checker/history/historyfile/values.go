@@ -136,10 +136,9 @@ func (d *decoder) disambiguate(f form) form {
 	return f
 }
 
-// extractKey sets the operation's key from the history file. It takes the invocation entry, and the
-// "value" fields of the invocation and of the completion. The key comes from the invocation's field
-// "key", or from values of the form [KEY VALUE] (jepsen.independent). It returns the two values
-// without the key.
+// extractKey sets op.Key from an entry of a history file. in and out are the "value" fields of the
+// entry invoked and of its completion. The key comes from the field "key" of invoked, or from
+// values of the form [KEY VALUE] (jepsen.independent). It returns in and out without the key.
 func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form, form, error) {
 	if key := invoked.field("key"); key.kind != noForm {
 		op.Key = key.name()
@@ -168,9 +167,8 @@ func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form
 }
 
 // readUpdate fills in the argument of a write, CAS, append, enqueue or bank transfer from the
-// fields "f" and "value" of its entry in a history file. The last argument is true if a CAS or
-// transfer was executed but its condition was false. The outcome then becomes OK with Swapped
-// unset.
+// fields "f" and "value" of its entry in a history file. refused is true if a CAS or transfer was
+// executed but its condition was false. The outcome Fail then becomes OK, with Swapped false.
 func readUpdate(o *history.Operation, f, value form, refused bool) error {
 	switch o.Kind {
 	case history.CAS:
@@ -205,9 +203,9 @@ func readUpdate(o *history.Operation, f, value form, refused bool) error {
 	return nil
 }
 
-// readMicroOps fills in the micro-operations of a transaction from a vector of [:append KEY
-// ELEMENT], [:w KEY VALUE] and [:r KEY ANSWER]. The argument comes from the invocation, and the
-// result from the completion.
+// readMicroOps fills in op.MicroOps, the reads and writes of a transaction. argument and result are
+// the "value" fields of its invocation and completion in a history file. Each is a vector of
+// [:append KEY ELEMENT], [:w KEY VALUE] and [:r KEY ANSWER].
 func (d *decoder) readMicroOps(op *history.Operation, argument, result form) error {
 	known := op.Outcome == history.OK
 	if known && argument.isPresent() && result.isPresent() && !sameMicroOps(argument, result) {
@@ -245,14 +243,15 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 	return nil
 }
 
-// singleMicroOps converts an add or a read on a set, counter or bank to the micro-operations of a
-// transaction. A read of a bank returns a map, which becomes one read per account. The second
-// argument is true for an add. The last is false if the result of a read is unknown.
-func singleMicroOps(key string, add bool, argument, result form, known bool) []history.MicroOp {
+// singleMicroOps converts an operation on a set, counter or bank to the micro-operations of a
+// transaction. If isAdd is true, the operation adds argument to key. Otherwise it is a read, whose
+// result counts only if succeeded is true. A read of a bank returns a map, which becomes one read
+// per account.
+func singleMicroOps(key string, isAdd bool, argument, result form, succeeded bool) []history.MicroOp {
 	switch {
-	case add:
+	case isAdd:
 		return []history.MicroOp{{Key: key, In: argument.value().Text}}
-	case !known:
+	case !succeeded:
 		return []history.MicroOp{{Key: key, Read: true}}
 	case result.kind != mapForm:
 		return []history.MicroOp{{Key: key, Read: true, Out: readElements(result)}}

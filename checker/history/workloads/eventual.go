@@ -22,11 +22,11 @@ func (ch *checker) countIfFinal(read call) bool {
 	return is
 }
 
-// mustReflect reports whether a read must include a certain update. The first argument is the time
-// by which the update was known to have taken effect. The read must include it if the nodes then
-// had the full time allowed for convergence before the read began.
-func (ch *checker) mustReflect(known int64, read call) bool {
-	return known <= read.Invoke-int64(ch.SettleTime)
+// mustReflect reports whether read must include an update that was known to have taken effect at
+// the time knownAt. It must if at least ch.SettleTime, the time allowed for convergence, passed
+// before the read began.
+func (ch *checker) mustReflect(knownAt int64, read call) bool {
+	return knownAt <= read.Invoke-int64(ch.SettleTime)
 }
 
 // requireFinalRead makes the result inconclusive if no read began late enough after the faults to
@@ -49,29 +49,29 @@ type element struct {
 	lastReadID int
 }
 
-// recordEvidence records that the given client operation showed the element to be in the set,
-// unless an earlier one did.
-func (e *element) recordEvidence(by *call) {
-	if e.evidence == nil || by.Return < e.evidence.Return {
-		e.evidence = by
+// recordEvidence records that op showed the element to be in the set, unless an operation that
+// returned earlier did.
+func (e *element) recordEvidence(op *call) {
+	if e.evidence == nil || op.Return < e.evidence.Return {
+		e.evidence = op
 	}
 }
 
 // setChecker returns the checker for a Maelstrom workload with a grow-only set (Jepsen's set-full).
-// The arguments are the type of the request that adds, the field of that request that holds the
-// element, and the field of a read's reply that holds the set.
+// A request of type addType adds the element in its field elementField. The reply to a read holds
+// the set in its field setField.
 //
 // No read may return an element that was not added. A read long after the last fault must return
 // every element that was acknowledged or read long enough before.
-func setChecker(add, field, contents string) func(*checker) {
+func setChecker(addType, elementField, setField string) func(*checker) {
 	return func(ch *checker) {
 		var all []*element
 		byValue := map[string]*element{}
 		for _, c := range ch.calls {
-			if !c.hasType(add) || c.Outcome == history.Fail {
+			if !c.hasType(addType) || c.Outcome == history.Fail {
 				continue
 			}
-			value := maelstrom.CanonicalJSON(c.request[field])
+			value := maelstrom.CanonicalJSON(c.request[elementField])
 			if byValue[value] == nil {
 				byValue[value] = &element{value: value, add: c}
 				all = append(all, byValue[value])
@@ -82,7 +82,7 @@ func setChecker(add, field, contents string) func(*checker) {
 		}
 		for _, read := range ch.successfulCalls("read") {
 			var values []json.RawMessage
-			if !ch.decodeReply(read, contents, &values, "maelstrom.type.list") {
+			if !ch.decodeReply(read, setField, &values, "maelstrom.type.list") {
 				continue
 			}
 			for _, raw := range values {

@@ -12,10 +12,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// requestForKeys returns the JSON of a request of the given type in Maelstrom's kafka workload. It
-// covers the keys "1", "2", and so on up to the given number.
-func requestForKeys(kind string, keys int) string {
-	names := make([]string, keys)
+// requestForKeys returns the JSON of a request of type kind in Maelstrom's kafka workload, for the
+// keys "1" to keyCount.
+func requestForKeys(kind string, keyCount int) string {
+	names := make([]string, keyCount)
 	for i := range names {
 		names[i] = fmt.Sprintf(`"%d"`, i+1)
 	}
@@ -37,8 +37,8 @@ func generateKafka(t Turn) []string {
 // finalKafkaRequests returns the requests that a client of Maelstrom's kafka workload sends at the
 // end of a run, given the number of keys. They include several polls, because one poll may return
 // only a few messages.
-func finalKafkaRequests(keys int) []string {
-	return append(slices.Repeat([]string{requestForKeys("poll", keys)}, 4), requestForKeys("list_committed_offsets", keys))
+func finalKafkaRequests(keyCount int) []string {
+	return append(slices.Repeat([]string{requestForKeys("poll", keyCount)}, 4), requestForKeys("list_committed_offsets", keyCount))
 }
 
 // entry is a message at an offset of a Kafka partition, together with the client's send or poll
@@ -88,11 +88,11 @@ type pollBatch struct {
 func checkKafka(ch *checker) {
 	kc := kafkaChecker{ch, map[string]*partition{}}
 	kc.checkSends()
-	runs := kc.checkPolls()
+	polls := kc.checkPolls()
 	for _, key := range slices.Sorted(maps.Keys(kc.partitions)) {
 		kc.partitions[key].offsets = slices.Sorted(maps.Keys(kc.partitions[key].byOffset))
 	}
-	for _, r := range runs {
+	for _, r := range polls {
 		next := r.from
 		for _, e := range r.entries {
 			if e.offset < next {
@@ -104,8 +104,8 @@ func checkKafka(ch *checker) {
 			next = e.offset + 1
 		}
 	}
-	kc.checkCommits(runs)
-	if ch.offender == nil && len(ch.successfulCalls("send")) > 0 && !slices.ContainsFunc(runs, func(r pollBatch) bool { return len(r.entries) > 0 }) {
+	kc.checkCommits(polls)
+	if ch.offender == nil && len(ch.successfulCalls("send")) > 0 && !slices.ContainsFunc(polls, func(r pollBatch) bool { return len(r.entries) > 0 }) {
 		ch.explanation = i18n.New("maelstrom.kafka.nothing-polled")
 	}
 }
@@ -168,7 +168,7 @@ func (kc kafkaChecker) checkSends() {
 
 // checkPolls records the messages and offsets that all successful polls returned. It returns them
 // as one batch per poll and key.
-func (kc kafkaChecker) checkPolls() (runs []pollBatch) {
+func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 	for _, c := range kc.successfulCalls("poll") {
 		var polled map[string][][2]json.RawMessage
 		if !kc.decodeReply(c, "msgs", &polled, "maelstrom.type.messages") {
@@ -185,10 +185,10 @@ func (kc kafkaChecker) checkPolls() (runs []pollBatch) {
 				kc.recordEntry(key, e)
 				r.entries = append(r.entries, e)
 			}
-			runs = append(runs, r)
+			polls = append(polls, r)
 		}
 	}
-	return runs
+	return polls
 }
 
 // requestedOffsets returns the offset for each key that a client's poll or commit request names, or
@@ -199,19 +199,19 @@ func requestedOffsets(c call) (offsets map[string]int64) {
 }
 
 // checkCommits checks the committed offsets that the nodes list: a consumer that resumes at one
-// must not skip an uncommitted message. The argument holds the results of all polls. The history
-// lacks the offsets of a commit that got no reply, so such a commit may cover anything that its
-// client polled.
-func (kc kafkaChecker) checkCommits(runs []pollBatch) {
+// must not skip an uncommitted message. polls holds the results of all polls. The history lacks the
+// offsets of a commit that got no reply, so such a commit may cover anything that its client
+// polled.
+func (kc kafkaChecker) checkCommits(polls []pollBatch) {
 	uncommitted := map[string]int64{} // the offset after the highest committed one
 	for _, c := range kc.calls {
 		if !c.hasType("commit_offsets") || c.Outcome == history.Fail {
 			continue
 		}
-		for i := 0; c.Outcome != history.OK && i < len(runs); i++ {
-			for _, e := range runs[i].entries {
+		for i := 0; c.Outcome != history.OK && i < len(polls); i++ {
+			for _, e := range polls[i].entries {
 				if e.source.Session == c.Session {
-					uncommitted[runs[i].key] = max(uncommitted[runs[i].key], e.offset+1)
+					uncommitted[polls[i].key] = max(uncommitted[polls[i].key], e.offset+1)
 				}
 			}
 		}

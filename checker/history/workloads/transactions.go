@@ -19,15 +19,15 @@ const (
 	turnsPerKey = 13
 )
 
-// transactionGenerator returns a generator of random Maelstrom transactions. The argument names the
-// micro-operation that they write with: "append" for lists, or "w" for registers.
-func transactionGenerator(change string) func(Turn) []string {
+// transactionGenerator returns a generator of random Maelstrom transactions. They write with the
+// micro-operation writeOp: "append" for lists, or "w" for registers.
+func transactionGenerator(writeOp string) func(Turn) []string {
 	return func(t Turn) []string {
 		steps := make([]string, 1+t.randomBelow(maxMicroOps))
 		for i := range steps {
 			key := t.Number/(turnsPerKey*t.Keys)*t.Keys + 1 + t.randomBelow(t.Keys)
 			if steps[i] = fmt.Sprintf(`["r",%d,null]`, key); t.randomBelow(2) == 0 {
-				steps[i] = fmt.Sprintf(`[%q,%d,%d]`, change, key, 10*t.Number+i)
+				steps[i] = fmt.Sprintf(`[%q,%d,%d]`, writeOp, key, 10*t.Number+i)
 			}
 		}
 		return []string{`{"type":"txn","txn":[` + strings.Join(steps, ",") + "]}"}
@@ -48,13 +48,13 @@ func (m microOperation) matchesRequest(requested microOperation) bool {
 	return same(0) && same(1) && (m.isRead() || same(2))
 }
 
-// transactionChecker returns the checker for Maelstrom's transactions: on lists if the argument is
-// true, and on registers otherwise. The checker verifies that each reply has the requested reads
-// and writes. It also converts the transactions for the separate check of isolation.
-func transactionChecker(lists bool) func(*checker) {
+// transactionChecker returns the checker for Maelstrom's transactions: on lists if onLists is true,
+// and on registers otherwise. The checker verifies that each reply has the requested reads and
+// writes. It also converts the transactions for the separate check of isolation.
+func transactionChecker(onLists bool) func(*checker) {
 	misshapen := func(m microOperation) bool {
 		value := maelstrom.CanonicalJSON(m[2])
-		return m.isRead() && m[2] != nil && value != "null" && strings.HasPrefix(value, "[") != lists
+		return m.isRead() && m[2] != nil && value != "null" && strings.HasPrefix(value, "[") != onLists
 	}
 	return func(ch *checker) {
 		for _, c := range ch.calls {

@@ -45,7 +45,7 @@ type Workload struct {
 	// It is nil if the workload has no transactions.
 	Model func() history.Model
 	// check examines the recorded requests and replies by the workload's rules, and records any
-	// violation in its argument.
+	// violation in the checker.
 	check func(*checker)
 }
 
@@ -60,8 +60,8 @@ const (
 
 // Turn holds the inputs for generating one client's next requests in a Maelstrom workload.
 type Turn struct {
-	// Number counts the clients' turns to send requests. It is unique within a run and increases
-	// with time, so it can serve as a fresh value.
+	// Number is the sequence number of this batch of requests among those of all clients. It is
+	// unique within a run, so it can serve as a fresh value.
 	Number int
 	// IsRead is true if the client should read rather than update.
 	IsRead bool
@@ -227,22 +227,22 @@ func (ch *checker) successfulCalls(kind string) []call {
 	return slices.DeleteFunc(slices.Clone(ch.calls), func(c call) bool { return !c.hasType(kind) || c.Outcome != history.OK })
 }
 
-// reportViolation records that the reply to a client's request violates the rules of the Maelstrom
-// workload. The remaining arguments are the ID and parameters of the translatable explanation; the
-// parameter "Call", which describes the request, is added. Of all violations, only the one whose
-// reply came first is kept.
+// reportViolation records that the reply to the client request c violates the rules of the
+// Maelstrom workload. id and namesAndValues are the ID and parameters of the translatable
+// explanation; the parameter "Call", which describes c, is added. Of all violations, only the one
+// whose reply came first is kept.
 func (ch *checker) reportViolation(c call, id string, namesAndValues ...any) {
 	if ch.offender == nil || c.Return < ch.offender.Return {
 		ch.offender, ch.explanation = c.Operation, i18n.New(id, append(namesAndValues, "Call", c.describe())...)
 	}
 }
 
-// decodeReply decodes one field of the JSON reply to a client's request into the given pointer. If
-// that fails, it reports a violation and returns false. The last argument is the ID of the
-// translatable message that names the field's proper type.
-func (ch *checker) decodeReply(c call, field string, into any, expected string) bool {
-	if json.Unmarshal(parseObject(c.Out.Text)[field], into) != nil {
-		ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(expected))
+// decodeReply decodes one field of the JSON reply to the client request c into target, a pointer.
+// If that fails, it reports a violation and returns false. typeMessageID identifies the
+// translatable name of the field's proper type.
+func (ch *checker) decodeReply(c call, field string, target any, typeMessageID string) bool {
+	if json.Unmarshal(parseObject(c.Out.Text)[field], target) != nil {
+		ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(typeMessageID))
 		return false
 	}
 	return true

@@ -90,18 +90,18 @@ func (c Cost) Of(kind string) Operations {
 }
 
 // MessageCount returns the total number of messages of all types.
-func (s Usage) MessageCount() int64 {
+func (u Usage) MessageCount() int64 {
 	sum := int64(0)
-	for _, m := range s.Messages {
+	for _, m := range u.Messages {
 		sum += m.Count
 	}
 	return sum
 }
 
 // FsyncCount returns the total number of fsyncs by nodes in the given role.
-func (s Usage) FsyncCount(role string) int64 {
+func (u Usage) FsyncCount(role string) int64 {
 	sum := int64(0)
-	for _, f := range s.Fsyncs {
+	for _, f := range u.Fsyncs {
 		if f.Role == role {
 			sum += f.Count
 		}
@@ -109,20 +109,20 @@ func (s Usage) FsyncCount(role string) int64 {
 	return sum
 }
 
-// findOrAppend returns a pointer to the first element of the list that satisfies the predicate. If
-// there is none, it appends the given element and returns a pointer to that.
-func findOrAppend[T any](list *[]T, matches func(*T) bool, added T) *T {
+// findOrAppend returns a pointer to the first element of *list for which matches returns true. If
+// there is none, it appends fresh and returns a pointer to that.
+func findOrAppend[T any](list *[]T, matches func(*T) bool, fresh T) *T {
 	for i := range *list {
 		if one := &(*list)[i]; matches(one) {
 			return one
 		}
 	}
-	*list = append(*list, added)
+	*list = append(*list, fresh)
 	return &(*list)[len(*list)-1]
 }
 
 // sortedCopy returns a copy of o with its counts of messages, fsyncs and delays sorted for output.
-// Fsyncs follow the given order of node names.
+// Fsyncs are sorted by their node's position in nodes.
 func (o Operations) sortedCopy(nodes []string) Operations {
 	o.Messages, o.Fsyncs, o.Delays = append([]Messages{}, o.Messages...), append([]Fsyncs{}, o.Fsyncs...), append([]Delays{}, o.Delays...)
 	slices.SortFunc(o.Messages, func(a, b Messages) int { return cmp.Compare(a.Type, b.Type) })

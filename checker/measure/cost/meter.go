@@ -161,10 +161,9 @@ func (m *Meter) attributeStep(step *sim.Step) {
 	m.mergeKnownRequests(n)
 }
 
-// mergeKnownRequests tracks how knowledge of unanswered client requests spreads, in order to count
-// message delays. The node learns of the requests that led to the event it is handling. In turn,
-// its outputs are taken to follow from all the requests that it already knew of. Answered requests
-// are dropped.
+// mergeKnownRequests tracks which unanswered client requests node n knows of, in order to count
+// message delays. It adds the requests behind the current event (m.current.chains) to those that
+// the node knows (n.known), and vice versa. It drops answered requests from both.
 func (m *Meter) mergeKnownRequests(n *nodeState) {
 	closed := func(d chain) bool { return !m.isOpen(d) }
 	m.current.chains = slices.DeleteFunc(m.current.chains, closed)
@@ -184,8 +183,8 @@ func (m *Meter) mergeKnownRequests(n *nodeState) {
 
 // isOpen reports whether a client request whose message delays are being counted is still
 // unanswered.
-func (m *Meter) isOpen(d chain) bool {
-	_, open := m.open[d.requestID]
+func (m *Meter) isOpen(c chain) bool {
+	_, open := m.open[c.requestID]
 	return open
 }
 
@@ -230,20 +229,19 @@ func (m *Meter) chargeEffects(step *sim.Step) {
 }
 
 // setTimer records which client requests caused the node to set a timer.
-func (n *nodeState) setTimer(timer protocols.Timer, s attribution) {
-	if s.isEmpty() {
+func (n *nodeState) setTimer(timer protocols.Timer, causes attribution) {
+	if causes.isEmpty() {
 		delete(n.timers, timer)
 		return
 	}
 	if n.timers == nil {
 		n.timers = map[protocols.Timer]attribution{}
 	}
-	n.timers[timer] = s
+	n.timers[timer] = causes
 }
 
-// forEachAccount calls the given function with each running total that the observed simulator step
-// is charged to. Those are the totals of reads, of writes or of both, or else that of background
-// work.
+// forEachAccount calls count with each running total that the current simulator step is charged to:
+// that of reads, of writes or of both, or else that of background work.
 func (m *Meter) forEachAccount(count func(*Operations)) {
 	if m.current.accounts == 0 {
 		count(&m.accounts[backgroundAccount])
@@ -352,38 +350,38 @@ type requestID struct {
 	number uint64
 }
 
-// indexOfChain returns the index of the given client request in a list of requests with their
-// counts of message delays, or -1 if it is not there.
-func indexOfChain(chains []chain, r requestID) int {
-	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == r })
+// indexOfChain returns the index in chains of the entry that counts the message delays of request,
+// or -1 if there is none.
+func indexOfChain(chains []chain, request requestID) int {
+	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == request })
 }
 
-// afterMessages returns a deep copy of s in which every tracked client request has the given number
-// of additional message delays.
-func (s attribution) afterMessages(messages int) attribution {
-	if len(s.chains) == 0 {
-		return attribution{accounts: s.accounts}
+// afterMessages returns a deep copy of a in which n is added to the count of message delays of
+// every client request.
+func (a attribution) afterMessages(n int) attribution {
+	if len(a.chains) == 0 {
+		return attribution{accounts: a.accounts}
 	}
-	chains := slices.Clone(s.chains)
+	chains := slices.Clone(a.chains)
 	for i := range chains {
-		chains[i].delays += messages
+		chains[i].delays += n
 	}
-	return attribution{accounts: s.accounts, chains: chains}
+	return attribution{accounts: a.accounts, chains: chains}
 }
 
-// isEmpty reports whether s is unrelated to any client request, so that it describes pure
-// background work.
-func (s attribution) isEmpty() bool { return s.accounts == 0 && len(s.chains) == 0 }
+// isEmpty reports whether no client request is among the causes, so that the cost is background
+// work.
+func (a attribution) isEmpty() bool { return a.accounts == 0 && len(a.chains) == 0 }
 
-// merge adds the causes in the argument to s: whether to charge reads or writes, and which client
-// requests are responsible. If both list a request, the larger count of message delays is kept.
-func (s *attribution) merge(other attribution) {
-	s.accounts |= other.accounts
+// merge adds the causes in other to a: whether to charge reads or writes, and which client requests
+// are responsible. If both list a request, the larger count of message delays is kept.
+func (a *attribution) merge(other attribution) {
+	a.accounts |= other.accounts
 	for _, d := range other.chains {
-		if at := indexOfChain(s.chains, d.requestID); at >= 0 {
-			s.chains[at].delays = max(s.chains[at].delays, d.delays)
+		if at := indexOfChain(a.chains, d.requestID); at >= 0 {
+			a.chains[at].delays = max(a.chains[at].delays, d.delays)
 		} else {
-			s.chains = append(s.chains, d)
+			a.chains = append(a.chains, d)
 		}
 	}
 }

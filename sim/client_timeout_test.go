@@ -8,10 +8,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestPatienceEndsAtItsInstant compares with a queue that holds the end of every
+// TestClientTimesOutExactlyOnTime compares with a queue that holds the end of every
 // call: the same must come up of the calls that are not over, and the rest be no
 // more than the delays somebody ordered.
-func TestPatienceEndsAtItsInstant(t *testing.T) {
+func TestClientTimesOutExactlyOnTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		client := Client{ID: 1, Timeout: 100}
 		s := &Simulator{World: &World{State: State{Clients: []Client{client}}}, timeouts: make([]clientTimeout, 1)}
