@@ -82,9 +82,8 @@ type Assessment struct {
 	longWaits []i18n.Message
 }
 
-// NoOperations labels the "unknown" verdict that marks an idle run as inconclusive; it is that
-// verdict's Subject. A run is idle if its scenario states no expectations and no client operation
-// tested any property.
+// NoOperations is the Subject of the "unknown" verdict that marks an idle run as inconclusive. A
+// run is idle if its scenario states no expectations and no client operation tested any property.
 const NoOperations = "operations"
 
 // Check compares a recorded run with its expectations, which must be those that the recorder was
@@ -176,7 +175,7 @@ func hasVerdict(verdicts []Verdict, name string) bool {
 	return slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Property == name })
 }
 
-// checkAtEnd calls the given function to evaluate a property of the run's final state, and adds the
+// checkAtEnd calls check to evaluate the named property of the run's final state, and adds the
 // verdict. The verdict is unknown if a node panicked or otherwise ended the run early.
 func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.Message)) {
 	v := Verdict{Property: name, Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}

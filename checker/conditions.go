@@ -48,8 +48,8 @@ func describeCondition(condition expect.Condition) i18n.Message {
 	return i18n.First(expect.DescribePhrase(condition.Phrase), condition.Describe())
 }
 
-// conditionVerdict returns the verdict on an expectation that some event occurs a certain number of
-// times. The argument count is how often the event did occur.
+// conditionVerdict returns the verdict on condition, a scenario's expectation of how often some
+// event occurs. count is how often the event did occur.
 func conditionVerdict(condition expect.Condition, count int64) Verdict {
 	v := Verdict{Status: verdict.Holds, AsExpected: condition.Count.Allows(count), Bound: condition.Count.Describe(), Exercised: 1}
 	if !v.AsExpected {
@@ -80,8 +80,8 @@ func describeCount(condition expect.Condition, count int64) i18n.Message {
 }
 
 // countEvents returns how often an event that the scenario asks about, such as a successful write
-// or a crash, occurred in the run. If the event had no chance to occur, the second result says why;
-// otherwise it is empty.
+// or a crash, occurred in the run. If the event had no chance to occur, whyImpossible gives the
+// reason; otherwise it is empty.
 func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyImpossible i18n.Message) {
 	switch {
 	case condition.Note != "":
@@ -105,9 +105,8 @@ func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyIm
 	return count, whyImpossible
 }
 
-// countNotes counts the notes, which are events that nodes report, such as becoming leader. It
-// counts only those that match the given condition's filters on kind, text, node and period of the
-// run.
+// countNotes counts the events that nodes reported during the run (notes), such as becoming leader,
+// and that match condition's filters on kind, text, node and period of the run.
 func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
 	for i := range c.run.Notes {
 		note := &c.run.Notes[i]

@@ -172,8 +172,8 @@ func (c *runChecker) lastToReturn(counterexample history.History) (step uint64, 
 	return step, operation
 }
 
-// mustBeWellFormed panics if err is not nil. It takes the error of a consistency check on a history
-// that this program recorded itself, where a malformed history is a bug.
+// mustBeWellFormed panics if err is not nil. err is the result of checking a history that this
+// program recorded itself, so a malformed history is a bug.
 func mustBeWellFormed(err error) {
 	if err != nil {
 		panic(fmt.Sprintf("checker: the recorded history is malformed: %v", err))

@@ -44,9 +44,9 @@ func (e *Exploration) Expected() map[string]string {
 }
 
 // CheckFindings compares the model checker's result for each property with what the scenario
-// expects, and returns one verdict for each result, in order. It then adds an unknown verdict for
-// each required property that has no result. The callback whyUnchecked gives the reason for that,
-// or an empty message if it knows none.
+// expects, and returns one verdict for each element of findings, in order. It then adds an unknown
+// verdict for each required property that has no result. whyUnchecked says why such a property was
+// not checked, or returns an empty message.
 //
 // If an expected violation was not found, the verdict is unknown, because the violation may lie
 // beyond the limits of the search.
@@ -80,10 +80,10 @@ func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(
 	return append(verdicts, checkNotIdle(&e.Plan, &e.Expect, hasOperations, verdicts)...)
 }
 
-// CheckPrefix checks the client history up to one state that the model checker has reached. Times
-// in the history are step numbers. It returns a verdict for each of the given consistency models,
-// followed by one for each of the given isolation levels, weakest first. A malformed history
-// violates them all, because only a node's invalid reply can cause one.
+// CheckPrefix checks ops, the client history up to one state that the model checker has reached.
+// initial holds the keys' values before the first operation. It returns a verdict for each
+// consistency model in models, followed by one for each isolation level in levels, weakest first. A
+// malformed history violates them all, because only a node's invalid reply can cause one.
 func CheckPrefix(ops history.History, initial map[string]history.Value, models, levels []string) []Verdict {
 	ctx := context.Background()
 	single, transactions := ops.SplitTransactions()

@@ -59,8 +59,8 @@ func (h MixedHistory) CheckModels(ctx context.Context, models ...string) []Model
 	return results
 }
 
-// impliesModel reports whether the first consistency model or isolation level is strictly stronger
-// than the second. Every history that satisfies the first then satisfies the second too.
+// impliesModel reports whether every history that satisfies the consistency model or isolation
+// level named stronger also satisfies the one named weaker. It is false if the names are equal.
 func impliesModel(stronger, weaker string) bool {
 	isSessionGuarantee := slices.Contains(history.Guarantees(), history.Guarantee(weaker))
 	switch stronger {
@@ -176,12 +176,12 @@ func malformedResult(err error) ModelResult {
 	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: i18n.New("hierarchy.malformed", "Error", err.Error())}}
 }
 
-// keysReadTwice returns the operations on those keys that were read successfully at least twice
-// from the given time on. Only on such keys can two reads disagree.
-func keysReadTwice(ops history.History, from int64) history.History {
+// keysReadTwice returns the operations on those keys that had at least two successful reads invoked
+// at or after startTime. Only on such keys can two reads disagree.
+func keysReadTwice(ops history.History, startTime int64) history.History {
 	reads := map[string]int{}
 	for i := range ops {
-		if op := &ops[i]; op.Kind == history.Read && op.Outcome == history.OK && op.Invoke >= from {
+		if op := &ops[i]; op.Kind == history.Read && op.Outcome == history.OK && op.Invoke >= startTime {
 			reads[op.Key]++
 		}
 	}

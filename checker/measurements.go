@@ -32,9 +32,9 @@ func (c *runChecker) checkMeasurements() {
 	}
 }
 
-// addMeasurement adds v as the verdict on the named measurement, such as availability. The argument
-// subject says what was measured, such as one group of clients. If a node panicked or otherwise
-// ended the run early, an unknown verdict is added instead.
+// addMeasurement adds v as the verdict on the named measurement, such as availability. subject says
+// what was measured, such as one group of clients. If a node panicked or otherwise ended the run
+// early, an unknown verdict is added instead.
 func (c *runChecker) addMeasurement(name, subject string, v Verdict) {
 	if c.run.Failure != nil {
 		v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}
@@ -44,8 +44,8 @@ func (c *runChecker) addMeasurement(name, subject string, v Verdict) {
 	c.Verdicts = append(c.Verdicts, v)
 }
 
-// compareWithBound compares a measured value with its expected range, and returns the verdict. The
-// argument description states the value in words.
+// compareWithBound compares a measured value with bound, its expected range, and returns the
+// verdict. description states the value in words.
 //
 // The status is Holds if the value is ideal (100% available, no waiting), or if the range contains
 // both the value and the ideal. Otherwise it is Violated, which a scenario may well expect, for
@@ -95,40 +95,40 @@ func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 	return v
 }
 
-// describeAvailability says how many operations of a kind ("" for all) succeeded for one group of
-// clients, as in "n1 answered 3 of 4 reads during the partition". The argument side is the group's
-// name, which may be that of the node that its clients use.
-func describeAvailability(run *Recording, side string, kind history.Kind, share measure.Share) i18n.Message {
+// describeAvailability says how many operations of a kind ("" for all) succeeded for the named
+// group of clients, as in "n1 answered 3 of 4 reads during the partition". share holds the counts.
+// A group may be named after the node that its clients use.
+func describeAvailability(run *Recording, clientGroup string, kind history.Kind, share measure.Share) i18n.Message {
 	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
 	operation := i18n.Lookup("check.operation."+string(cmp.Or(kind, "request")), string(kind))
 	var text i18n.Message
-	switch isNode := slices.Contains(run.World.Setup().Names, side); {
+	switch isNode := slices.Contains(run.World.Setup().Names, clientGroup); {
 	case isNode && share.Total == 1:
-		text = i18n.New("check.availability.node-single", "Side", side, "Answered", share.Answered, "Operation", operation)
+		text = i18n.New("check.availability.node-single", "Side", clientGroup, "Answered", share.Answered, "Operation", operation)
 	case isNode:
-		text = i18n.New("check.availability.node", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
+		text = i18n.New("check.availability.node", "Side", clientGroup, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
 	case share.Total == 1:
-		text = i18n.New("check.availability.clients-single", "Side", side, "Answered", share.Answered, "Operation", operation)
+		text = i18n.New("check.availability.clients-single", "Side", clientGroup, "Answered", share.Answered, "Operation", operation)
 	default:
-		text = i18n.New("check.availability.clients", "Side", side, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
+		text = i18n.New("check.availability.clients", "Side", clientGroup, "Answered", share.Answered, "Total", share.Total, "Operations", operations)
 	}
 	if share.Total >= 10 { // A percentage of fewer operations would suggest too much precision.
 		thousandths := int64(share.Answered) * 1000 / int64(share.Total)
 		text = i18n.New("check.availability.percentage", "Text", text, "Percentage", expect.Millionths.Format(thousandths*1000))
 	}
-	if hasLateReply(run, side) {
+	if hasLateReply(run, clientGroup) {
 		text = i18n.New("check.availability.in-time", "Text", text, "Deadline", run.Deadline)
 	}
-	return withFaultPeriod(run, side, text)
+	return withFaultPeriod(run, clientGroup, text)
 }
 
 // hasLateReply reports whether an operation of the named group of clients succeeded during the
 // faults, but after its deadline. Such an operation counts as unanswered although the event log
 // shows a reply, so a report must then mention the deadline.
-func hasLateReply(run *Recording, side string) bool {
+func hasLateReply(run *Recording, clientGroup string) bool {
 	windows := run.FaultWindows()
 	for op := range run.ScheduledOperations() {
-		isLate := op.Side == side && op.Outcome == history.OK && run.Deadline > 0 && op.Return-op.Intended > int64(run.Deadline)
+		isLate := op.Side == clientGroup && op.Outcome == history.OK && run.Deadline > 0 && op.Return-op.Intended > int64(run.Deadline)
 		if isLate && (!run.HasLastingFault() || slices.ContainsFunc(windows, func(w measure.Window) bool { return w.From <= op.Return && op.Return < w.To })) {
 			return true
 		}
@@ -139,7 +139,7 @@ func hasLateReply(run *Recording, side string) bool {
 // withFaultPeriod takes a sentence about the availability of the named group of clients, and
 // appends the period that was measured, such as "while n2 was down". It appends nothing if the run
 // had no faults.
-func withFaultPeriod(run *Recording, side string, text i18n.Message) i18n.Message {
+func withFaultPeriod(run *Recording, clientGroup string, text i18n.Message) i18n.Message {
 	if len(run.Faults) == 0 {
 		return text
 	}
@@ -150,26 +150,26 @@ func withFaultPeriod(run *Recording, side string, text i18n.Message) i18n.Messag
 		return i18n.New("check.period.after-first-fault", "Text", text)
 	case isMixed, first.Kind != record.Crash && first.Kind != record.Partition:
 		return i18n.New("check.period.faults", "Text", text)
-	case first.Kind == record.Crash && first.Node == side:
+	case first.Kind == record.Crash && first.Node == clientGroup:
 		return i18n.New("check.period.own-crash", "Text", text)
 	case first.Kind == record.Crash:
 		return i18n.New("check.period.crash", "Text", text, "Node", first.Node)
-	case slices.ContainsFunc(run.Faults, func(f record.FaultSpan) bool { return !isCutOff(run, side, f.Groups) }):
+	case slices.ContainsFunc(run.Faults, func(f record.FaultSpan) bool { return !isCutOff(run, clientGroup, f.Groups) }):
 		return i18n.New("check.period.partition", "Text", text)
 	}
 	return i18n.New("check.period.cut-off", "Text", text)
 }
 
-// isCutOff reports whether a network partition separates all clients of the named client group from
-// the largest group of nodes. The groups of nodes are given largest first; if two tie, neither
-// counts as the largest.
-func isCutOff(run *Recording, side string, groups [][]string) bool {
-	if len(groups) < 2 {
+// isCutOff reports whether a network partition separates every client in clientGroup from the
+// largest group of nodes. nodeGroups lists the sides of the partition, largest first. If two are
+// equally large, neither counts as the largest.
+func isCutOff(run *Recording, clientGroup string, nodeGroups [][]string) bool {
+	if len(nodeGroups) < 2 {
 		return false
 	}
 	for i := range run.Clients {
 		client := &run.Clients[i]
-		if client.Side == side && (client.Place == 0 || len(groups[0]) > len(groups[1]) && slices.Contains(groups[0], run.World.Setup().Name(client.Place))) {
+		if client.Side == clientGroup && (client.Place == 0 || len(nodeGroups[0]) > len(nodeGroups[1]) && slices.Contains(nodeGroups[0], run.World.Setup().Name(client.Place))) {
 			return false
 		}
 	}
@@ -201,31 +201,30 @@ func (c *runChecker) waitVerdict(w expect.Wait) Verdict {
 }
 
 // latencies returns the time from scheduled start to reply of each successful operation of the
-// given kind. The argument side names the group of clients to include. An empty group name or kind
-// matches all.
-func (c *runChecker) latencies(side string, kind history.Kind) (latencies []time.Duration) {
+// given kind by the named group of clients. An empty clientGroup or kind matches all.
+func (c *runChecker) latencies(clientGroup string, kind history.Kind) (latencies []time.Duration) {
 	for op := range c.run.ScheduledOperations() {
-		if op.Outcome == history.OK && (side == "" || side == op.Side) && (kind == "" || kind == op.Kind) {
+		if op.Outcome == history.OK && (clientGroup == "" || clientGroup == op.Side) && (kind == "" || kind == op.Kind) {
 			latencies = append(latencies, time.Duration(op.Return-op.Intended))
 		}
 	}
 	return latencies
 }
 
-// propagationTimes measures how long each update took to reach each node. The two arguments are the
-// kinds of event by which nodes report the start of an update and its arrival. Both events carry
+// propagationTimes measures how long each update took to reach each node. Nodes report the start of
+// an update with an event of startKind, and its arrival with one of arrivalKind. Both events carry
 // the update's sequence number, and the arrival of a later update counts too. An update that never
 // arrives is timed to the end of the run.
-func (c *runChecker) propagationTimes(since, until protocols.NoteKind) (times []time.Duration) {
+func (c *runChecker) propagationTimes(startKind, arrivalKind protocols.NoteKind) (times []time.Duration) {
 	arrivalsByNode := map[string][]record.Note{}
 	for _, note := range c.run.Notes {
-		if note.Kind == until {
+		if note.Kind == arrivalKind {
 			arrivalsByNode[note.Node] = append(arrivalsByNode[note.Node], note)
 		}
 	}
 	isStarted := map[uint64]bool{}
 	for _, start := range c.run.Notes {
-		if start.Kind != since || isStarted[start.Slot] {
+		if start.Kind != startKind || isStarted[start.Slot] {
 			continue
 		}
 		isStarted[start.Slot] = true

@@ -66,25 +66,25 @@ type progressEvidence struct {
 	probedEarly bool
 }
 
-// observeProgress looks at the client operations that began at or after the given time, and reports
-// whether the cluster served one or had the chance to. The argument quorum lists the healthy nodes.
-// During a gray failure, such as a hanging disk, only writes that the failure affects count, and
-// only in the second half of the time allowed for recovery.
-func (c *runChecker) observeProgress(from time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
+// observeProgress looks at the client operations that began at or after startTime, and reports
+// whether the cluster served one or had the chance to. quorum lists the healthy nodes. During a
+// gray failure, such as a hanging disk, only writes that the failure affects count, and only in the
+// second half of the time allowed for recovery.
+func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
 	limit, gray := c.expect.Liveness, c.run.Health.HasGrayFailure()
 	for i := range c.run.History {
 		op := &c.run.History[i]
 		invoked, returned := time.Duration(op.Invoke), time.Duration(op.Return)
-		if invoked < from || op.Error == measure.Unsupported || gray && !c.probesGrayFailure(op, quorum) {
+		if invoked < startTime || op.Error == measure.Unsupported || gray && !c.probesGrayFailure(op, quorum) {
 			continue
 		}
-		if gray && invoked < from+limit/2 {
-			progress.probedEarly = progress.probedEarly || invoked < from+limit/4
+		if gray && invoked < startTime+limit/2 {
+			progress.probedEarly = progress.probedEarly || invoked < startTime+limit/4
 			continue
 		}
-		progress.succeeded = progress.succeeded || measure.IsServed(op) && returned <= from+limit
+		progress.succeeded = progress.succeeded || measure.IsServed(op) && returned <= startTime+limit
 		progress.requested = progress.requested ||
-			returned >= from+limit/2 && !c.run.LostCalls[op.ID] && invoked+c.run.Deadline <= from+limit && c.clientReaches(op, quorum)
+			returned >= startTime+limit/2 && !c.run.LostCalls[op.ID] && invoked+c.run.Deadline <= startTime+limit && c.clientReaches(op, quorum)
 	}
 	return progress
 }
@@ -107,19 +107,20 @@ func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocol
 	return server < 0 || slices.Contains(healthy, protocols.NodeID(server+1))
 }
 
-// requiredNodes returns the nodes that belong to every quorum that can make progress from the given
-// time on. It returns none if there is no such quorum.
+// requiredNodes returns the nodes that belong to every quorum that can make progress from startTime
+// on. It returns none if there is no such quorum.
 //
-// A quorum consists of members that are up, not impaired and fully connected, and that have all
-// their data or can recover it from each other. There can be several: if two nodes are cut off
-// from each other but both reach a third, either pair may proceed and exclude the remaining node.
-// One candidate is built around each node, which finds all quorums if partitions form disjoint groups.
-func (c *runChecker) requiredNodes(from time.Duration) (required []protocols.NodeID) {
+// A quorum consists of members that are up, neither paused nor slowed down, and fully connected,
+// and that have all their data or can recover it from each other. There can be several: if two
+// nodes are cut off from each other but both reach a third, either pair may proceed and exclude the
+// remaining node. One candidate is built around each node, which finds all quorums if partitions
+// form disjoint groups.
+func (c *runChecker) requiredNodes(startTime time.Duration) (required []protocols.NodeID) {
 	members := &c.run.Membership
 	foundQuorum := false
 	for first := range c.run.World.Nodes {
 		group := c.connectedMembers(first)
-		intact := slices.DeleteFunc(slices.Clone(group), func(id protocols.NodeID) bool { return c.run.Health.NeedsRepair(id, from) })
+		intact := slices.DeleteFunc(slices.Clone(group), func(id protocols.NodeID) bool { return c.run.Health.NeedsRepair(id, startTime) })
 		if len(intact) < len(group) && c.canRepair(group, intact, members.Possible) && c.canRepair(group, c.withoutReplacedJoiners(intact), members.Requested) {
 			intact = group
 		}
@@ -144,9 +145,9 @@ func (c *runChecker) canProgress(nodes []protocols.NodeID, voterSets [][]protoco
 	})
 }
 
-// canRepair reports whether the protocol guarantees that a group of nodes recovers the data that
-// some of them lost. The second argument lists those that still have all their data. The guarantee
-// must hold under each of the given sets of voters.
+// canRepair reports whether the protocol guarantees that nodes recover the data that some of them
+// lost. intact lists the nodes that still have all their data. The guarantee must hold under every
+// membership in voterSets.
 func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
 	setup := c.run.World.Setup()
 	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
@@ -165,12 +166,12 @@ func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocol
 }
 
 // connectedMembers returns a group of current or prospective voters that are up, neither paused nor
-// slowed down, and fully connected. It builds the group greedily, going through the nodes
-// cyclically from the given index.
-func (c *runChecker) connectedMembers(first int) (group []protocols.NodeID) {
+// slowed down, and fully connected. It builds the group greedily, trying the cluster's nodes in
+// order from firstIndex and wrapping around.
+func (c *runChecker) connectedMembers(firstIndex int) (group []protocols.NodeID) {
 	nodes := c.run.World.Nodes
 	for i := range nodes {
-		cell := &nodes[(first+i)%len(nodes)]
+		cell := &nodes[(firstIndex+i)%len(nodes)]
 		isMember := slices.ContainsFunc(c.run.Membership.Possible, func(voters []protocols.NodeID) bool { return slices.Contains(voters, cell.ID) })
 		if cell.Up && isMember && !c.run.IsImpaired(cell.ID) && c.isConnectedToAll(cell.ID, group) {
 			group = append(group, cell.ID)

@@ -103,8 +103,8 @@ func brokenGuarantee(v Verdict) i18n.Message {
 }
 
 // unavailableSides returns the groups of clients for which some operation failed, except those that
-// still met an availability target of the scenario. If the limit is positive and there are more
-// groups than that, it returns only that many, the least available first.
+// still met an availability target of the scenario. If limit is positive and there are more groups
+// than that, it returns only the limit least available ones.
 func (a *Assessment) unavailableSides(limit int) []SideAvailability {
 	sides := slices.DeleteFunc(a.Sides(), func(side SideAvailability) bool {
 		subject := expect.Availability{Side: side.Name}.Subject()

@@ -38,16 +38,16 @@ const (
 )
 
 // Main tunes the garbage collector and runs the tests of a package; call it from TestMain. It also
-// sets how many cases the property-testing library rapid generates: `checks` normally, a fifth as
+// sets how many cases the property-testing library rapid generates: caseCount normally, a fifth as
 // many with -short, and rapid's default of 100 if QUORUMLAB_LARGE is set. RAPID_CHECKS,
 // -rapid.checks, GOGC and GOMEMLIMIT take precedence.
-func Main(m *testing.M, checks int) {
+func Main(m *testing.M, caseCount int) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(gcPercent)
 		debug.SetMemoryLimit(memoryLimitBytes)
 	}
 	if flag.Lookup("rapid.checks") != nil && os.Getenv("RAPID_CHECKS") == "" && !Long() {
-		if err := flag.Set("rapid.checks", strconv.Itoa(checks)); err != nil {
+		if err := flag.Set("rapid.checks", strconv.Itoa(caseCount)); err != nil {
 			panic(err) // The flag accepts any integer.
 		}
 	}

@@ -72,8 +72,9 @@ type Condition struct {
 	Count Bound
 }
 
-// DecidesLoss reports whether the condition says either that some acknowledged write is lost or
-// that none is. The model checker can check only such conditions, because it does not count events.
+// DecidesLoss reports whether c counts lost writes and tells zero from one, so that it expects
+// either that an acknowledged write is lost or that none is. The model checker can check only such
+// conditions, because it does not count events.
 func (c Condition) DecidesLoss() bool { return c.Lost && !(c.Count.Allows(0) && c.Count.Allows(1)) }
 
 // RequiresProgress reports whether the condition merely demands a minimum number of successful

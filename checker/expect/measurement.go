@@ -119,24 +119,22 @@ func (d InDoubt) Describe() i18n.Message {
 	return i18n.Lookup("expect.in-doubt."+string(d.Measure), string(d.Measure))
 }
 
-// DescribeOperations returns a plural noun phrase for one client group's operations of one kind,
-// such as "reads at A". The argument side is the group's name. An empty name or kind stands for
-// all.
-func DescribeOperations(side string, kind history.Kind) i18n.Message {
+// DescribeOperations returns a plural noun phrase for the operations of one kind by the named group
+// of clients, such as "reads at A". An empty clientGroup or kind stands for all.
+func DescribeOperations(clientGroup string, kind history.Kind) i18n.Message {
 	operations := i18n.Lookup("expect.operations."+string(cmp.Or(kind, AnyOperation)), pluralOf(kind))
-	if side == "" {
+	if clientGroup == "" {
 		return operations
 	}
-	return i18n.New("expect.event.at", "Event", operations, "Place", side)
+	return i18n.New("expect.event.at", "Event", operations, "Place", clientGroup)
 }
 
-// operationsSubject returns the label of a verdict on one client group's operations of one kind,
-// such as "side A, reads". The argument side is the group's name. An empty name or kind stands for
-// all.
-func operationsSubject(side string, kind history.Kind) string {
+// operationsSubject returns the label of a verdict on the operations of one kind by the named group
+// of clients, such as "side A, reads". An empty clientGroup or kind stands for all.
+func operationsSubject(clientGroup string, kind history.Kind) string {
 	subject := "every side"
-	if side != "" {
-		subject = "side " + side
+	if clientGroup != "" {
+		subject = "side " + clientGroup
 	}
 	if kind != "" {
 		subject += ", " + pluralOf(kind)
@@ -171,8 +169,8 @@ type BoundProperty struct {
 }
 
 // BoundProperties restates the expected availability, latency, blocking time and loss of writes as
-// properties that either hold or are violated. The deadline is the time within which an operation
-// must succeed to count as available.
+// properties that either hold or are violated. An operation counts as available if it succeeds
+// within deadline.
 func (e *Expectations) BoundProperties(deadline time.Duration) []BoundProperty {
 	var all []BoundProperty
 	add := func(name string, bound Bound, title, statement, label i18n.Message) {

@@ -15,14 +15,14 @@ type collisionAudit struct {
 }
 
 // newCollisionAudit returns an empty store of full states, for detecting hash collisions. Each
-// state is a vector of uint32 values, and the argument is its length.
-func newCollisionAudit(width int) *collisionAudit {
-	return &collisionAudit{width: width, offsets: map[uint64]int{}}
+// state is a vector of stateLen uint32 values.
+func newCollisionAudit(stateLen int) *collisionAudit {
+	return &collisionAudit{width: stateLen, offsets: map[uint64]int{}}
 }
 
 // check stores a full copy of a state under its hash, and panics if a different state has the same
-// hash. The argument isNew is whether the visited set took the state to be new. If that is wrong,
-// check panics too.
+// hash. isNew says whether the visited set saw the hash for the first time; check also panics if
+// that is wrong.
 func (a *collisionAudit) check(hash uint64, state []uint32, isNew bool) {
 	at, known := a.offsets[hash]
 	if known == isNew {

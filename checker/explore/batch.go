@@ -26,13 +26,14 @@ type Batch struct {
 	// parents holds, for each successor, the position of its parent among the states that are
 	// expanded into this batch. It is filled only if trackParents is set.
 	parents []uint32
-	// labels identifies the transition that leads to each successor. It is filled only if
-	// keepLabels is set.
+	// labels holds, for each successor, the model's identifier of the transition that leads to it.
+	// It is filled only if keepLabels is set.
 	labels []Label
 	// footprints holds, for each step, the process that takes it and those that it affects, if
 	// keepLabels is set.
 	footprints []footprint
-	// discharged holds the fairness obligations that each step discharges, if keepLabels is set.
+	// discharged holds, for each step, a bit mask of the fairness constraints that the step
+	// fulfills (see Fair). It is filled only if keepLabels is set.
 	discharged []uint64
 
 	// useSleepSets is true if the search keeps sleep sets.
@@ -51,6 +52,8 @@ type Batch struct {
 	// fulfills.
 	nextDischarged uint64
 
+	// wide is true if the search uses 128-bit fingerprints. keepLabels is true if Add also records
+	// which transition led to each successor.
 	wide, keepLabels bool
 	// needsActors is true if the search needs to know which process takes each step and which ones
 	// the step affects.
@@ -65,8 +68,10 @@ type Batch struct {
 	parent uint32
 	// nextIndex is the position that the next successor gets among the successors of its parent.
 	nextIndex uint32
-	count     int
-	kinds     [256]uint64
+	// count is the number of successors in the buffer.
+	count int
+	// kinds counts the generated transitions, indexed by Label.Kind.
+	kinds [256]uint64
 
 	// discoveries lists the expanded states that are a counterexample or example for a property
 	// that had none so far.
@@ -74,7 +79,8 @@ type Batch struct {
 	// terminal counts the expanded states that have no successor.
 	terminal uint64
 
-	// reduced lists the parents for which only a persistent set was explored.
+	// reduced lists the positions of the parent states for which partial-order reduction explored
+	// only some of the steps (a persistent set).
 	reduced []uint32
 	// hasNewSuccessor is 1 for each expanded state that has a successor among the states queued for
 	// the next search depth.
@@ -83,8 +89,9 @@ type Batch struct {
 	// order lists the indexes of the successors, sorted by the shard of the visited set to which
 	// they belong. Those of shard g are order[shardStart[g]:shardStart[g+1]].
 	order []uint32
-	// sortedFingerprints holds the successors' fingerprints, sorted by shard. Insertion into the
-	// visited set overwrites each with its insertOutcome.
+	// sortedFingerprints holds the successors' fingerprints, sorted by shard of the visited set.
+	// Insertion into that set overwrites each fingerprint with an insertOutcome, which says whether
+	// the state must be expanded.
 	sortedFingerprints []uint64
 	// sortedLinks holds the elements of parentLinks, sorted by shard.
 	sortedLinks []uint64
@@ -95,13 +102,13 @@ type Batch struct {
 // initialBatchCapacity is the number of successor states for which a new successor buffer has room.
 const initialBatchCapacity = 64
 
-// newBatch returns an empty buffer for successor states. Each state is a vector of uint32 values,
-// and the first argument is its length. The last argument may be nil. Otherwise it replaces each
-// added state with its representative under symmetry reduction.
-func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
+// newBatch returns an empty buffer for successor states, each a vector of stateLen uint32 values.
+// If canonicalize is not nil, the buffer calls it to replace each added state with its
+// representative under symmetry reduction.
+func newBatch(stateLen int, o *Options, canonicalize func([]uint32)) *Batch {
 	return &Batch{
-		width: width, seed: o.Seed, wide: o.WideFingerprints, canonical: canonical, nextFootprint: globalFootprint, actorsToExpand: allActors,
-		words: make([]uint32, 0, initialBatchCapacity*width), fingerprints: make([]uint64, 0, initialBatchCapacity),
+		width: stateLen, seed: o.Seed, wide: o.WideFingerprints, canonical: canonicalize, nextFootprint: globalFootprint, actorsToExpand: allActors,
+		words: make([]uint32, 0, initialBatchCapacity*stateLen), fingerprints: make([]uint64, 0, initialBatchCapacity),
 		parentLinks: make([]uint64, 0, initialBatchCapacity), trackParents: o.PartialOrder,
 	}
 }
@@ -116,10 +123,10 @@ func (b *Batch) reset() {
 	b.count, b.isSorted, b.parent, b.nextIndex = 0, false, 0, 0
 }
 
-// beginParent declares that the states added next are successors of a different parent state. One
-// buffer receives the successors of several parents, and the argument is the new parent's index
-// among them.
-func (b *Batch) beginParent(parent int) { b.parent, b.nextIndex = uint32(parent), 0 }
+// beginParent declares that the states added next are successors of a new parent state. One buffer
+// receives the successors of several parents, and parentIndex is the new parent's index among those
+// parents.
+func (b *Batch) beginParent(parentIndex int) { b.parent, b.nextIndex = uint32(parentIndex), 0 }
 
 // Reserve returns the slice into which the caller writes the next successor state. The caller must
 // set every element and then call Add.
@@ -134,7 +141,7 @@ func (b *Batch) Reserve() []uint32 {
 }
 
 // Add appends the successor state that the caller has written into the slice returned by Reserve.
-// The label is the model's identifier for the step that leads to this state.
+// label is a number, chosen by the model, that identifies the step leading to this state.
 func (b *Batch) Add(label Label) {
 	successor := b.words[len(b.words) : len(b.words)+b.width]
 	if b.canonical != nil {
@@ -213,11 +220,10 @@ func (b *Batch) addInitial(e Expander) {
 // Len returns the number of successor states in this buffer.
 func (b *Batch) Len() int { return b.count }
 
-// HasChange reports whether any recently added successor differs from the given state. The first
-// argument is the index of the first successor to compare. A model uses it to tell whether the
-// transitions that it just added change anything.
-func (b *Batch) HasChange(from int, state []uint32) bool {
-	for i := from; i < b.count; i++ {
+// HasChange reports whether any successor in this buffer, from index firstIndex on, differs from
+// state. A model uses it to tell whether the transitions that it just added change anything.
+func (b *Batch) HasChange(firstIndex int, state []uint32) bool {
+	for i := firstIndex; i < b.count; i++ {
 		if !slices.Equal(b.state(i), state) {
 			return true
 		}
@@ -231,6 +237,6 @@ func (b *Batch) bytes() uint64 {
 		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.secondHashes)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))
 }
 
-// NeedsActors reports whether the search needs to be told, through SetActor, which process takes
-// each step and which processes the step affects. If not, the model can skip computing that.
+// NeedsActors reports whether the model must declare, through SetActor, which process takes each
+// step and which processes the step affects. If not, the model can skip computing that.
 func (b *Batch) NeedsActors() bool { return b.needsActors }

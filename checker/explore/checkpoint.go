@@ -18,8 +18,8 @@ type CheckpointOptions struct {
 	// IsDue reports whether a checkpoint should be written now. The search calls it every few
 	// thousand states, or more often.
 	IsDue func() bool
-	// Write stores one checkpoint atomically. It must call its argument with the destination, to
-	// which that function writes the checkpoint's contents.
+	// Write stores one checkpoint atomically. It must open the destination and pass it to write,
+	// which produces the checkpoint's contents.
 	Write func(write func(io.Writer) error) error
 	// Subject identifies the model and its parameters. Resume requires the same subject.
 	Subject string
@@ -67,40 +67,39 @@ func (s *search) checkArchivable() error {
 }
 
 // saveCheckpoint saves the search to a checkpoint file if one is due, or if the search has reached
-// a resource limit. The argument holds the states of the current search depth that are not yet
-// expanded. It is nil if that depth is finished.
-func (s *search) saveCheckpoint(rest []*block) {
+// a resource limit. unexpanded holds the states of the current search depth that still wait to be
+// expanded, and is nil if that depth is finished.
+func (s *search) saveCheckpoint(unexpanded []*block) {
 	c := s.options.Checkpoint
 	if c == nil || s.checkpointErr != nil || s.bound == Unbounded && !c.IsDue() {
 		return
 	}
 	proviso := s.proviso
-	if len(rest) > 0 && rest[0].isProviso {
-		proviso = provisoQueueOf(rest)
-		rest = nil
+	if len(unexpanded) > 0 && unexpanded[0].isProviso {
+		proviso = provisoQueueOf(unexpanded)
+		unexpanded = nil
 	}
 	s.checkpointErr = c.Write(func(to io.Writer) error {
 		a := intern.NewArchiveWriter(to)
 		a.Bytes([]byte(checkpointMagic))
 		a.Value(new(s.checkpointHeader()))
-		s.archive(a, &rest, &proviso)
+		s.archive(a, &unexpanded, &proviso)
 		return a.Finish()
 	})
 }
 
-// archive saves the search's progress and the model's interned values in a checkpoint file. If the
-// first argument is open for reading, it loads them instead.
+// archive saves the search's progress and the model's interned values to the checkpoint file a. If
+// a is open for reading, it loads them instead.
 //
-// The argument rest holds the states of the current search depth that are not yet expanded. The
-// argument proviso holds those that must be expanded a second time, without partial-order
-// reduction.
-func (s *search) archive(a *intern.Archive, rest *[]*block, proviso *provisoQueue) {
+// unexpanded holds the states of the current search depth that still wait to be expanded. reexpand
+// holds the states that must be expanded a second time, without partial-order reduction.
+func (s *search) archive(a *intern.Archive, unexpanded *[]*block, reexpand *provisoQueue) {
 	if kept, ok := s.model.(intern.Archivable); ok {
 		kept.Archive(a)
 	}
 	elapsed, kinds := time.Since(s.started), s.countStepsByKind()
 	for _, value := range []any{
-		&elapsed, &kinds, &s.depth, &s.parity, &s.distinctAtLevelStart, &s.generated, &s.terminal, &s.frontier, &s.peakBytes, &s.undiscovered, &s.discoveries, proviso, rest,
+		&elapsed, &kinds, &s.depth, &s.parity, &s.distinctAtLevelStart, &s.generated, &s.terminal, &s.frontier, &s.peakBytes, &s.undiscovered, &s.discoveries, reexpand, unexpanded,
 	} {
 		a.Value(value)
 	}

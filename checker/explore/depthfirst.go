@@ -52,11 +52,15 @@ type depthFirstSearch struct {
 	*search
 	expander Expander
 	// frames is the stack. The frames from index depth on are kept for reuse.
-	frames   []*frame
-	depth    int
-	deepest  int
+	frames []*frame
+	// depth is the number of frames in use.
+	depth int
+	// deepest is the greatest depth at which a new state was found.
+	deepest int
+	// distinct is the number of distinct states found so far.
 	distinct uint64
-	found    []*Path
+	// found holds, for each property, its counterexample or example, or nil if there is none yet.
+	found []*Path
 	// tooDeep counts the states that were not expanded because of MaxDepth.
 	tooDeep uint64
 }

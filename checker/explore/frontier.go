@@ -5,6 +5,7 @@ import "quorumlab/checker/explore/intern"
 // block is a group of up to blockStates states that wait to be expanded, all at the same depth of
 // the breadth-first search. It is the unit of work for a worker goroutine.
 type block struct {
+	// words holds the state vectors, one after the other.
 	words []uint32
 	ids   []stateID
 	count int
@@ -41,7 +42,7 @@ func (l *stateQueue) at(n int) *block {
 func (l *stateQueue) reset() { l.blocks, l.fullBytes = l.blocks[:0], 0 }
 
 // add appends a copy of a state, with its ID, to the queue.
-func (l *stateQueue) add(state []uint32, at stateID) {
+func (l *stateQueue) add(state []uint32, id stateID) {
 	var last *block
 	if n := len(l.blocks); n > 0 {
 		last = l.blocks[n-1]
@@ -54,7 +55,7 @@ func (l *stateQueue) add(state []uint32, at stateID) {
 		l.blocks = append(l.blocks, last)
 	}
 	last.words = append(last.words, state...)
-	last.ids = append(last.ids, at)
+	last.ids = append(last.ids, id)
 	last.count++
 }
 
@@ -62,9 +63,9 @@ func (l *stateQueue) add(state []uint32, at stateID) {
 // small because most models have few states at most depths.
 const firstBlockCapacity = 32
 
-// newBlock returns an empty buffer for a group of queued states, reusing an old buffer if there is
-// one. Each state is a vector of uint32 values, and the argument is its length.
-func (l *stateQueue) newBlock(width int) *block {
+// newBlock returns an empty buffer for a group of queued states, each a vector of stateLen uint32
+// values. It reuses an old buffer if there is one.
+func (l *stateQueue) newBlock(stateLen int) *block {
 	if n := len(l.spare); n > 0 {
 		b := l.spare[n-1]
 		l.spare = l.spare[:n-1]
@@ -75,7 +76,7 @@ func (l *stateQueue) newBlock(width int) *block {
 	if len(l.blocks) == 0 {
 		size = firstBlockCapacity
 	}
-	return &block{words: make([]uint32, 0, size*width), ids: make([]stateID, 0, size)}
+	return &block{words: make([]uint32, 0, size*stateLen), ids: make([]stateID, 0, size)}
 }
 
 // recycle keeps a buffer whose states have been expanded, for reuse. The queue keeps only a few, so
@@ -110,6 +111,6 @@ func (l *stateQueue) bytes() uint64 {
 // bytes returns the memory that this group of queued states uses.
 func (b *block) bytes() uint64 { return 4*uint64(cap(b.words)) + 8*uint64(cap(b.ids)) }
 
-// state returns the i'th state of this group of queued states. The second argument is the length of
-// each state vector.
-func (b *block) state(i, width int) []uint32 { return b.words[i*width : (i+1)*width] }
+// state returns the i'th state of this group of queued states. Each state is a vector of stateLen
+// uint32 values.
+func (b *block) state(i, stateLen int) []uint32 { return b.words[i*stateLen : (i+1)*stateLen] }

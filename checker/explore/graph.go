@@ -18,9 +18,11 @@ import (
 type stateGraph struct {
 	stepper *Stepper
 	// fair is nil if the model declares no fairness.
-	fair     Fair
+	fair Fair
+	// property is the index in Model.Properties of the liveness property being checked.
 	property int
-	width    int
+	// width is the number of uint32 values in a state.
+	width int
 
 	// words holds the states, one after the other.
 	words []uint32
@@ -32,17 +34,21 @@ type stateGraph struct {
 	labels []Label
 	// starts holds the index in steps of each state's first edge.
 	starts []uint32
-	steps  []edge
-	// obligations holds the fairness obligations of each state.
+	// steps holds the edges, grouped by the state that they leave.
+	steps []edge
+	// obligations holds, for each state, a bit mask of the fairness constraints that are in force
+	// there (see Fair).
 	obligations []uint64
-	// deadlock is the first terminal state in which the property is false, or -1.
+	// deadlock is the number of the first state that has no successor and in which the goal of the
+	// liveness property is false, or -1 if there is none.
 	deadlock int
 }
 
 // edge is a step between two states in both of which the liveness property being checked is false.
 // Such steps can form the cycle of a counterexample.
 type edge struct {
-	label      Label
+	label Label
+	// discharges is a bit mask of the fairness constraints that the step fulfills.
 	discharges uint64
 	to         uint32
 }
@@ -106,19 +112,19 @@ func (g *stateGraph) explore(ctx context.Context, o *Options, m Model) Bound {
 	return Unbounded
 }
 
-// expand adds to the graph the successors of the state with the given number. It reports whether
-// that state is a counterexample to the liveness property being checked: it has no successor, and
-// the property's goal is false in it.
-func (g *stateGraph) expand(at uint32) (final bool) {
-	here := g.state(at)
+// expand adds to the graph the successors of the state numbered stateNumber. It reports whether
+// that state is a counterexample to the liveness property being checked: the state has no
+// successor, and the property's goal is false in it.
+func (g *stateGraph) expand(stateNumber uint32) (isCounterexample bool) {
+	here := g.state(stateNumber)
 	isUnsatisfied := !g.satisfies(here)
 	g.starts = append(g.starts, uint32(len(g.steps)))
 	next, labels := g.stepper.Successors(here)
 	if g.fair != nil {
-		g.obligations[at] = g.fair.Obligations(here)
+		g.obligations[stateNumber] = g.fair.Obligations(here)
 	}
 	for i, state := range next {
-		to := g.addState(state, at, labels[i])
+		to := g.addState(state, stateNumber, labels[i])
 		if isUnsatisfied && !g.satisfies(state) {
 			g.steps = append(g.steps, edge{labels[i], g.stepper.batch.discharged[i], to})
 		}
@@ -143,9 +149,9 @@ func (g *stateGraph) bytes() uint64 {
 	return g.numbers.bytes() + uint64(4*(cap(g.words)+cap(g.parents)+cap(g.starts))+8*(cap(g.labels)+cap(g.obligations))+24*cap(g.steps))
 }
 
-// addState returns the number of a state in the graph, and adds the state if it is new. A new state
-// is stored with the last two arguments: its parent's number, and the identifier of the transition
-// from that parent.
+// addState adds state to the graph if it is new, and returns its number in the graph. For a new
+// state it also records how the state was reached: from the state numbered parent, by the
+// transition that label identifies.
 func (g *stateGraph) addState(state []uint32, parent uint32, label Label) uint32 {
 	slot, isNew := g.numbers.insert(max(fingerprint.Hash(state, 0), 1), fingerprint.SecondHash(state, 0))
 	number := slotIn(g.numbers.numbers, slot)

@@ -31,75 +31,73 @@ type insertOutcome uint64
 // id returns the ID that the inserted state has in the visited set. The outcome must not be 0.
 func (k insertOutcome) id() stateID { return stateID(k) &^ 1 }
 
-// insertShard inserts successor states from the given buffers into one shard of the visited set. It
-// takes only the states that belong to that shard, whose index is the first argument. In the
-// buffers, it overwrites each such state's hash with a value that says whether the state must be
-// expanded.
-func (s *search) insertShard(number int, batches []*Batch) {
-	g := &s.shards[number]
+// insertShard inserts into one shard of the visited set, s.shards[shardIndex], those successor
+// states in batches that belong to that shard. In batches, it overwrites the hash of each such
+// state with an insertOutcome, which says whether the state must be expanded.
+func (s *search) insertShard(shardIndex int, batches []*Batch) {
+	g := &s.shards[shardIndex]
 	if len(s.workers) > 1 {
-		g.prefetch(number, batches)
+		g.prefetch(shardIndex, batches)
 	}
 	plain := !s.options.WideFingerprints && !s.options.PartialOrder && g.audit == nil
 	for _, batch := range batches {
-		from, to := batch.shardStart[number], batch.shardStart[number+1]
+		from, to := batch.shardStart[shardIndex], batch.shardStart[shardIndex+1]
 		hashes, links := batch.sortedFingerprints[from:to], batch.sortedLinks[from:to]
 		if plain {
-			g.insertEach(number, hashes, links)
+			g.insertEach(shardIndex, hashes, links)
 			continue
 		}
 		for i, at := range batch.order[from:to] {
-			hashes[i] = uint64(s.insert(number, batch, at, links[i]))
+			hashes[i] = uint64(s.insert(shardIndex, batch, at, links[i]))
 		}
 	}
 }
 
-// prefetch speeds up the insertion of the given buffers of states into this shard of the visited
-// set. It loads the hash table slots that will be probed into the processor's cache. The first
-// argument is this shard's index.
-func (g *shard) prefetch(number int, batches []*Batch) {
+// prefetch loads into the processor's cache the hash table slots that will be probed when the
+// states in batches are inserted into this shard of the visited set. shardIndex is the index of
+// this shard.
+func (g *shard) prefetch(shardIndex int, batches []*Batch) {
 	for _, batch := range batches {
-		g.prefetchSink += g.table.prefetch(batch.sortedFingerprints[batch.shardStart[number]:batch.shardStart[number+1]])
+		g.prefetchSink += g.table.prefetch(batch.sortedFingerprints[batch.shardStart[shardIndex]:batch.shardStart[shardIndex+1]])
 	}
 }
 
-// insertEach inserts state hashes into this shard of the visited set. The first argument is the
-// shard's index. If hashes[i] is new, links[i] is stored as the reference to that state's parent.
-// Each hash is overwritten with 0 if it was known, and otherwise with the new state's ID plus 1.
+// insertEach inserts state hashes into this shard of the visited set, whose index is shardIndex. If
+// hashes[i] is new, it stores parentLinks[i], the reference to that state's parent, and overwrites
+// hashes[i] with the state's ID plus 1. It overwrites a known hash with 0.
 //
 // This is the fast path for 64-bit hashes without partial-order reduction or collision checks.
-func (g *shard) insertEach(number int, hashes, links []uint64) {
+func (g *shard) insertEach(shardIndex int, hashes, parentLinks []uint64) {
 	g.newIndexes = g.table.insertEach(hashes, g.newIndexes[:0])
 	for _, i := range g.newIndexes {
-		hashes[i] = uint64(makeStateID(number, g.parentLinks.count)) | 1
-		g.parentLinks.add(links[i])
+		hashes[i] = uint64(makeStateID(shardIndex, g.parentLinks.count)) | 1
+		g.parentLinks.add(parentLinks[i])
 	}
 }
 
-// insert adds one successor state to the visited set. The first three arguments are the index of
-// the set's shard, a buffer of successors, and the state's index in that buffer. The last is a
-// reference to the state's parent, which is stored if the state is new. The result says whether the
-// state must be expanded, and gives its ID.
-func (s *search) insert(number int, batch *Batch, at uint32, link uint64) insertOutcome {
-	g := &s.shards[number]
-	slot, isNew := g.table.insertSuccessor(batch, int(at))
+// insert adds the successor state batch.state(stateIndex) to the visited set, in the shard
+// s.shards[shardIndex]. If the state is new, it also stores parentLink, the reference to the
+// state's parent. The result says whether the state must be expanded, and gives its ID.
+func (s *search) insert(shardIndex int, batch *Batch, stateIndex uint32, parentLink uint64) insertOutcome {
+	g := &s.shards[shardIndex]
+	slot, isNew := g.table.insertSuccessor(batch, int(stateIndex))
 	if g.audit != nil {
-		g.audit.check(batch.fingerprints[at], batch.state(int(at)), isNew)
+		g.audit.check(batch.fingerprints[stateIndex], batch.state(int(stateIndex)), isNew)
 	}
 	if s.options.PartialOrder {
-		s.trackProviso(g, batch, at, isNew)
+		s.trackProviso(g, batch, stateIndex, isNew)
 	}
 	known, next := g.parentLinks.count, isNew
 	if s.useSleepSets {
-		known, next = s.mergeSleepSet(g, batch, at, slot, isNew)
+		known, next = s.mergeSleepSet(g, batch, stateIndex, slot, isNew)
 	}
 	if isNew {
-		g.parentLinks.add(link)
+		g.parentLinks.add(parentLink)
 	}
 	if !next {
 		return 0
 	}
-	return insertOutcome(makeStateID(number, known)) | 1
+	return insertOutcome(makeStateID(shardIndex, known)) | 1
 }
 
 // enqueue appends to a search queue those of the buffered successor states that still need to be

@@ -23,9 +23,9 @@ type Fair interface {
 }
 
 // SetDischarged declares which of the model's fairness constraints, such as "this message must be
-// delivered", are fulfilled by the transition that is added next. Constraint i is bit i of the
-// argument.
-func (b *Batch) SetDischarged(classes uint64) { b.nextDischarged = classes }
+// delivered", are fulfilled by the transition that is added next. Constraint i is bit i of
+// constraintMask.
+func (b *Batch) SetDischarged(constraintMask uint64) { b.nextDischarged = constraintMask }
 
 // A counterexample to an Eventually property ends in a terminal state, or is a lasso whose cycle
 // has only states in which the property is false.
@@ -60,22 +60,22 @@ func (g *stateGraph) findFairLasso() *Path {
 	return nil
 }
 
-// buildLasso returns a counterexample to a liveness property: a path from an initial state to a
-// given state, followed by a fair cycle back to that state. The arguments are the edges that the
-// cycle may use, the given state's number, and a bit mask of the fairness constraints that the
-// cycle must meet.
+// buildLasso returns a counterexample to a liveness property: a path from an initial state to the
+// state numbered loopStart, followed by a fair cycle back to that state. outEdges[i] lists the
+// edges from state i that the cycle may use. constraintMask has a bit for each fairness constraint
+// that the cycle must meet.
 //
 // The cycle repeatedly takes a shortest path to a transition that fulfills a remaining constraint
 // or makes it lapse.
-func (g *stateGraph) buildLasso(out [][]edge, first uint32, obligations uint64) *Path {
-	path := g.pathTo(first)
+func (g *stateGraph) buildLasso(outEdges [][]edge, loopStart uint32, constraintMask uint64) *Path {
+	path := g.pathTo(loopStart)
 	path.Loop = len(path.States)
-	for at := first; obligations != 0 || at != first || len(path.States) == path.Loop; {
-		for _, step := range cycles.ShortestPath(out, edge.target, int(at), func(e edge) bool {
-			return obligations == 0 && e.to == first || (e.discharges|^g.obligations[e.to])&obligations != 0
+	for at := loopStart; constraintMask != 0 || at != loopStart || len(path.States) == path.Loop; {
+		for _, step := range cycles.ShortestPath(outEdges, edge.target, int(at), func(e edge) bool {
+			return constraintMask == 0 && e.to == loopStart || (e.discharges|^g.obligations[e.to])&constraintMask != 0
 		}) {
 			path.States, path.Steps = append(path.States, g.state(step.to)), append(path.Steps, step.label)
-			obligations &^= step.discharges | ^g.obligations[step.to]
+			constraintMask &^= step.discharges | ^g.obligations[step.to]
 			at = step.to
 		}
 	}

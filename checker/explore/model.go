@@ -21,9 +21,10 @@ type Model interface {
 	// Kinds returns the names of the kinds of step, which TLA+ calls actions. There may be at most
 	// 256.
 	Kinds() []string
-	// DescribeStep returns a description for people of the step with the given identifier.
+	// DescribeStep describes, for people, the step that label identifies.
 	DescribeStep(label Label) i18n.Message
-	// Actor returns the number of the process that takes the step, counted from 0.
+	// Actor returns the number of the process, counted from 0, that takes the step that label
+	// identifies.
 	Actor(label Label) int
 	// Bytes returns the memory used by the values that the model has interned.
 	Bytes() uint64
@@ -58,8 +59,8 @@ type Symmetric interface {
 // the step, an index into Model.Kinds, and the model defines the other bits.
 type Label uint64
 
-// Kind returns which kind of transition (in TLA+, which action) this identifier stands for. The
-// result is an index into the model's list of kinds.
+// Kind returns which kind of transition (in TLA+, which action) l identifies, as an index into
+// Model.Kinds.
 func (l Label) Kind() int { return int(l & 0xff) }
 
 // Expectation is the kind of a property: an invariant (Always), a reachability goal (Sometimes) or

@@ -64,7 +64,8 @@ type Progress struct {
 type Bound string
 
 // The reasons for which a search ends. Unbounded means that the search is complete, and Interrupted
-// that its context was canceled. The others correspond to fields of Options.
+// that its context was canceled. The others mean that Options.MaxStates, MaxDepth, MaxMemory or
+// StopAtViolation ended it.
 const (
 	Unbounded          Bound = ""
 	StatesBound        Bound = "states"

@@ -58,7 +58,7 @@ func splitLink(link uint64) (p stateID, index int, ok bool) {
 
 // add appends a value, such as the reference to a visited state's parent, to this append-only
 // array.
-func (o *wordLog) add(link uint64) {
+func (o *wordLog) add(value uint64) {
 	at := o.count % chunkWords
 	if at == 0 && (o.count > 0 || len(o.chunks) == 0) {
 		size := chunkWords
@@ -68,7 +68,7 @@ func (o *wordLog) add(link uint64) {
 		o.chunks = append(o.chunks, make([]uint64, 0, size))
 	}
 	last := &o.chunks[len(o.chunks)-1]
-	*last = append(*last, link)
+	*last = append(*last, value)
 	o.count++
 }
 

@@ -5,15 +5,15 @@ import "slices"
 // pathTo returns the path by which the search first reached the given state. It follows the stored
 // parent references back to an initial state, and then replays the steps. Even under symmetry
 // reduction the result is a path of the unreduced model.
-func (s *search) pathTo(at stateID) *Path {
+func (s *search) pathTo(id stateID) *Path {
 	var indexes []int
 	for {
-		p, index, hasParent := splitLink(s.shards[at.shard()].parentLinks.at(at.number()))
+		p, index, hasParent := splitLink(s.shards[id.shard()].parentLinks.at(id.number()))
 		indexes = append(indexes, index)
 		if !hasParent {
 			break
 		}
-		at = p
+		id = p
 	}
 	slices.Reverse(indexes)
 	return s.replayIndexes(indexes)
@@ -44,9 +44,9 @@ func (s *search) replayIndexes(indexes []int) *Path {
 	return path
 }
 
-// successor returns one successor of a state, selected by its index in the order of generation. An
-// index with the bit reducedFlag set comes from partial-order reduction. It also encodes a process,
-// and counts only the successors that this process produces.
+// successor returns the successor of state that has the given index in the order of generation. If
+// index has the bit reducedFlag set, it comes from partial-order reduction: it then holds the
+// number of one process, and an index among that process's successors only.
 func (s *Stepper) successor(state []uint32, index int) []uint32 {
 	if index&reducedFlag == 0 {
 		next, _ := s.Successors(state)

@@ -27,12 +27,12 @@ type Reducible interface {
 	// of these steps may not be taken ahead of other actors' steps, for example because it uses up
 	// a shared budget or disables their steps.
 	ExpandActor(state []uint32, actor int, batch *Batch) bool
-	// Project overwrites with constants the parts of a state that cannot influence the other actors
-	// while the given actor is idle. More states then share the cached result of the look-ahead
-	// that decides whether the others can affect that actor.
+	// Project overwrites with constants the parts of state that cannot influence the other actors
+	// while actor is idle. The search then looks ahead from that simplified state to decide whether
+	// the others can affect actor, and more states share one cached answer.
 	Project(state []uint32, actor int)
-	// ExpandOthers adds the successors of a state that Project has simplified, for the steps of all
-	// actors except the given one. It reports whether any of these steps affects that actor (see
+	// ExpandOthers adds the successors of a state that Project has simplified, for the steps of
+	// every process except actor. It reports whether any of these steps affects actor (see
 	// Batch.SetActor).
 	ExpandOthers(state []uint32, actor int, batch *Batch) (affected bool)
 }
@@ -68,6 +68,8 @@ const maxReducibleActors = 1 << (indexBits - 1 - actorShift)
 // postponed.
 type reducer struct {
 	Reducible
+	// actorBatch and othersBatch are scratch buffers for the successors that one process, and all
+	// other processes, can produce.
 	actorBatch  *Batch
 	othersBatch *Batch
 	// affectedCache caches the results of canBeAffected, by process and by the relevant part of the
@@ -87,11 +89,11 @@ const (
 	maxCachedAnswers = 1 << 14
 )
 
-// newReducer returns the helper that does partial-order reduction for one worker goroutine. The
-// second argument is the length of the model's state vectors.
-func newReducer(d Reducible, width int) *reducer {
+// newReducer returns the helper that does partial-order reduction for one worker goroutine. Each
+// state of the model is a vector of stateLen uint32 values.
+func newReducer(d Reducible, stateLen int) *reducer {
 	r := &reducer{
-		Reducible: d, actorBatch: newBatch(width, &Options{}, nil), othersBatch: newBatch(width, &Options{}, nil),
+		Reducible: d, actorBatch: newBatch(stateLen, &Options{}, nil), othersBatch: newBatch(stateLen, &Options{}, nil),
 		visited: map[string]bool{},
 	}
 	for range d.ActorCount() {
@@ -100,13 +102,13 @@ func newReducer(d Reducible, width int) *reducer {
 	return r
 }
 
-// chooseActor returns the process whose enabled transitions form the smallest persistent set for
-// partial-order reduction, or -1 if those of no process form one. The last argument is the state's
-// sleep set, a bit mask of the processes to skip.
-func (r *reducer) chooseActor(state []uint32, asleep uint32) int {
+// chooseActor returns the process whose enabled transitions in state form the smallest persistent
+// set for partial-order reduction, or -1 if no process has a persistent set. It skips the processes
+// in the bit mask sleepSet.
+func (r *reducer) chooseActor(state []uint32, sleepSet uint32) int {
 	best, least := -1, 0
 	for actor := range r.affectedCache {
-		if asleep>>actor&1 != 0 {
+		if sleepSet>>actor&1 != 0 {
 			continue
 		}
 		r.actorBatch.reset()
@@ -159,15 +161,16 @@ func (r *reducer) canBeAffected(state []uint32, actor int) bool {
 }
 
 // searchOthers reports, for partial-order reduction, whether the other processes may enable,
-// disable or change a transition of the given process (actor). It explores their transitions depth
-// first, starting from the state in r.words. The second argument is the length of a state vector.
-func (r *reducer) searchOthers(actor, width int) (affected bool) {
+// disable or change a transition of the process numbered actor. It explores their transitions depth
+// first from the state in r.words, a vector of stateLen values. It also returns true if it gives up
+// after maxLookahead states.
+func (r *reducer) searchOthers(actor, stateLen int) (affected bool) {
 	clear(r.visited)
 	var buffer [keyBufferSize]byte
 	r.visited[string(appendKey(buffer[:0], r.words))] = true
-	state := make([]uint32, width)
+	state := make([]uint32, stateLen)
 	for len(r.words) > 0 {
-		rest := len(r.words) - width // the newest first
+		rest := len(r.words) - stateLen // the newest first
 		copy(state, r.words[rest:])
 		r.words = r.words[:rest]
 		r.othersBatch.reset()
@@ -227,45 +230,47 @@ type provisoQueue struct {
 	ids   []stateID
 }
 
-// markNewSuccessor records that the expanded state with the given index has a successor at the next
-// search depth, so partial-order reduction need not expand it again in full. Workers may call it
-// concurrently.
-func (b *Batch) markNewSuccessor(parent uint32) { atomic.StoreUint32(&b.hasNewSuccessor[parent], 1) }
+// markNewSuccessor records that a parent of the states in this buffer has a successor at the next
+// search depth, so partial-order reduction need not expand that parent again in full. parentIndex
+// is its index among the buffer's parents. Workers may call markNewSuccessor concurrently.
+func (b *Batch) markNewSuccessor(parentIndex uint32) {
+	atomic.StoreUint32(&b.hasNewSuccessor[parentIndex], 1)
+}
 
-// trackProviso checks whether a successor state lies at the next depth of the breadth-first search.
-// If so, it records that the parent need not be expanded again without partial-order reduction (the
-// cycle proviso). The arguments are the successor's shard of the visited set, the buffer that holds
-// it, its index there, and whether it was unvisited.
-func (s *search) trackProviso(g *shard, batch *Batch, at uint32, isNew bool) {
+// trackProviso implements the cycle proviso of partial-order reduction for the successor
+// batch.state(stateIndex). If that state lies at the next depth of the breadth-first search, it
+// records that the state's parent need not be expanded again in full. g is the state's shard of the
+// visited set, and isNew says whether the state was unvisited.
+func (s *search) trackProviso(g *shard, batch *Batch, stateIndex uint32, isNew bool) {
 	if isNew {
-		g.nextLevel[batch.fingerprints[at]] = struct{}{}
+		g.nextLevel[batch.fingerprints[stateIndex]] = struct{}{}
 	}
-	if _, inNextLevel := g.nextLevel[batch.fingerprints[at]]; inNextLevel && len(batch.hasNewSuccessor) > 0 {
-		batch.markNewSuccessor(batch.parents[at])
+	if _, inNextLevel := g.nextLevel[batch.fingerprints[stateIndex]]; inNextLevel && len(batch.hasNewSuccessor) > 0 {
+		batch.markNewSuccessor(batch.parents[stateIndex])
 	}
 }
 
-// resetProviso prepares this buffer to receive the successors of the given number of states under
-// partial-order reduction. It clears the record of which of those states were expanded only in
-// part, and which have a successor at the next search depth.
-func (b *Batch) resetProviso(parents int) {
+// resetProviso prepares this buffer to receive the successors of parentCount states under
+// partial-order reduction. It clears the record of which parent states were expanded only in part,
+// and which have a successor at the next search depth.
+func (b *Batch) resetProviso(parentCount int) {
 	b.reduced = b.reduced[:0]
-	if cap(b.hasNewSuccessor) < parents {
-		b.hasNewSuccessor = make([]uint32, parents)
+	if cap(b.hasNewSuccessor) < parentCount {
+		b.hasNewSuccessor = make([]uint32, parentCount)
 	}
-	b.hasNewSuccessor = b.hasNewSuccessor[:parents]
+	b.hasNewSuccessor = b.hasNewSuccessor[:parentCount]
 	clear(b.hasNewSuccessor)
 }
 
 // collect queues the states that must be expanded again in full, so that partial-order reduction
-// postpones no transition forever. These are the states in b that were expanded only in part, and
-// have no successor at the next search depth. The first argument holds their successors, and the
-// last is the length of a state vector.
-func (a *provisoQueue) collect(batch *Batch, b *block, width int) {
+// postpones no transition forever. These are the states in parents that were expanded only in part
+// and have no successor at the next search depth. batch holds the successors of parents, and
+// stateLen is the length of a state vector.
+func (q *provisoQueue) collect(batch *Batch, parents *block, stateLen int) {
 	for _, i := range batch.reduced {
 		if batch.hasNewSuccessor[i] == 0 {
-			a.words = append(a.words, b.state(int(i), width)...)
-			a.ids = append(a.ids, b.ids[i])
+			q.words = append(q.words, parents.state(int(i), stateLen)...)
+			q.ids = append(q.ids, parents.ids[i])
 		}
 	}
 }
@@ -281,16 +286,16 @@ func provisoQueueOf(blocks []*block) (a provisoQueue) {
 }
 
 // takeBlocks empties this queue of states that must be expanded again without partial-order
-// reduction. It returns them in groups of the size that a worker goroutine expands at a time. The
-// argument is the length of a state vector.
-func (a *provisoQueue) takeBlocks(width int) []*block {
+// reduction. It returns the states in groups of the size that a worker goroutine expands at a time.
+// stateLen is the length of a state vector.
+func (q *provisoQueue) takeBlocks(stateLen int) []*block {
 	var all []*block
-	for from := 0; from < len(a.ids); from += blockStates {
-		to := min(from+blockStates, len(a.ids))
+	for from := 0; from < len(q.ids); from += blockStates {
+		to := min(from+blockStates, len(q.ids))
 		all = append(all, &block{
-			isProviso: true, words: a.words[from*width : to*width], count: to - from, ids: a.ids[from:to],
+			isProviso: true, words: q.words[from*stateLen : to*stateLen], count: to - from, ids: q.ids[from:to],
 		})
 	}
-	*a = provisoQueue{}
+	*q = provisoQueue{}
 	return all
 }

@@ -116,9 +116,10 @@ func (c *workerPool) work(worker int) {
 	}
 }
 
-// run spreads the jobs over all workers, in any order, and returns when they are done.
-func (c *workerPool) run(jobs int, runJob func(worker, job int)) {
-	c.runJob, c.jobs = runJob, jobs
+// run calls runJob for each job number from 0 to jobCount-1, spread over all workers in any order,
+// and returns when all calls have returned.
+func (c *workerPool) run(jobCount int, runJob func(worker, job int)) {
+	c.runJob, c.jobs = runJob, jobCount
 	for i := range c.shares {
 		c.shares[i].started.Store(0)
 	}

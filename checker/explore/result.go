@@ -40,15 +40,15 @@ func (s *search) result() *Result {
 }
 
 // collisionBound returns an upper bound on the probability that two of n states have the same hash:
-// the number of pairs divided by the number of possible hashes. The second argument selects 128-bit
-// instead of 64-bit hashes. The third is the size of a state in 32-bit words; states of at most two
-// words never collide.
-func collisionBound(n uint64, wide bool, width int) float64 {
-	if width <= 2 || n < 2 {
+// the number of pairs divided by the number of possible hashes. Hashes have 64 bits, or 128 if
+// is128Bit is true. stateLen is the size of a state in 32-bit words; states of at most two words
+// never collide.
+func collisionBound(n uint64, is128Bit bool, stateLen int) float64 {
+	if stateLen <= 2 || n < 2 {
 		return 0 // the fingerprints are one to one
 	}
 	size := math.Ldexp(1, 64)
-	if wide {
+	if is128Bit {
 		size = math.Ldexp(1, 128)
 	}
 	return min(1, float64(n)*float64(n-1)/2/size)

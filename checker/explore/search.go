@@ -35,8 +35,9 @@ type search struct {
 	batches [roundBlocks]*Batch
 	// queues holds the states of the next search depth. Queue i receives the new states of batch i.
 	queues [roundBlocks]stateQueue
-	level  []*block
-	depth  int
+	// level holds the states of the current search depth.
+	level []*block
+	depth int
 	// distinctAtLevelStart is the number of distinct states when the search began the current
 	// depth.
 	distinctAtLevelStart uint64
@@ -46,15 +47,17 @@ type search struct {
 
 	generated, terminal, frontier uint64
 	peakBytes                     uint64
-	bound                         Bound
+	// bound is the reason why the search must end early, or Unbounded.
+	bound Bound
 	// discoveries lists the first counterexample or example state of each property, in the order
 	// found.
 	discoveries []discovery
 	// undiscovered has a bit for each invariant or reachability goal that has no counterexample or
 	// example yet.
 	undiscovered uint64
-	overflow     atomic.Bool
-	started      time.Time
+	// overflow is set if some state has too many successors for their indexes to be stored.
+	overflow atomic.Bool
+	started  time.Time
 	// restoredStepsByKind holds the step counts from the checkpoint that the search resumed.
 	restoredStepsByKind []uint64
 	// checkpointErr is the error from writing a checkpoint, which ends the search.
@@ -94,8 +97,8 @@ type worker struct {
 	reducer  *reducer // nil without partial-order reduction
 }
 
-// discovery records the first state found that violates some invariants or reaches some goals. The
-// field properties is a bit mask of these.
+// discovery records the first state found that violates some invariants or reaches some goals. Bit
+// i of properties is set if the state does so for the model's property i.
 type discovery struct {
 	properties uint64
 	state      stateID
@@ -210,16 +213,16 @@ func (s *search) canonicalizer(worker int) func([]uint32) {
 	return s.workers[worker].expander.(Symmetric).Canonical
 }
 
-// emptyBatch empties and returns the search's i'th buffer for successor states. The first argument
-// is the index of the worker goroutine that will fill it.
-func (s *search) emptyBatch(number, i int) *Batch {
+// emptyBatch empties and returns s.batches[i], a buffer for successor states, and prepares it to be
+// filled by s.workers[workerIndex].
+func (s *search) emptyBatch(workerIndex, i int) *Batch {
 	b := s.batches[i]
 	if b == nil {
 		b = newBatch(s.width, &s.options, nil)
 		b.useSleepSets, b.needsActors = s.useSleepSets, s.useSleepSets
 		s.batches[i] = b
 	}
-	b.canonical = s.canonicalizer(number)
+	b.canonical = s.canonicalizer(workerIndex)
 	b.reset()
 	return b
 }
@@ -247,10 +250,10 @@ func (s *search) expandLevel(ctx context.Context) {
 	}
 }
 
-// expandBlocks expands the given groups of states, several groups at a time. In between, it checks
-// the resource limits and writes a checkpoint if one is due. The last argument turns on
-// partial-order reduction with persistent sets.
-func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool) {
+// expandBlocks expands the states in blocks, several blocks at a time. In between, it checks the
+// resource limits and writes a checkpoint if one is due. usePersistentSets turns on partial-order
+// reduction with persistent sets.
+func (s *search) expandBlocks(ctx context.Context, blocks []*block, usePersistentSets bool) {
 	for from := 0; from < len(blocks); from += roundBlocks {
 		round := blocks[from:min(from+roundBlocks, len(blocks))]
 		if s.bound == Unbounded {
@@ -263,18 +266,18 @@ func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool)
 		}
 		if len(s.workers) == 1 {
 			for i := range round {
-				s.expandRound(round[i:i+1], s.queues[i:i+1], reduce)
+				s.expandRound(round[i:i+1], s.queues[i:i+1], usePersistentSets)
 			}
 		} else {
-			s.expandRound(round, s.queues[:len(round)], reduce)
+			s.expandRound(round, s.queues[:len(round)], usePersistentSets)
 		}
 	}
 }
 
-// expandRound expands several groups of states in parallel, and appends the new successors of
-// round[i] to queues[i]. The last argument turns on partial-order reduction with persistent sets.
-func (s *search) expandRound(round []*block, queues []stateQueue, reduce bool) {
-	s.runParallel(len(round), func(number, i int) { s.expandBlock(number, s.emptyBatch(number, i), round[i], reduce) })
+// expandRound expands several blocks of states in parallel, and appends the new successors of
+// round[i] to queues[i]. usePersistentSets turns on partial-order reduction with persistent sets.
+func (s *search) expandRound(round []*block, queues []stateQueue, usePersistentSets bool) {
+	s.runParallel(len(round), func(number, i int) { s.expandBlock(number, s.emptyBatch(number, i), round[i], usePersistentSets) })
 	s.insertAll(s.batches[:len(round)], queues)
 	for i, b := range round {
 		s.terminal += s.batches[i].terminal
@@ -351,33 +354,32 @@ func (s *search) size() (distinct, bytes uint64) {
 	return distinct, bytes + s.model.Bytes()
 }
 
-// runParallel runs the given number of jobs on the search's worker goroutines, in any order, and
-// waits for them. For each job it calls the given function with the worker's index and the job's
-// index.
-func (s *search) runParallel(jobs int, do func(number, job int)) {
-	if len(s.workers) == 1 || jobs == 1 {
-		s.runSerial(jobs, do)
+// runParallel calls runJob for each job number from 0 to jobCount-1, on the search's worker
+// goroutines and in any order. It returns when all calls have returned.
+func (s *search) runParallel(jobCount int, runJob func(workerIndex, job int)) {
+	if len(s.workers) == 1 || jobCount == 1 {
+		s.runSerial(jobCount, runJob)
 		return
 	}
 	if s.pool.helpers == nil {
 		s.pool.startHelpers(len(s.workers) - 1)
 	}
-	s.pool.run(jobs, do)
+	s.pool.run(jobCount, runJob)
 }
 
-// runSerial runs the given number of jobs in order, on the calling goroutine. For each job it calls
-// the given function with the worker index 0 and the job's index.
-func (s *search) runSerial(jobs int, do func(number, job int)) {
-	for job := range jobs {
-		do(0, job)
+// runSerial calls runJob for each job number from 0 to jobCount-1, in order, on the calling
+// goroutine. The worker index is always 0.
+func (s *search) runSerial(jobCount int, runJob func(workerIndex, job int)) {
+	for job := range jobCount {
+		runJob(0, job)
 	}
 }
 
-// expandBlock checks the model's properties in the group of states b. Unless a resource limit has
-// been reached, it also adds their successors to the given buffer. The first argument is the index
-// of the calling worker goroutine, and the last turns on partial-order reduction.
-func (s *search) expandBlock(number int, batch *Batch, b *block, reduce bool) {
-	w := &s.workers[number]
+// expandBlock checks the model's properties in each state of b, on behalf of
+// s.workers[workerIndex]. Unless a resource limit has been reached, it also adds the states'
+// successors to batch. usePersistentSets turns on partial-order reduction with persistent sets.
+func (s *search) expandBlock(workerIndex int, batch *Batch, b *block, usePersistentSets bool) {
+	w := &s.workers[workerIndex]
 	if s.options.PartialOrder {
 		batch.resetProviso(b.count)
 	}
@@ -398,8 +400,8 @@ func (s *search) expandBlock(number int, batch *Batch, b *block, reduce bool) {
 		var reduced, terminal bool
 		switch {
 		case s.useSleepSets:
-			reduced, terminal = s.expandAwake(w, state, b.ids[i], batch, reduce, b.isProviso)
-		case reduce:
+			reduced, terminal = s.expandAwake(w, state, b.ids[i], batch, usePersistentSets, b.isProviso)
+		case usePersistentSets:
 			reduced = w.reducer.expand(state, batch)
 			terminal = batch.count == before
 		default:

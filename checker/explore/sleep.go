@@ -44,15 +44,15 @@ func (b *Batch) takeFootprint() footprint {
 }
 
 // admitStep reports whether a transition must be explored under partial-order reduction with sleep
-// sets. It need not be if its process is in the sleep set, or if that process's transitions from
-// this state were explored earlier. If it must, the successor's sleep set is recorded. The argument
-// gives the transition's process and the processes that it affects.
-func (b *Batch) admitStep(o footprint) bool {
-	if b.actorsToExpand>>o.Actor&1 == 0 {
+// sets, and if so records the successor's sleep set. step names the process that takes the
+// transition and the processes that it affects. The transition is skipped if its process is in the
+// sleep set, or was already explored from this state.
+func (b *Batch) admitStep(step footprint) bool {
+	if b.actorsToExpand>>step.Actor&1 == 0 {
 		return false
 	}
-	before := uint32(1)<<o.Actor - 1
-	b.sleepSets = append(b.sleepSets, (b.parentSleepSet|b.actorsToExpand&before)&realActors&^o.Affected&^(1<<o.Actor))
+	before := uint32(1)<<step.Actor - 1
+	b.sleepSets = append(b.sleepSets, (b.parentSleepSet|b.actorsToExpand&before)&realActors&^step.Affected&^(1<<step.Actor))
 	return true
 }
 
@@ -84,14 +84,15 @@ func wokenShift(parity int) int { return recordWoken + parity*maxSleepActors }
 // reduction keeps the state's sleep set.
 func queuedBit(parity int) uint64 { return 1 << (recordQueued + parity) }
 
-// mergeSleepSet stores a successor state's sleep set, for partial-order reduction. If the state was
-// visited before, it intersects that set with the stored one. It returns the state's sequence
-// number in its shard of the visited set, and whether the caller must queue it for expansion.
+// mergeSleepSet stores the sleep set of the successor batch.state(stateIndex), for partial-order
+// reduction. If the state was visited before (isNew is false), it intersects that set with the
+// stored one. g is the state's shard of the visited set, and slot is the state's position in g's
+// hash table.
 //
-// The arguments are that shard, the buffer that holds the state, its index there, its hash table
-// slot, and whether it was unvisited.
-func (s *search) mergeSleepSet(g *shard, batch *Batch, at uint32, slot int, isNew bool) (number int, queued bool) {
-	asleep, next := uint64(batch.sleepSets[at]), 1-s.parity
+// It returns the state's sequence number in g, and whether the caller must queue the state for
+// expansion.
+func (s *search) mergeSleepSet(g *shard, batch *Batch, stateIndex uint32, slot int, isNew bool) (number int, mustQueue bool) {
+	asleep, next := uint64(batch.sleepSets[stateIndex]), 1-s.parity
 	if isNew {
 		number = g.sleepRecords.count
 		*slotIn(g.table.numbers, slot) = uint64(number)
@@ -105,26 +106,26 @@ func (s *search) mergeSleepSet(g *shard, batch *Batch, at uint32, slot int, isNe
 		return number, false
 	}
 	*record = *record&^woken | woken<<wokenShift(next)
-	queued = *record&queuedBit(next) == 0
+	mustQueue = *record&queuedBit(next) == 0
 	*record |= queuedBit(next)
-	return number, queued
+	return number, mustQueue
 }
 
-// expandAwake adds a state's successors to the given buffer, skipping the transitions of the
-// processes in its sleep set. The flag "reduce" restricts them to a persistent set, if there is
-// one. The flag "again" asks for the transitions that an earlier persistent set left out. The
-// results say whether a persistent set was used, and whether the state has no successor.
-func (s *search) expandAwake(w *worker, state []uint32, p stateID, batch *Batch, reduce, again bool) (reduced, terminal bool) {
-	record := s.shards[p.shard()].sleepRecords.ref(p.number())
+// expandAwake adds the successors of state to batch, skipping the transitions of the processes in
+// the state's sleep set. If usePersistentSets is true, it adds only a persistent set, if there is
+// one. If isSecondPass is true, it adds the transitions that an earlier persistent set left out. It
+// reports whether it used a persistent set, and whether the state has no successor.
+func (s *search) expandAwake(w *worker, state []uint32, id stateID, batch *Batch, usePersistentSets, isSecondPass bool) (reduced, terminal bool) {
+	record := s.shards[id.shard()].sleepRecords.ref(id.number())
 	asleep := uint32((*record | *record>>wokenShift(1-s.parity)) & realActors) // This is the sleep set at the start of the level.
 	done := uint32(*record>>recordDone) & allActors
 	first, best := *record&recordExpanded == 0, -1
 	switch {
-	case again: // The actors that were expanded earlier now sleep.
+	case isSecondPass: // The actors that were expanded earlier now sleep.
 		batch.parentSleepSet, batch.actorsToExpand = asleep|done&realActors, allActors&^asleep&^done
 	case first:
 		batch.parentSleepSet, batch.actorsToExpand = asleep, allActors&^asleep
-		if reduce {
+		if usePersistentSets {
 			best = w.reducer.chooseActor(state, asleep)
 		}
 	default:

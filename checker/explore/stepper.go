@@ -44,8 +44,8 @@ func (s *Stepper) ActorSuccessors(state []uint32, actor int) (states [][]uint32,
 	return s.copyStates(), slices.Clone(s.batch.labels), ok
 }
 
-// Canonical returns the state that represents the given one under symmetry reduction. If the model
-// has no symmetry, it returns an unchanged copy.
+// Canonical returns the representative of state under symmetry reduction. If the model has no
+// symmetry, it returns an unchanged copy.
 func (s *Stepper) Canonical(state []uint32) []uint32 {
 	state = slices.Clone(state)
 	if symmetric, ok := s.expander.(Symmetric); ok {

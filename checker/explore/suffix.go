@@ -19,7 +19,8 @@ type SuffixSimulator interface {
 	// IsQuiescent reports whether nothing is in flight in a state, given the steps that are enabled
 	// in it.
 	IsQuiescent(steps []Label) bool
-	// SimulateSuffix continues a path to the end of the run, and returns the verdicts on that run.
+	// SimulateSuffix replays path in a simulator, lets the simulation run on to its end, and
+	// returns the verdicts on the whole run.
 	SimulateSuffix(ctx context.Context, path *Path) ([]verdict.Verdict, error)
 }
 

@@ -24,8 +24,11 @@ type fingerprintTable struct {
 	used      int
 	// limit is the number of used slots at which the table grows.
 	limit int
+	// stash holds the entries that wait to be reinserted while the table grows.
 	stash []movingEntry
 
+	// wide is true if fingerprints have 128 bits. numbered is true if the table stores a state
+	// number with each fingerprint.
 	wide, numbered bool
 }
 
@@ -68,7 +71,7 @@ func (t *fingerprintTable) slot(at int) *uint64 { return slotIn(t.slots, at) }
 
 // slotIn returns a pointer to the slot with the given index, in a hash table that is stored as a
 // list of fixed-size arrays.
-func slotIn(column []*segment, at int) *uint64 { return &column[at>>segmentBits][at&segmentMask] }
+func slotIn(segments []*segment, at int) *uint64 { return &segments[at>>segmentBits][at&segmentMask] }
 
 // grow enlarges the table by about a quarter, and moves the entries to their new slots in place.
 func (t *fingerprintTable) grow() {
@@ -108,12 +111,12 @@ func (t *fingerprintTable) grow() {
 	}
 }
 
-// unstash puts back some of the entries that were taken out of the hash table while it grows. It
-// puts back those whose probe sequence now begins at or after the given slot index.
-func (t *fingerprintTable) unstash(at int) {
+// unstash reinserts some of the entries that were taken out of the hash table while it grows: those
+// whose probe sequence now begins at or after the slot index minSlot.
+func (t *fingerprintTable) unstash(minSlot int) {
 	kept := t.stash[:0]
 	for _, moved := range t.stash {
-		if moved.home >= at {
+		if moved.home >= minSlot {
 			t.reinsert(moved)
 		} else {
 			kept = append(kept, moved)
@@ -154,10 +157,10 @@ func (t *fingerprintTable) reinsert(moved movingEntry) {
 	}
 }
 
-// insert adds a state's hash to the table. The second argument is the other half of a 128-bit hash,
-// if the table uses those. It returns the index of the slot, which is valid until the next
-// insertion, and whether the hash is new.
-func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
+// insert adds a state's hash to the table. secondHash is the other half of a 128-bit hash, if the
+// table uses those. It returns the index of the slot, which is valid until the next insertion, and
+// whether the hash is new.
+func (t *fingerprintTable) insert(hash, secondHash uint64) (at int, isNew bool) {
 	if t.used >= t.limit {
 		t.grow()
 	}
@@ -169,31 +172,30 @@ func (t *fingerprintTable) insert(hash, second uint64) (at int, isNew bool) {
 		case *slot == 0:
 			*slot = hash
 			if t.wide {
-				*slotIn(t.secondHashes, at) = second
+				*slotIn(t.secondHashes, at) = secondHash
 			}
 			t.used++
 			return at, true
-		case *slot == hash && (!t.wide || *slotIn(t.secondHashes, at) == second):
+		case *slot == hash && (!t.wide || *slotIn(t.secondHashes, at) == secondHash):
 			return at, false
 		}
 	}
 }
 
-// insertSuccessor adds to the table the hash of one state from the buffer b, selected by its index.
-// It returns the index of the slot, which is valid until the next insertion, and whether the hash
-// is new.
-func (t *fingerprintTable) insertSuccessor(b *Batch, at int) (slot int, isNew bool) {
+// insertSuccessor adds the hash of the state b.state(stateIndex) to the table. It returns the index
+// of the slot, which is valid until the next insertion, and whether the hash is new.
+func (t *fingerprintTable) insertSuccessor(b *Batch, stateIndex int) (slot int, isNew bool) {
 	var second uint64
 	if t.wide {
-		second = b.secondHashes[at]
+		second = b.secondHashes[stateIndex]
 	}
-	return t.insert(b.fingerprints[at], second)
+	return t.insert(b.fingerprints[stateIndex], second)
 }
 
-// insertEach inserts many 64-bit hashes into the table. In the first slice, it overwrites with 0
-// those that were already present. It appends the indexes of the new ones to the second slice, and
-// returns that.
-func (t *fingerprintTable) insertEach(hashes []uint64, isNew []uint32) []uint32 {
+// insertEach inserts 64-bit hashes into the table, and overwrites with 0 each element of hashes
+// that was already present. It appends the indexes of the other elements to newIndexes, and returns
+// the extended slice.
+func (t *fingerprintTable) insertEach(hashes []uint64, newIndexes []uint32) []uint32 {
 next:
 	for i, hash := range hashes {
 		if t.used >= t.limit {
@@ -210,12 +212,12 @@ next:
 			case 0:
 				*slot = hash
 				t.used++
-				isNew = append(isNew, uint32(i))
+				newIndexes = append(newIndexes, uint32(i))
 				continue next
 			}
 		}
 	}
-	return isNew
+	return newIndexes
 }
 
 // prefetch reads the slots at which the probes for the given hashes begin, so that the memory

@@ -56,18 +56,18 @@ type Incarnation struct {
 	Unfinished bool
 }
 
-// Locate returns the position in the trace files of one replayed event. The argument is its number,
+// Locate returns where one replayed event is in the nodes' trace files. step is the event's number,
 // counted from 1, in the merged sequence of all nodes' events.
 func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 
 // Check replays the trace files of a cluster's real nodes, and checks them against their protocol's
-// invariants and its formal specification, if there is one. The catalog supplies the protocol's
-// implementation. Each of the given callbacks is called after every replayed step.
+// invariants and its formal specification, if there is one. protocolCatalog supplies the protocol's
+// implementation. Each of watchers is called after every replayed step.
 //
 // If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded, Check
 // returns the report so far together with the error. The report is nil if the replay cannot start.
-func Check(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
-	run, err := NewRun(known, sources)
+func Check(ctx context.Context, protocolCatalog catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
+	run, err := NewRun(protocolCatalog, sources)
 	if err != nil {
 		return nil, err
 	}

@@ -69,39 +69,40 @@ func (h *diskHistory) addWrites(writes []protocols.Write) {
 	}
 }
 
-// has compares a disk with all states that it is known to have had. The first result is true if the
-// end of its log matches one of them, and the second if its metadata does.
-func (h *diskHistory) has(disk *protocols.Disk) (tail, meta bool) {
+// has compares disk with the earlier disk states in h. tailMatches is true if the end of its log
+// equals that of some earlier state, and metaMatches if its metadata does.
+func (h *diskHistory) has(disk *protocols.Disk) (tailMatches, metaMatches bool) {
 	found := tailOf(disk)
-	tail = slices.ContainsFunc(h.tails, func(t logTail) bool {
+	tailMatches = slices.ContainsFunc(h.tails, func(t logTail) bool {
 		return t.next == found.next && (t.last == nil || found.last == nil || reflect.DeepEqual(t.last, found.last))
 	})
-	return tail, slices.ContainsFunc(h.metas, func(m protocols.Record) bool { return reflect.DeepEqual(m, disk.Meta) })
+	return tailMatches, slices.ContainsFunc(h.metas, func(m protocols.Record) bool { return reflect.DeepEqual(m, disk.Meta) })
 }
 
-// describeLostWrites says which synced writes are missing from the disk that a restarted node
-// found. It returns an empty message if none are. It also does so if the disk holds data that the
-// trace never wrote, because then the trace is incomplete and proves nothing.
-func (n *node) describeLostWrites(found *protocols.Disk) i18n.Message {
+// describeLostWrites says which synced writes are missing from startupDisk, the disk that the node
+// found when it restarted. It returns an empty message if none are missing. The message is also
+// empty if the disk holds data that the node's trace never wrote, because then the trace is
+// incomplete and proves nothing.
+func (n *node) describeLostWrites(startupDisk *protocols.Disk) i18n.Message {
 	switch {
-	case found.MetaDamaged:
+	case startupDisk.MetaDamaged:
 		return i18n.New("recorded.loss.damaged-metadata")
-	case found.SnapshotDamaged:
+	case startupDisk.SnapshotDamaged:
 		return i18n.New("recorded.loss.damaged-snapshot")
-	case len(found.Damaged) > 0:
-		return i18n.New("recorded.loss.damaged-record", "Index", found.Damaged[0])
+	case len(startupDisk.Damaged) > 0:
+		return i18n.New("recorded.loss.damaged-record", "Index", startupDisk.Damaged[0])
 	}
 	var allowed diskHistory
 	allowed.addDisk(&n.disk.Durable)
 	for _, persist := range n.disk.Pending {
 		allowed.addWrites(persist.Writes)
 	}
-	tailAllowed, metaAllowed := allowed.has(found)
-	switch tailKnown, metaKnown := n.history.has(found); {
+	tailAllowed, metaAllowed := allowed.has(startupDisk)
+	switch tailKnown, metaKnown := n.history.has(startupDisk); {
 	case !tailKnown || !metaKnown:
 		return i18n.Message{}
 	case !tailAllowed:
-		return i18n.New("recorded.loss.short-log", "Last", found.NextIndex()-1, "Synced", n.disk.Durable.NextIndex()-1)
+		return i18n.New("recorded.loss.short-log", "Last", startupDisk.NextIndex()-1, "Synced", n.disk.Durable.NextIndex()-1)
 	case !metaAllowed:
 		return i18n.New("recorded.loss.old-metadata")
 	}
@@ -110,37 +111,37 @@ func (n *node) describeLostWrites(found *protocols.Disk) i18n.Message {
 
 // checkRestart compares the disk that a node found at startup with the writes recorded in its
 // trace. It records any loss of synced writes.
-func (r *Run) checkRestart(n *node, found *protocols.Disk) {
+func (r *Run) checkRestart(n *node, startupDisk *protocols.Disk) {
 	first, sameCopy := len(n.startDisks) == 0, n.rolledBackTo > 0
-	n.classifyDisk(found)
+	n.classifyDisk(startupDisk)
 	if first || sameCopy { // An older copy counts once, however often the node starts with it.
 		return
 	}
 	r.restarts++
-	lost := n.describeLostWrites(found)
+	lost := n.describeLostWrites(startupDisk)
 	if lost.IsZero() {
 		return
 	}
 	r.losses = append(r.losses, diskLoss{
 		node:        n.id,
 		description: i18n.New("recorded.lost-writes", "Node", r.setup.Name(n.id), "Time", n.nextTime.Sub(r.startTime), "Loss", lost),
-		replaced:    found.Serial != n.disk.Durable.Serial || found.IsEmpty() || found.DescribeDamage() != "" || n.rolledBackTo > 0,
+		replaced:    startupDisk.Serial != n.disk.Durable.Serial || startupDisk.IsEmpty() || startupDisk.DescribeDamage() != "" || n.rolledBackTo > 0,
 	})
 	n.hasUnexplainedDisk = false // The loss explains the disk, so the run continues with it.
 }
 
 // FsyncVerdict returns the verdict on whether restarted nodes found all their synced writes on
-// disk. The map says how often each node's disk was replaced on purpose. That many disks of the
-// node may be empty, damaged or an older copy without a violation. A nil map excuses all such
-// disks.
-func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict {
+// disk. replacements[id] is how often the disk of node id was replaced on purpose. That node may
+// restart so many times with an empty, damaged or outdated disk without a violation. If
+// replacements is nil, all such restarts are excused.
+func (r *Report) FsyncVerdict(replacements map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
 	if !r.MissingRecords.IsZero() {
 		v.Status, v.Detail = verdict.Unknown, r.MissingRecords
 	}
 	excused := map[protocols.NodeID]int{}
 	for _, loss := range r.run.losses {
-		if loss.replaced && (replaced == nil || excused[loss.node] < replaced[loss.node]) {
+		if loss.replaced && (replacements == nil || excused[loss.node] < replacements[loss.node]) {
 			excused[loss.node]++
 			continue
 		}

@@ -49,16 +49,16 @@ func (r *Run) MissingRecords() i18n.Message {
 //
 // If the writes do not account for it, but it equals the disk at an earlier start, it is flagged as
 // an old copy. Otherwise it is flagged as unexplained, which means that the trace has a gap.
-func (n *node) classifyDisk(found *protocols.Disk) {
-	last, isKnownDisk := n.disk, found.Serial == n.disk.Durable.Serial
+func (n *node) classifyDisk(startupDisk *protocols.Disk) {
+	last, isKnownDisk := n.disk, startupDisk.Serial == n.disk.Durable.Serial
 	if !isKnownDisk {
-		last, isKnownDisk = n.formerDisks[found.Serial]
+		last, isKnownDisk = n.formerDisks[startupDisk.Serial]
 	}
-	if found.IsEmpty() || !isKnownDisk {
+	if startupDisk.IsEmpty() || !isKnownDisk {
 		n.rolledBackTo = 0
 		return
 	}
-	if n.rolledBackTo > 0 && found.Serial == n.startDisks[n.rolledBackTo-1].serial {
+	if n.rolledBackTo > 0 && startupDisk.Serial == n.startDisks[n.rolledBackTo-1].serial {
 		return
 	}
 	n.rolledBackTo = 0
@@ -67,9 +67,9 @@ func (n *node) classifyDisk(found *protocols.Disk) {
 	for _, persist := range last.Pending {
 		writes = append(writes, persist.Writes...)
 	}
-	for !matchesOutline(outlineOf(expected.AfterCrash(false)), found) && !matchesOutline(outlineOf(expected.AfterCrash(true)), found) {
+	for !matchesOutline(outlineOf(expected.AfterCrash(false)), startupDisk) && !matchesOutline(outlineOf(expected.AfterCrash(true)), startupDisk) {
 		if len(writes) == 0 {
-			n.rolledBackTo = 1 + slices.IndexFunc(n.startDisks, func(o diskOutline) bool { return o.serial == found.Serial && matchesOutline(o, found) })
+			n.rolledBackTo = 1 + slices.IndexFunc(n.startDisks, func(o diskOutline) bool { return o.serial == startupDisk.Serial && matchesOutline(o, startupDisk) })
 			n.hasUnexplainedDisk = n.rolledBackTo == 0
 			return
 		}
@@ -119,14 +119,14 @@ func outlineOf(d protocols.Disk) diskOutline {
 
 // matchesOutline reports whether the disk that a node found at startup agrees with a summary of its
 // expected contents. The disk's ID is not compared, and a damaged disk matches anything.
-func matchesOutline(expected diskOutline, found *protocols.Disk) bool {
-	expected.serial = found.Serial
-	return found.DescribeDamage() != "" || // A damaged disk no longer shows what was written.
-		reflect.DeepEqual(expected, outlineOf(*found))
+func matchesOutline(expected diskOutline, startupDisk *protocols.Disk) bool {
+	expected.serial = startupDisk.Serial
+	return startupDisk.DescribeDamage() != "" || // A damaged disk no longer shows what was written.
+		reflect.DeepEqual(expected, outlineOf(*startupDisk))
 }
 
-// completeWrites applies the node's pending writes to the model of its disk, which makes them
-// durable. The argument is the sequence number of the last batch of writes that has completed.
+// completeWrites makes pending writes durable in the model of the node's disk. It applies every
+// batch of writes whose sequence number is at most mark.
 func (n *node) completeWrites(mark uint64) {
 	for len(n.disk.Pending) > 0 && n.disk.Pending[0].Mark <= mark {
 		n.disk.Syncing = 1

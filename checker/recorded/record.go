@@ -26,13 +26,13 @@ type Recording struct {
 }
 
 // StartRecording opens or creates the named trace file, and begins a new section for a node that is
-// starting now. The argument l is the node's configuration; the start time and host name are filled
-// in here. The argument mutant names a deliberately injected bug, or is "". An incomplete last
-// line, which a killed process can leave, is removed first.
-func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string) (*Recording, error) {
-	l.Started = time.Now()
-	l.Host, _ = os.Hostname() // Nodes without a host name count as running on one machine.
-	header, err := l.Header(mutant, "")
+// starting now. config is the node's configuration; StartRecording fills in its start time and host
+// name. mutant names a deliberately injected bug, or is "". An incomplete last line, which a killed
+// process can leave in the file, is removed first.
+func StartRecording(name string, codec *codec.Codec, config trace.Live, mutant string) (*Recording, error) {
+	config.Started = time.Now()
+	config.Host, _ = os.Hostname() // Nodes without a host name count as running on one machine.
+	header, err := config.Header(mutant, "")
 	if err != nil {
 		return nil, err
 	}
@@ -44,17 +44,17 @@ func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return &Recording{self: l.Self, started: l.Started, file: file, recorder: recorder}, nil
+	return &Recording{self: config.Self, started: config.Started, file: file, recorder: recorder}, nil
 }
 
 // Observe appends a step to the trace: the event that the node handled, and its outputs (effects).
 // Call it before executing those outputs: once it returns, the step is in the file even if the
-// process is killed. `at` is the wall-clock time by which the event had arrived, and `clock` is the
-// node's clock at or just after that time. Close reports any write error.
-func (r *Recording) Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects) {
+// process is killed. arrivedAt is the wall-clock time by which the event had arrived, and nodeClock
+// is the node's clock at or just after that time. Close reports any write error.
+func (r *Recording) Observe(arrivedAt time.Time, nodeClock time.Duration, event protocols.Event, effects protocols.Effects) {
 	if r.err == nil {
 		r.err = r.recorder.Record(&sim.Step{
-			Time: at.Sub(r.started), Node: r.self, Clock: clock, Event: event, Effects: effects, Done: true,
+			Time: arrivedAt.Sub(r.started), Node: r.self, Clock: nodeClock, Event: event, Effects: effects, Done: true,
 		})
 	}
 }

@@ -136,12 +136,12 @@ type Location struct {
 // NewRun prepares to replay the given trace files, at most one for each node. The catalog supplies
 // the implementation of the recorded protocol. NewRun returns an error if a trace is damaged, or if
 // the traces do not belong to the same cluster.
-func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
-	codec, err := NewCodec(known)
+func NewRun(protocolCatalog catalog.Catalog, sources []Source) (*Run, error) {
+	codec, err := NewCodec(protocolCatalog)
 	if err != nil {
 		return nil, err
 	}
-	r := &Run{catalog: known, codec: codec, inFlight: map[messageKey]int{}, lastRequest: map[protocols.ClientID]protocols.Requested{}}
+	r := &Run{catalog: protocolCatalog, codec: codec, inFlight: map[messageKey]int{}, lastRequest: map[protocols.ClientID]protocols.Requested{}}
 	r.missingEvidence = MissingEvidence()
 	for _, source := range sources {
 		n := &node{file: source.Name, reader: trace.NewReader(source), formerDisks: map[uint64]sim.Disk{}}
@@ -167,14 +167,14 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	return r, nil
 }
 
-// addNodes extends the replayed cluster to all nodes that the given node configuration lists. It is
-// called with the first configuration in each trace. If the cluster grew, the configuration of the
-// last node to join lists them all.
-func (r *Run) addNodes(l *trace.Live) error {
-	if slices.Min(l.Nodes) < 1 || slices.Max(l.Nodes) > protocols.MaxNodeID {
-		return fmt.Errorf("the cluster has the node IDs %v, but IDs must be between 1 and %d", l.Nodes, protocols.MaxNodeID)
+// addNodes extends the replayed cluster to all nodes that config lists. It is called with the first
+// node configuration in each trace file. If the cluster grew, the configuration of the last node to
+// join lists all nodes.
+func (r *Run) addNodes(config *trace.Live) error {
+	if slices.Min(config.Nodes) < 1 || slices.Max(config.Nodes) > protocols.MaxNodeID {
+		return fmt.Errorf("the cluster has the node IDs %v, but IDs must be between 1 and %d", config.Nodes, protocols.MaxNodeID)
 	}
-	for id := len(r.nodes) + 1; id <= int(slices.Max(l.Nodes)); id++ {
+	for id := len(r.nodes) + 1; id <= int(slices.Max(config.Nodes)); id++ {
 		r.nodes = append(r.nodes, nil)
 		r.setup.Names = append(r.setup.Names, fmt.Sprintf("n%d", id))
 	}
@@ -406,7 +406,7 @@ func (r *Run) applyEffects(n *node) {
 }
 
 // queueClientNotes infers what a ZooKeeper client observed, such as a reply or a watch event, from
-// a message that it exchanges with the given server. Real clients write no traces, so it queues a
+// a message that it exchanges with the server n. Real clients write no traces, so it queues a
 // made-up step in which the client reports those observations to the invariant checks.
 func (r *Run) queueClientNotes(n *node, client protocols.NodeID, message protocols.Message) {
 	var clientNotes protocols.Effects

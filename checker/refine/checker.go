@@ -50,40 +50,40 @@ func NewChecker() *Checker {
 
 // Verdict says whether the run has conformed to the specification Zab.tla so far. Its Exercised
 // field counts the actions of the specification that the nodes have performed.
-func (w *Checker) Verdict() verdict.Verdict { return w.result }
+func (c *Checker) Verdict() verdict.Verdict { return c.result }
 
 // Count returns how often the nodes have taken an action of the specification.
-func (w *Checker) Count(a Action) uint64 { return w.counts[a] }
+func (c *Checker) Count(a Action) uint64 { return c.counts[a] }
 
 // Observe checks the next step of a simulated run against Zab.tla. It implements sim.Observer.
-func (w *Checker) Observe(world *sim.World, s *sim.Step) { w.CheckStep(world.Setup(), s) }
+func (c *Checker) Observe(world *sim.World, s *sim.Step) { c.CheckStep(world.Setup(), s) }
 
 // CheckStep checks that Zab.tla allows the next step of a run: an event that a node handled, with
 // its outputs. After the first step that is not allowed, it ignores all others.
-func (w *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
-	if s.Node == 0 || w.result.Status == verdict.Violated {
+func (c *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
+	if s.Node == 0 || c.result.Status == verdict.Violated {
 		return
 	}
-	if w.servers == nil {
-		w.servers = make([]*Server, len(setup.Names))
-		w.options = Options{Names: setup.Names, OnAction: w.countAction}
+	if c.servers == nil {
+		c.servers = make([]*Server, len(setup.Names))
+		c.options = Options{Names: setup.Names, OnAction: c.countAction}
 	}
-	server := w.servers[s.Node-1]
+	server := c.servers[s.Node-1]
 	if _, boots := s.Event.(protocols.Recovered); boots {
 		server = NewServer(s.Node, len(setup.Names), setup.Members)
-		w.servers[s.Node-1] = server
+		c.servers[s.Node-1] = server
 	}
-	deviation := server.CheckStep(s.Event, s.Effects, w.options)
+	deviation := server.CheckStep(s.Event, s.Effects, c.options)
 	if deviation.IsZero() {
 		return
 	}
-	w.result.Status, w.result.Step = verdict.Violated, s.Number
-	w.result.Detail = i18n.New("refine.violated", "Node", w.options.nodeName(s.Node), "Step", i18n.Step(s.Number),
+	c.result.Status, c.result.Step = verdict.Violated, s.Number
+	c.result.Detail = i18n.New("refine.violated", "Node", c.options.nodeName(s.Node), "Step", i18n.Step(s.Number),
 		"Event", narrate.Of(setup).Event(s), "Deviation", deviation)
 }
 
 // countAction counts an action of Zab.tla that a node has performed.
-func (w *Checker) countAction(t TakenAction) {
-	w.counts[t.Action]++
-	w.result.Exercised++
+func (c *Checker) countAction(t TakenAction) {
+	c.counts[t.Action]++
+	c.result.Exercised++
 }

@@ -10,7 +10,8 @@ import (
 )
 
 // effectDescription returns a phrase for something that a node did, such as "delivered 1:7". It is
-// a function so that the phrase is built only if the specification forbids it.
+// a function so that the phrase is built only when it is needed to report a violation of the
+// specification.
 type effectDescription func() i18n.Message
 
 // stageIDs holds, for each stage of a follower's handshake with its leader, the ID of the
@@ -40,8 +41,8 @@ func (x *stepChecker) describeServer() i18n.Message {
 	return common
 }
 
-// formatServers returns a set of servers in TLA+ notation, such as "{n1, n2}". The given predicate
-// selects them by their index in the sorted list of nodes.
+// formatServers returns a set of servers in TLA+ notation, such as "{n1, n2}". The set contains
+// x.Nodes[i] if include(i) is true.
 func (x *stepChecker) formatServers(include func(at int) bool) string {
 	var names []string
 	for at, id := range x.Nodes {
@@ -68,10 +69,10 @@ func (s *Server) describeDurableHistory() i18n.Message {
 }
 
 // describeSend returns a phrase for an error message, which says that the node sent a certain
-// message to a peer. The format string and its values give that message in ZooKeeper's notation,
-// such as "ACK(1:7)".
-func (x *stepChecker) describeSend(to protocols.NodeID, format string, values ...any) i18n.Message {
-	return i18n.New("refine.did.send", "Message", fmt.Sprintf(format, values...), "To", x.nodeName(to))
+// message to receiver. format and values spell that message in ZooKeeper's notation, such as
+// "ACK(1:7)".
+func (x *stepChecker) describeSend(receiver protocols.NodeID, format string, values ...any) i18n.Message {
+	return i18n.New("refine.did.send", "Message", fmt.Sprintf(format, values...), "To", x.nodeName(receiver))
 }
 
 // describeNextTxn returns the zxid of the given transaction for an error message, or the word

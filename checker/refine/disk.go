@@ -35,8 +35,8 @@ func (s *Server) dropAdoptMarkers() {
 	s.clearAdoptableEpoch()
 }
 
-// clearAdoptableEpoch forgets which epoch the node was allowed to write as its currentEpoch, once
-// the node has written it. It does nothing if the node's log is damaged. Forgetting the epoch makes
+// clearAdoptableEpoch resets AdoptableEpoch, the epoch that the node may write as its currentEpoch,
+// once the node has written it. It does nothing if the node's log is damaged. The reset makes
 // equivalent states compare equal in the model checker.
 func (s *Server) clearAdoptableEpoch() {
 	if s.AdoptableEpoch <= s.Written.Current && !s.Damaged {
@@ -44,8 +44,8 @@ func (s *Server) clearAdoptableEpoch() {
 	}
 }
 
-// onPersisted records that some of the node's disk writes have become durable. The argument is the
-// sequence number of the last batch of writes that has completed.
+// onPersisted records that the node's batches of disk writes with a sequence number of at most mark
+// have become durable.
 func (x *stepChecker) onPersisted(mark uint64) {
 	for len(x.Batches) > 0 && x.Batches[0].Mark <= mark {
 		done := x.Batches[0]
@@ -97,8 +97,7 @@ func (x *stepChecker) checkWrite(write protocols.Write) {
 	}
 }
 
-// actionForRole picks one of two Zab.tla actions: the first if the server is leading, and the
-// second otherwise.
+// actionForRole returns leaderAction if the server is leading, and followerAction otherwise.
 func (x *stepChecker) actionForRole(leaderAction, followerAction Action) Action {
 	if x.State == Leading {
 		return leaderAction
@@ -176,11 +175,11 @@ func (x *stepChecker) checkAppend(record protocols.Record) {
 
 // checkTruncate checks a node's truncation of its log at the given index: it must be the next
 // change to the log that the specification requires.
-func (x *stepChecker) checkTruncate(from uint64) {
-	did := func() i18n.Message { return i18n.New("refine.did.truncate", "Index", from) }
+func (x *stepChecker) checkTruncate(fromIndex uint64) {
+	did := func() i18n.Message { return i18n.New("refine.did.truncate", "Index", fromIndex) }
 	op := x.nextOp()
 	switch {
-	case op != nil && op.Kind == OpTruncate && op.From == from, op != nil && op.Kind == OpClearLog && from == x.First:
+	case op != nil && op.Kind == OpTruncate && op.From == fromIndex, op != nil && op.Kind == OpClearLog && fromIndex == x.First:
 	default:
 		x.deviate(x.actionForRole(LeaderProcessACKEPOCH, FollowerProcessNEWLEADER), did, describeExpectedOp(op))
 		return
@@ -218,25 +217,25 @@ func (x *stepChecker) checkSnapshot(record protocols.Record) {
 
 // checkCompaction checks a node's deletion of the log records below the given index: its saved
 // snapshot must cover them all. It then removes those records from the model of the node's history.
-func (x *stepChecker) checkCompaction(before uint64) {
+func (x *stepChecker) checkCompaction(beforeIndex uint64) {
 	for _, op := range x.PendingOps[x.SubmittedOps:] {
 		if op.Kind == OpInstallSnapshot { // The history in memory has already replaced the log on disk.
-			x.First = max(x.First, before)
+			x.First = max(x.First, beforeIndex)
 			return
 		}
 	}
-	if before <= x.First {
+	if beforeIndex <= x.First {
 		return
 	}
-	count := before - x.First
+	count := beforeIndex - x.First
 	if count > uint64(len(x.History)) || x.History[count-1].Zxid > x.SnapshotBase {
-		did := func() i18n.Message { return i18n.New("refine.did.compact", "Index", before) }
+		did := func() i18n.Message { return i18n.New("refine.did.compact", "Index", beforeIndex) }
 		x.deviate(x.actionForRole(LeaderProcessACK, FollowerProcessCOMMIT), did, i18n.New("refine.why.snapshot-too-short", "Zxid", x.SnapshotBase))
 		return
 	}
 	x.Base = x.History[count-1].Zxid
 	x.History = append([]Txn(nil), x.History[count:]...)
-	x.First = before
+	x.First = beforeIndex
 }
 
 // onRestart performs the Zab.tla action Restart: it loads the modelled server's epochs and history

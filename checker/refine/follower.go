@@ -65,13 +65,12 @@ func (f *FollowerState) matches(epoch zab.Epoch, attempt uint64) bool {
 	return epoch == f.Epoch && attempt == f.Attempt
 }
 
-// onPropose appends a transaction that the leader has proposed to the follower's history, and
-// returns its zxid. The last argument is the stage that the follower's handshake in that epoch must
-// have reached.
+// onPropose appends the transaction in record, which the leader of epoch has proposed, to the
+// follower's history. It returns the transaction's zxid and true.
 //
-// It reports false, and changes nothing, if the handshake is not that far, or if the transaction
-// does not continue the history. Zab.tla calls the latter an inconsistency; the node must then
-// leave its leader without writing.
+// It returns false, and changes nothing, if the follower's handshake in that epoch has not reached
+// minStage, or if the transaction does not directly follow the history. After such a gap, the node
+// must leave its leader without writing.
 func (x *stepChecker) onPropose(epoch zab.Epoch, record protocols.Record, minStage FollowerStage) (zab.Zxid, bool) {
 	t, ok := txnOf(record)
 	f := &x.Follower

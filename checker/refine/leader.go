@@ -10,22 +10,22 @@ import (
 // from the start. Here it counts itself only once the epoch or transaction is durable on its own
 // disk.
 
-// onCEpoch handles a CEPOCH, the message with which a follower connects to a leader. The first
-// argument is the sender's index in the list of nodes. A leader processes the message at once; any
-// other server keeps it until it becomes the leader.
-func (x *stepChecker) onCEpoch(at int, m zab.FollowerInfo) {
+// onCEpoch handles a CEPOCH, the message with which the follower x.Nodes[peerIndex] connects to a
+// leader. A leader processes the message at once. A server that is looking for a leader keeps it in
+// case it is elected. A follower ignores it, except during a leadership transfer.
+func (x *stepChecker) onCEpoch(peerIndex int, m zab.FollowerInfo) {
 	info := CEpoch{Attempt: m.Attempt, Accepted: m.AcceptedEpoch, Disk: m.Disk}
 	switch x.State {
 	case Leading:
-		x.addLearner(at, info)
+		x.addLearner(peerIndex, info)
 		x.chooseEpoch()
 	case Following:
 		if m.HandoverEpoch == 0 || m.HandoverEpoch != x.Follower.Epoch {
 			return // A follower rejects CEPOCH, except during a leadership transfer.
 		}
-		x.PendingCEpochs[at] = info
+		x.PendingCEpochs[peerIndex] = info
 	default:
-		x.PendingCEpochs[at] = info
+		x.PendingCEpochs[peerIndex] = info
 	}
 }
 
@@ -51,11 +51,11 @@ func (x *stepChecker) becomeLeader() {
 	x.chooseEpoch()
 }
 
-// addLearner registers a follower or observer that has connected to this leader, given its index in
-// the list of nodes. This is the Zab.tla action LeaderProcessCEPOCH.
-func (x *stepChecker) addLearner(at int, info CEpoch) {
+// addLearner registers x.Nodes[peerIndex], a follower or observer that has connected to this
+// leader. This is the Zab.tla action LeaderProcessCEPOCH.
+func (x *stepChecker) addLearner(peerIndex int, info CEpoch) {
 	leader := &x.Leader
-	p := &leader.Peers[at]
+	p := &leader.Peers[peerIndex]
 	if p.Disk != info.Disk {
 		*p = Peer{Disk: info.Disk} // The server's earlier messages came from another disk, and no longer count.
 	}
@@ -66,11 +66,11 @@ func (x *stepChecker) addLearner(at int, info CEpoch) {
 	if leader.Epoch == 0 {
 		leader.MaxReportedEpoch, p.InCepochRecv = max(leader.MaxReportedEpoch, info.Accepted), true
 	}
-	x.reportAction(LeaderProcessCEPOCH, x.Nodes[at], 0)
+	x.reportAction(LeaderProcessCEPOCH, x.Nodes[peerIndex], 0)
 }
 
-// chooseEpoch sets the leader's new epoch to one above the highest epoch that followers have
-// reported, as soon as a quorum has connected. This is the second half of the Zab.tla action
+// chooseEpoch sets the leader's new epoch to one above the highest acceptedEpoch of itself and its
+// followers, as soon as a quorum has connected. This is the second half of the Zab.tla action
 // LeaderProcessCEPOCH.
 func (x *stepChecker) chooseEpoch() {
 	leader := &x.Leader
@@ -81,20 +81,20 @@ func (x *stepChecker) chooseEpoch() {
 	}
 }
 
-// removeLearner disconnects a follower or observer from the leader, like RemoveLearner in Zab.tla.
-// The argument is its index in the list of nodes. The handshake messages that it has already sent
-// still count towards their quorums.
-func (x *stepChecker) removeLearner(at int) {
-	p := &x.Leader.Peers[at]
+// removeLearner disconnects the follower or observer x.Nodes[peerIndex] from the leader, like
+// RemoveLearner in Zab.tla. The handshake messages that the peer has already sent still count
+// towards their quorums.
+func (x *stepChecker) removeLearner(peerIndex int) {
+	p := &x.Leader.Peers[peerIndex]
 	*p = Peer{InCepochRecv: p.InCepochRecv, InAckeRecv: p.InAckeRecv, InAckldRecv: p.InAckldRecv, Disk: p.Disk}
 }
 
-// onLearnerMessage updates the leader's Zab.tla variables when a follower or observer acknowledges
-// the new epoch, NEWLEADER or a proposal. The first argument is the sender's index in the list of
-// nodes. It ignores a message that no enabled action of Zab.tla would receive.
-func (x *stepChecker) onLearnerMessage(at int, message protocols.Message) {
+// onLearnerMessage updates the leader's Zab.tla variables when the follower or observer
+// x.Nodes[peerIndex] acknowledges the new epoch, NEWLEADER or a proposal. It ignores a message that
+// no enabled action of Zab.tla would receive.
+func (x *stepChecker) onLearnerMessage(peerIndex int, message protocols.Message) {
 	leader := &x.Leader
-	p := &leader.Peers[at]
+	p := &leader.Peers[peerIndex]
 	switch m := message.(type) {
 	case zab.AckEpoch:
 		if m.Epoch != leader.Epoch || m.Attempt != p.Attempt || p.Stage != SentNEWEPOCH {
@@ -106,17 +106,17 @@ func (x *stepChecker) onLearnerMessage(at int, message protocols.Message) {
 			return
 		}
 		p.InAckeRecv = p.InAckeRecv || m.CountsForQuorum
-		x.acceptAckEpoch(at)
+		x.acceptAckEpoch(peerIndex)
 		x.finishDiscovery()
 	case zab.AckNewLeader:
 		if m.Epoch == leader.Epoch && m.Attempt == p.Attempt && p.Stage == SentNEWLEADER {
 			p.Stage, p.InAckldRecv, p.LastAcked, p.Disk = ReceivedACKLD, true, m.Zxid, m.Disk
-			x.reportAction(LeaderProcessACKLD, x.Nodes[at], m.Zxid)
+			x.reportAction(LeaderProcessACKLD, x.Nodes[peerIndex], m.Zxid)
 		}
 	case zab.Ack:
 		if m.Epoch == leader.Epoch && p.Stage == ReceivedACKLD && m.Zxid > p.LastAcked && m.Zxid <= x.lastZxid() {
 			p.LastAcked = m.Zxid
-			x.reportAction(LeaderProcessACK, x.Nodes[at], m.Zxid)
+			x.reportAction(LeaderProcessACK, x.Nodes[peerIndex], m.Zxid)
 		}
 	}
 }
@@ -141,23 +141,21 @@ func (x *stepChecker) finishDiscovery() {
 	}
 }
 
-// acceptAckEpoch records that the leader has processed a follower's acknowledgement of the new
-// epoch. The argument is the follower's index in the list of nodes. This is the Zab.tla action
-// LeaderProcessACKEPOCH.
-func (x *stepChecker) acceptAckEpoch(at int) {
-	p := &x.Leader.Peers[at]
+// acceptAckEpoch records that the leader has processed the acknowledgement of its new epoch by the
+// follower x.Nodes[peerIndex]. This is the Zab.tla action LeaderProcessACKEPOCH.
+func (x *stepChecker) acceptAckEpoch(peerIndex int) {
+	p := &x.Leader.Peers[peerIndex]
 	p.Stage = ReceivedACKEPOCH
-	x.reportAction(LeaderProcessACKEPOCH, x.Nodes[at], p.LastReported)
+	x.reportAction(LeaderProcessACKEPOCH, x.Nodes[peerIndex], p.LastReported)
 }
 
-// isSelf reports whether the given index in the list of nodes is that of the node being checked.
-func (x *stepChecker) isSelf(position int) bool { return x.Nodes[position] == x.Self }
+// isSelf reports whether x.Nodes[nodeIndex] is the node being checked.
+func (x *stepChecker) isSelf(nodeIndex int) bool { return x.Nodes[nodeIndex] == x.Self }
 
-// checkLeaderInfo checks that the leader may send LEADERINFO, which announces its new epoch and is
-// called NEWEPOCH in Zab.tla. The first two arguments are the receiver's ID and its index in the
-// list of nodes.
-func (x *stepChecker) checkLeaderInfo(to protocols.NodeID, at int, m zab.LeaderInfo) {
-	did := func() i18n.Message { return x.describeSend(to, "LEADERINFO(%d)", m.Epoch) }
+// checkLeaderInfo checks that the leader may send LEADERINFO to peer. That message announces the
+// leader's new epoch, and is called NEWEPOCH in Zab.tla. peerIndex is the index of peer in x.Nodes.
+func (x *stepChecker) checkLeaderInfo(peer protocols.NodeID, peerIndex int, m zab.LeaderInfo) {
+	did := func() i18n.Message { return x.describeSend(peer, "LEADERINFO(%d)", m.Epoch) }
 	leader := &x.Leader
 	const action = LeaderProcessCEPOCH
 	switch {
@@ -166,84 +164,81 @@ func (x *stepChecker) checkLeaderInfo(to protocols.NodeID, at int, m zab.LeaderI
 		return
 	case m.Epoch != leader.Epoch:
 		x.deviate(action, did, i18n.New("refine.why.wrong-new-epoch", "Epoch", leader.Epoch))
-	case leader.Peers[at].Stage != ReceivedCEPOCH || leader.Peers[at].Attempt != m.Attempt:
+	case leader.Peers[peerIndex].Stage != ReceivedCEPOCH || leader.Peers[peerIndex].Attempt != m.Attempt:
 		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "CEPOCH"))
 	case x.Durable.Accepted < m.Epoch:
 		x.deviate(action, did, i18n.New("refine.why.durable-accepted-epoch", "Epoch", x.Durable.Accepted))
 	}
-	leader.Peers[at].Stage = SentNEWEPOCH
+	leader.Peers[peerIndex].Stage = SentNEWEPOCH
 }
 
-// checkSyncStart checks the message with which a leader starts to synchronize a follower or
-// observer. The arguments are the receiver's ID, its index in the list of nodes, the type of
-// message ("DIFF", "TRUNC" or "SNAP"), and the zxid at which the receiver's history will end after
-// the message.
-func (x *stepChecker) checkSyncStart(to protocols.NodeID, at int, mode string, common zab.Zxid) {
-	did := func() i18n.Message { return x.describeSend(to, "%s(%v)", mode, common) }
+// checkSyncStart checks the message with which a leader starts to synchronize peer, a follower or
+// observer. peerIndex is the index of peer in x.Nodes. mode is the type of message: "DIFF", "TRUNC"
+// or "SNAP". syncZxid is the zxid at which peer's history will end after the message.
+func (x *stepChecker) checkSyncStart(peer protocols.NodeID, peerIndex int, mode string, syncZxid zab.Zxid) {
+	did := func() i18n.Message { return x.describeSend(peer, "%s(%v)", mode, syncZxid) }
 	leader := &x.Leader
 	const action = LeaderProcessACKEPOCH
 	if x.State != Leading || !leader.EpochAccepted {
 		x.deviate(action, did, i18n.New("refine.why.no-quorum", "Message", "ACKEPOCH"))
 		return
 	}
-	p := &leader.Peers[at]
+	p := &leader.Peers[peerIndex]
 	switch {
 	case p.Stage != ReceivedACKEPOCH:
 		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "ACKEPOCH"))
-	case !x.hasTxn(common):
-		x.deviate(action, did, i18n.New("refine.why.not-in-history", "Zxid", common))
-	case mode == "DIFF" && common != p.LastReported:
+	case !x.hasTxn(syncZxid):
+		x.deviate(action, did, i18n.New("refine.why.not-in-history", "Zxid", syncZxid))
+	case mode == "DIFF" && syncZxid != p.LastReported:
 		x.deviate(action, did, i18n.New("refine.why.learner-history-end", "Zxid", p.LastReported))
-	case mode == "TRUNC" && (common >= p.LastReported || x.txnAfter(common) != nil && x.txnAfter(common).Zxid <= p.LastReported):
+	case mode == "TRUNC" && (syncZxid >= p.LastReported || x.txnAfter(syncZxid) != nil && x.txnAfter(syncZxid).Zxid <= p.LastReported):
 		x.deviate(action, did, i18n.New("refine.why.wrong-truncation", "Zxid", p.LastReported))
-	case mode == "SNAP" && common != x.LastCommitted:
+	case mode == "SNAP" && syncZxid != x.LastCommitted:
 		x.deviate(action, did, i18n.New("refine.why.last-committed", "Zxid", x.LastCommitted))
 	}
-	p.Stage, p.LastSent = SendingHistory, common
+	p.Stage, p.LastSent = SendingHistory, syncZxid
 }
 
-// checkProposal checks that the leader may send a transaction in a PROPOSAL or, if the last
-// argument is true, in an INFORM. The first two arguments are the receiver's ID and its index in
-// the list of nodes. In Zab.tla the message is part of NEWLEADER during synchronization, and later
-// the action LeaderBroadcastPROPOSE.
-func (x *stepChecker) checkProposal(to protocols.NodeID, at int, record protocols.Record, informs bool) {
+// checkProposal checks that the leader may send the transaction in record to peer, in a PROPOSAL
+// or, if isInform is true, in an INFORM. peerIndex is the index of peer in x.Nodes. In Zab.tla the
+// message is part of NEWLEADER during synchronization, and later the action LeaderBroadcastPROPOSE.
+func (x *stepChecker) checkProposal(peer protocols.NodeID, peerIndex int, record protocols.Record, isInform bool) {
 	t, _ := txnOf(record)
 	did := func() i18n.Message {
-		if informs {
-			return x.describeSend(to, "INFORM(%v)", t.Zxid)
+		if isInform {
+			return x.describeSend(peer, "INFORM(%v)", t.Zxid)
 		}
-		return x.describeSend(to, "PROPOSAL(%v)", t.Zxid)
+		return x.describeSend(peer, "PROPOSAL(%v)", t.Zxid)
 	}
 	const action = LeaderBroadcastPROPOSE
-	if x.State != Leading || x.Leader.Peers[at].Stage < SendingHistory {
+	if x.State != Leading || x.Leader.Peers[peerIndex].Stage < SendingHistory {
 		x.deviate(action, did, i18n.New("refine.why.not-synchronizing-learner"))
 		return
 	}
-	p := &x.Leader.Peers[at]
+	p := &x.Leader.Peers[peerIndex]
 	next := x.txnAfter(p.LastSent)
 	switch {
 	case next == nil || !next.equal(&t):
 		x.deviate(action, did, i18n.New("refine.why.not-next-proposal", "Sent", p.LastSent, "Next", describeNextTxn(next)))
-	case informs:
+	case isInform:
 		x.commitUpTo(t.Zxid, did)
 	}
 	p.LastSent = t.Zxid
 	if p.Stage > SendingHistory {
-		x.reportAction(action, to, t.Zxid)
+		x.reportAction(action, peer, t.Zxid)
 	}
 }
 
-// checkNewLeader checks that the leader may send NEWLEADER to a follower or observer: it must
-// already have sent that server its whole history. The first two arguments are the receiver's ID
-// and its index in the list of nodes.
-func (x *stepChecker) checkNewLeader(to protocols.NodeID, at int, m zab.NewLeader) {
-	did := func() i18n.Message { return x.describeSend(to, "NEWLEADER(%d, %v)", m.Epoch, m.Zxid) }
+// checkNewLeader checks that the leader may send NEWLEADER to peer, a follower or observer. The
+// leader must already have sent peer its whole history. peerIndex is the index of peer in x.Nodes.
+func (x *stepChecker) checkNewLeader(peer protocols.NodeID, peerIndex int, m zab.NewLeader) {
+	did := func() i18n.Message { return x.describeSend(peer, "NEWLEADER(%d, %v)", m.Epoch, m.Zxid) }
 	const action = LeaderProcessACKEPOCH
 	if x.State != Leading || m.Epoch != x.Leader.Epoch {
 		x.deviate(action, did, i18n.New("refine.why.not-leading", "Epoch", m.Epoch))
 		return
 	}
-	switch p := &x.Leader.Peers[at]; {
+	switch p := &x.Leader.Peers[peerIndex]; {
 	case p.Stage != SendingHistory || m.Attempt != p.Attempt:
 		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "ACKEPOCH"))
 	case p.LastSent != x.lastZxid() || m.Zxid != x.lastZxid():
@@ -296,17 +291,16 @@ func (x *stepChecker) checkBroadcast(note *protocols.Note) {
 	x.reportAction(action, 0, t.Zxid)
 }
 
-// checkUpToDate checks that the leader may send UPTODATE, which ends a follower's synchronization
-// and is called COMMITLD in Zab.tla. The first two arguments are the receiver's ID and its index in
-// the list of nodes.
-func (x *stepChecker) checkUpToDate(to protocols.NodeID, at int, m zab.UpToDate) {
-	did := func() i18n.Message { return x.describeSend(to, "UPTODATE(%v)", m.Committed) }
+// checkUpToDate checks that the leader may send UPTODATE to peer. That message ends a follower's
+// synchronization, and is called COMMITLD in Zab.tla. peerIndex is the index of peer in x.Nodes.
+func (x *stepChecker) checkUpToDate(peer protocols.NodeID, peerIndex int, m zab.UpToDate) {
+	did := func() i18n.Message { return x.describeSend(peer, "UPTODATE(%v)", m.Committed) }
 	const action = LeaderProcessACKLD
 	if x.State != Leading || !x.Leader.Established {
 		x.deviate(action, did, i18n.New("refine.why.no-quorum", "Message", "ACKLD"))
 		return
 	}
-	switch p := &x.Leader.Peers[at]; {
+	switch p := &x.Leader.Peers[peerIndex]; {
 	case p.Stage != ReceivedACKLD || m.Attempt != p.Attempt:
 		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "ACKLD"))
 	case m.Committed > p.LastSent:
@@ -316,47 +310,46 @@ func (x *stepChecker) checkUpToDate(to protocols.NodeID, at int, m zab.UpToDate)
 	}
 }
 
-// checkCommitMessage checks that the leader may send a COMMIT. The transaction must be committed,
-// and must already have been sent to the receiver. The first two arguments are the receiver's ID
-// and its index in the list of nodes.
-func (x *stepChecker) checkCommitMessage(to protocols.NodeID, at int, m zab.Commit) {
-	did := func() i18n.Message { return x.describeSend(to, "COMMIT(%v)", m.Zxid) }
+// checkCommitMessage checks that the leader may send a COMMIT to peer. The transaction must be
+// committed, and must already have been sent to peer. peerIndex is the index of peer in x.Nodes.
+func (x *stepChecker) checkCommitMessage(peer protocols.NodeID, peerIndex int, m zab.Commit) {
+	did := func() i18n.Message { return x.describeSend(peer, "COMMIT(%v)", m.Zxid) }
 	const action = LeaderProcessACK
 	switch {
 	case x.State != Leading || !x.Leader.Established || m.Epoch != x.Leader.Epoch:
 		x.deviate(action, did, i18n.New("refine.why.not-established", "Epoch", m.Epoch))
-	case m.Zxid > x.Leader.Peers[at].LastSent:
-		x.deviate(action, did, i18n.New("refine.why.not-sent", "Zxid", x.Leader.Peers[at].LastSent))
+	case m.Zxid > x.Leader.Peers[peerIndex].LastSent:
+		x.deviate(action, did, i18n.New("refine.why.not-sent", "Zxid", x.Leader.Peers[peerIndex].LastSent))
 	default:
 		x.commitUpTo(m.Zxid, did)
 	}
 }
 
-// commitUpTo commits all transactions up to the given zxid in the model of the leader, like the
-// Zab.tla action LeaderProcessACK. An ACK covers all earlier transactions. If no quorum has
-// acknowledged the zxid, it records a violation and returns false. The second argument describes,
-// for that violation, what the node did that presupposed the commit.
-func (x *stepChecker) commitUpTo(z zab.Zxid, did effectDescription) bool {
+// commitUpTo commits all transactions up to zxid z in the model of the leader, like the Zab.tla
+// action LeaderProcessACK. If no quorum has acknowledged z, it records a violation and returns
+// false. describeEffect supplies the violation's text: what the node did that requires z to be
+// committed.
+func (x *stepChecker) commitUpTo(z zab.Zxid, describeEffect effectDescription) bool {
 	leader := &x.Leader
 	const action = LeaderProcessACK
 	switch {
 	case z <= leader.Committed:
 		return true
 	case !leader.Established || z.Epoch() != leader.Epoch || !x.hasTxn(z):
-		x.deviate(action, did, i18n.New("refine.why.not-broadcast", "Zxid", z))
+		x.deviate(action, describeEffect, i18n.New("refine.why.not-broadcast", "Zxid", z))
 		return false
 	}
 	active, pending := x.configurations()
 	if pending != nil && z >= pending.Zxid && leader.Committed < pending.Zxid {
 		at := pending.Zxid
 		if !x.isAckedByMajority(active, at) || !x.isAckedByMajority(pending, at) {
-			x.deviate(action, did, i18n.New("refine.why.no-joint-quorum", "Zxid", at, "Acks", x.formatAckSet(at)))
+			x.deviate(action, describeEffect, i18n.New("refine.why.no-joint-quorum", "Zxid", at, "Acks", x.formatAckSet(at)))
 			return false
 		}
 		leader.Committed, active = at, pending
 	}
 	if z > leader.Committed && !x.isAckedByMajority(active, z) {
-		x.deviate(action, did, i18n.New("refine.why.no-ack-quorum", "Zxid", z, "Acks", x.formatAckSet(z)))
+		x.deviate(action, describeEffect, i18n.New("refine.why.no-ack-quorum", "Zxid", z, "Acks", x.formatAckSet(z)))
 		return false
 	}
 	leader.Committed = max(leader.Committed, z)
@@ -369,11 +362,11 @@ func (x *stepChecker) isAckedByMajority(c *Txn, z zab.Zxid) bool {
 	return x.hasMajority(c, func(p int) bool { return x.lastAckedBy(p) >= z })
 }
 
-// lastAckedBy returns the zxid of the last transaction that the leader knows to be durable on a
-// server. The argument is that server's index in the list of nodes.
-func (x *stepChecker) lastAckedBy(position int) zab.Zxid {
-	if !x.isSelf(position) {
-		return x.Leader.Peers[position].LastAcked
+// lastAckedBy returns the zxid of the last transaction that the leader knows to be durable on the
+// server x.Nodes[nodeIndex].
+func (x *stepChecker) lastAckedBy(nodeIndex int) zab.Zxid {
+	if !x.isSelf(nodeIndex) {
+		return x.Leader.Peers[nodeIndex].LastAcked
 	}
 	onDisk, _ := x.durableZxid()
 	return onDisk

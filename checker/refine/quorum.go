@@ -47,9 +47,9 @@ func (s *Server) configurations() (active, pending *Txn) {
 	}
 }
 
-// hasMajority reports whether a predicate is true for a majority of the voters that the
-// reconfiguration transaction c lists. The predicate receives a voter's index in the list of all
-// nodes.
+// hasMajority reports whether supports is true for a majority of the voters that the
+// reconfiguration transaction c lists. supports receives a voter's index in s.Nodes. A voter counts
+// only if it still has the disk that c names for it.
 func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	count := 0
 	for i, id := range c.Members {
@@ -64,19 +64,19 @@ func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	return 2*count > len(c.Members)
 }
 
-// diskOf returns the ID of a server's disk, as far as this leader knows. The argument is the
-// server's index in the list of nodes. A configuration names a disk for each voter, and a server's
-// vote counts only while it has that disk.
-func (s *Server) diskOf(position int) zab.DiskID {
-	if s.Nodes[position] == s.Self {
+// diskOf returns the ID of the disk of the server s.Nodes[nodeIndex], as far as this leader knows.
+// A configuration names a disk for each voter, and a server's vote counts only while it has that
+// disk.
+func (s *Server) diskOf(nodeIndex int) zab.DiskID {
+	if s.Nodes[nodeIndex] == s.Self {
 		return s.Disk
 	}
-	return s.Leader.Peers[position].Disk
+	return s.Leader.Peers[nodeIndex].Disk
 }
 
-// hasQuorum reports whether a predicate is true for a majority of the active voters. During a
-// membership change, it must also be true for a majority of the proposed voters. The predicate
-// receives a voter's index in the list of all nodes.
+// hasQuorum reports whether supports is true for a majority of the active voters. During a
+// membership change, it must also be true for a majority of the proposed voters. supports receives
+// a voter's index in s.Nodes.
 func (s *Server) hasQuorum(supports func(position int) bool) bool {
 	active, pending := s.configurations()
 	return s.hasMajority(active, supports) && (pending == nil || s.hasMajority(pending, supports))

@@ -310,11 +310,11 @@ const (
 	ReceivedACKLD
 )
 
-// NewServer returns the Zab.tla model of a node that has not started yet. The arguments are the
-// node's ID, the number of nodes in the cluster, and the initial voters, where nil means all nodes.
-func NewServer(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
-	s := &Server{Self: self, PendingCEpochs: make([]CEpoch, nodes)}
-	for i := range nodes {
+// NewServer returns the Zab.tla model of node self, which has not started yet. The cluster has the
+// nodes 1 to nodeCount. members lists the initial voters, or is nil if all nodes vote.
+func NewServer(self protocols.NodeID, nodeCount int, members []protocols.NodeID) *Server {
+	s := &Server{Self: self, PendingCEpochs: make([]CEpoch, nodeCount)}
+	for i := range nodeCount {
 		s.Nodes = append(s.Nodes, protocols.NodeID(i+1))
 	}
 	if members == nil {
@@ -367,13 +367,13 @@ func (s *Server) txnAfter(z zab.Zxid) *Txn {
 	return nil
 }
 
-// isSuccessor reports whether the first zxid may come directly after the second in a history. It
-// must be the next zxid of the same epoch, or the first zxid of a later epoch.
-func isSuccessor(z, last zab.Zxid) bool {
-	if z.Epoch() == last.Epoch() {
-		return z == last+1 && z.Counter() != 0
+// isSuccessor reports whether z may come directly after previous in a history. It must be the next
+// zxid of the same epoch, or the first zxid of a later epoch.
+func isSuccessor(z, previous zab.Zxid) bool {
+	if z.Epoch() == previous.Epoch() {
+		return z == previous+1 && z.Counter() != 0
 	}
-	return z > last && z.Counter() == 1
+	return z > previous && z.Counter() == 1
 }
 
 // appendTxn appends a transaction to the history, and records that the node must write it to disk.

@@ -36,9 +36,9 @@ type Options struct {
 }
 
 // nodeName returns the name of a node for use in messages.
-func (v Options) nodeName(id protocols.NodeID) string {
-	if i := int(id) - 1; i >= 0 && i < len(v.Names) {
-		return v.Names[i]
+func (o Options) nodeName(id protocols.NodeID) string {
+	if i := int(id) - 1; i >= 0 && i < len(o.Names) {
+		return o.Names[i]
 	}
 	return fmt.Sprintf("n%d", id)
 }
@@ -54,7 +54,7 @@ type stepChecker struct {
 	// Zab.tla does not allow. It is empty if there is none.
 	deviation i18n.Message
 	// mustDeliver is the zxid up to which a follower must deliver transactions while it handles the
-	// current event, such as a COMMIT. It need not if it leaves its leader.
+	// current event, such as a COMMIT. The obligation ends if the follower leaves its leader.
 	mustDeliver zab.Zxid
 	// mustDeliverAction is the Zab.tla action that obliges a follower to deliver transactions while
 	// it handles the current event. The error message names it if the follower does not deliver
@@ -64,16 +64,16 @@ type stepChecker struct {
 	leftRole bool
 }
 
-// Follow checks that Zab.tla allows a node to produce the given outputs for the given event, and
-// updates the specification's variables. It returns an empty message if so, and otherwise says why
-// not. The model checker calls it for every event that a node handles.
+// Follow checks that Zab.tla allows a node to answer event with effects, its outputs, and updates
+// the specification's variables. It returns an empty message if the step is allowed, and otherwise
+// the reason why not. The model checker calls it for every event that a node handles.
 func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message) {
 	return s.CheckStep(event, effects, Options{})
 }
 
-// CheckStep checks that Zab.tla allows a node to produce the given outputs for the given event, and
-// updates the specification's variables. It returns an empty message if so. Otherwise it says why
-// not, and s must not be used again.
+// CheckStep checks that Zab.tla allows a node to answer event with effects, its outputs, and
+// updates the specification's variables. It returns an empty message if the step is allowed.
+// Otherwise it returns the reason why not, and s must not be used again.
 func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, options Options) (deviation i18n.Message) {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
@@ -100,11 +100,11 @@ func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, opt
 }
 
 // deviate records that the node did something that Zab.tla does not allow. Only the first such
-// violation is kept. The arguments are the Zab.tla action that the node seemed to attempt, a
-// description of what it did, and the reason why that action is not enabled.
-func (x *stepChecker) deviate(action Action, did effectDescription, reason i18n.Message) {
+// violation is kept. action is the Zab.tla action that the node seemed to attempt, describeEffect
+// says what the node did, and reason says why action is not enabled.
+func (x *stepChecker) deviate(action Action, describeEffect effectDescription, reason i18n.Message) {
 	if x.deviation.IsZero() {
-		x.deviation = i18n.New("refine.deviation", "Did", did(), "Action", action, "Reason", reason, "Server", x.describeServer())
+		x.deviation = i18n.New("refine.deviation", "Did", describeEffect(), "Action", action, "Reason", reason, "Server", x.describeServer())
 	}
 }
 
@@ -217,16 +217,15 @@ func (x *stepChecker) onDisconnect(peer protocols.NodeID) {
 	}
 }
 
-// onClose handles the closing of a connection with a peer. The arguments are the peer's index in
-// the list of nodes, and the number of the connection attempt. It forgets the peer's pending
-// request to follow and, on a leader, removes the peer from the connected followers. It does
-// nothing if a newer connection has replaced the closed one.
-func (x *stepChecker) onClose(at int, attempt uint64) {
-	if x.PendingCEpochs[at].Attempt == attempt {
-		x.PendingCEpochs[at] = CEpoch{}
+// onClose handles the closing of connection number attempt with the server x.Nodes[peerIndex]. It
+// forgets that peer's pending request to follow and, on a leader, removes the peer from the
+// connected followers. It does nothing if a newer connection has replaced the closed one.
+func (x *stepChecker) onClose(peerIndex int, attempt uint64) {
+	if x.PendingCEpochs[peerIndex].Attempt == attempt {
+		x.PendingCEpochs[peerIndex] = CEpoch{}
 	}
-	if x.State == Leading && x.Leader.Peers[at].Attempt == attempt {
-		x.removeLearner(at)
+	if x.State == Leading && x.Leader.Peers[peerIndex].Attempt == attempt {
+		x.removeLearner(peerIndex)
 	}
 }
 

@@ -32,15 +32,15 @@ type KindCount struct {
 	Steps uint64 `json:"steps"`
 }
 
-// Coverage returns how often a search generated each kind of step. If the model counts finer cases,
-// such as a node's handling of each message type, branches holds those counts. The third result
-// names the kinds and cases that never occurred.
-func Coverage(r *explore.Result, m explore.Model) (kinds []KindCount, branches []Branch, never []string) {
-	kinds, never = []KindCount{}, []string{}
+// Coverage returns, in kinds, how often the search with result r generated each kind of step. If
+// the model counts finer cases, such as a node's handling of each message type, branches holds
+// those counts. neverTaken names the kinds and cases that did not occur.
+func Coverage(r *explore.Result, m explore.Model) (kinds []KindCount, branches []Branch, neverTaken []string) {
+	kinds, neverTaken = []KindCount{}, []string{}
 	for kind, name := range m.Kinds() {
 		kinds = append(kinds, KindCount{Kind: name, Steps: r.StepsByKind[kind]})
 		if r.StepsByKind[kind] == 0 {
-			never = append(never, "step "+name)
+			neverTaken = append(neverTaken, "step "+name)
 		}
 	}
 	if covering, ok := m.(BranchReporter); ok {
@@ -48,8 +48,8 @@ func Coverage(r *explore.Result, m explore.Model) (kinds []KindCount, branches [
 	}
 	for _, b := range branches {
 		if b.Taken == 0 {
-			never = append(never, b.Category+" "+b.Name)
+			neverTaken = append(neverTaken, b.Category+" "+b.Name)
 		}
 	}
-	return kinds, branches, never
+	return kinds, branches, neverTaken
 }

@@ -91,9 +91,9 @@ func (a *Archive) Bytes(b []byte) {
 	}
 }
 
-// Value saves a variable to the checkpoint file or, when the file is being read, loads it. The
-// argument must point to the variable. It supports numbers, booleans and strings, and slices,
-// arrays, structs and pointers made of them. It panics on other types.
+// Value saves the variable that pointer points to in the checkpoint file or, when the file is being
+// read, loads the variable. It supports numbers, booleans and strings, and slices, arrays, structs
+// and pointers made of them. It panics on other types.
 func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) }
 
 // value writes v to the checkpoint file, or fills it from the file, recursing into its fields and
@@ -160,14 +160,14 @@ func (a *Archive) slice(v reflect.Value) {
 	}
 }
 
-// Archive saves all interned keys and their values in a checkpoint file. If the given file is open
-// for reading, it loads them instead.
+// Archive saves all interned keys and their values to the checkpoint file a. If a is open for
+// reading, it loads them instead.
 func (n *Interner[K, T]) Archive(a *Archive) { n.ArchiveKeys(a, nil) }
 
-// ArchiveKeys saves the interned keys in a checkpoint file, in the order of their numbers. If the
-// given file is open for reading, it loads them instead, and calls the given function to rebuild
-// each key's value. If that function is nil, the values are saved and loaded too.
-func (n *Interner[K, T]) ArchiveKeys(a *Archive, content func(K) (T, error)) {
+// ArchiveKeys saves the interned keys to the checkpoint file a, in the order of their numbers. If a
+// is open for reading, it loads the keys instead, and calls rebuildValue to get the value of each.
+// If rebuildValue is nil, the values are saved and loaded too.
+func (n *Interner[K, T]) ArchiveKeys(a *Archive, rebuildValue func(K) (T, error)) {
 	count := n.items.Len()
 	a.Value(&n.bytes)
 	a.Value(&count)
@@ -177,10 +177,10 @@ func (n *Interner[K, T]) ArchiveKeys(a *Archive, content func(K) (T, error)) {
 			item = n.items.At(id)
 		}
 		a.Value(&item.key)
-		if content == nil {
+		if rebuildValue == nil {
 			a.Value(&item.content)
 		} else if a.IsReading() && a.err == nil {
-			item.content, a.err = content(item.key)
+			item.content, a.err = rebuildValue(item.key)
 		}
 		if a.IsReading() && a.err == nil && n.Intern(item.key, 0, func() T { return item.content }) != id {
 			a.err = errors.New("an interned key occurs twice")

@@ -15,7 +15,8 @@ import (
 type Interner[K comparable, T any] struct {
 	current atomic.Pointer[internerTable]
 	items   Arena[entry[K, T]]
-	adding  SpinLock
+	// adding is held while a new key is added.
+	adding SpinLock
 	// bytes is the memory that keys and values refer to outside items.
 	bytes atomic.Uint64
 	_     CacheLinePad
@@ -55,18 +56,19 @@ func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, 
 	}
 }
 
-// put stores an entry in the first free slot of the probe sequence for the given hash. The first
-// argument is the entry, which packs a key's number with part of its hash.
-func (t *internerTable) put(slot uint64, hash uint64) {
+// put stores packedEntry in the first free slot of the probe sequence for hash. packedEntry
+// combines the number of an interned key with the upper half of the key's hash.
+func (t *internerTable) put(packedEntry uint64, hash uint64) {
 	at := int(hash) & (len(t.slots) - 1)
 	for t.slots[at].Load() != 0 {
 		at = (at + 1) & (len(t.slots) - 1)
 	}
-	t.slots[at].Store(slot)
+	t.slots[at].Store(packedEntry)
 	t.used++
 }
 
-// tableWithRoom returns t if it has room for another key, and otherwise a larger copy.
+// tableWithRoom returns the hash table t if it has room for another key, and otherwise a larger
+// copy. If t is nil, it returns a new table.
 func (n *Interner[K, T]) tableWithRoom(t *internerTable) *internerTable {
 	switch {
 	case t == nil:
@@ -82,12 +84,12 @@ func (n *Interner[K, T]) tableWithRoom(t *internerTable) *internerTable {
 	return next
 }
 
-// Intern returns the number assigned to a key, and assigns the next one if the key is new.
+// Intern returns the number assigned to key, and assigns the next number if key is new.
 //
-// For a new key, it calls the given function for the value to store with it. Concurrent callers may
-// each call that function, but only one result is stored. The argument size is the bytes that key
-// and value point to, and is added to the reported memory use.
-func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
+// For a new key, it stores the result of newValue with it. Concurrent callers may each call
+// newValue, but only one result is stored. extraBytes is the memory that the key and the value
+// point to, and is added to the reported memory use.
+func (n *Interner[K, T]) Intern(key K, extraBytes int, newValue func() T) uint32 {
 	t := n.current.Load()
 	var hash uint64
 	if t != nil {
@@ -96,7 +98,7 @@ func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 			return id
 		}
 	}
-	content := make()
+	content := newValue()
 	n.adding.Lock()
 	defer n.adding.Unlock()
 	t = n.tableWithRoom(n.current.Load())
@@ -107,23 +109,23 @@ func (n *Interner[K, T]) Intern(key K, size int, make func() T) uint32 {
 		id, item = n.items.Add()
 		*item = entry[K, T]{key, content}
 		t.put(hash>>32<<32|uint64(id+1), hash)
-		n.bytes.Add(uint64(size))
+		n.bytes.Add(uint64(extraBytes))
 	}
 	n.current.Store(t)
 	return id
 }
 
-// Bytes interns a key that is given as a byte slice, and returns the number that n assigns to it.
-// Only a new key is copied. It is stored with the result of the given function, and the given size
-// in bytes is added to n's reported memory use.
-func Bytes[T any](n *Interner[string, T], key []byte, size int, make func() T) uint32 {
+// Bytes is like n.Intern for a key that is a byte slice: it returns the number that n assigns to
+// key. Only a new key is copied, and is stored with the result of newValue. extraBytes is the
+// memory that this value points to, and is added to n's reported memory use.
+func Bytes[T any](n *Interner[string, T], key []byte, extraBytes int, newValue func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))
 		if id, known := n.find(t, view, maphash.Comparable(t.seed, view)); known {
 			return id
 		}
 	}
-	return n.Intern(string(key), len(key)+size, make)
+	return n.Intern(string(key), len(key)+extraBytes, newValue)
 }
 
 // At returns the value that is stored with the key that has the given number.

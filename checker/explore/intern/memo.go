@@ -39,10 +39,9 @@ func memoKey(a, b uint32) uint64 { return (uint64(a)<<32 | uint64(b)) + 1 }
 // slotsPerCacheLine is how many slots of a Memo's hash table share a line of the processor's cache.
 const slotsPerCacheLine = 4
 
-// find returns the slot that holds a key, or else the free slot where the key belongs. A key packs
-// a pair of numbers. Pairs with the same first number are often read together, so the probe starts
-// in a cache line chosen by that number. If that line is full, it continues at the hash of the
-// whole key.
+// find returns the slot that holds key, or else the free slot where key belongs. A key packs a pair
+// of numbers (a, b). Pairs with the same a are often read together, so the probe starts in a cache
+// line chosen by a alone. If that line is full, the probe continues at the hash of the whole key.
 func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
 	at := int(fingerprint.Fold(key>>32, fingerprint.KeyB)) & (len(t) - slotsPerCacheLine)
 	for probed := 1; ; probed++ {

@@ -66,15 +66,15 @@ func IntParameter(name string, defaultValue, minValue, maxValue int, help string
 
 // Build returns the model for the given parameter values, and the values of all parameters
 // including defaults. It returns a *ParameterError if a name is unknown or a value is invalid.
-func (e *Definition) Build(set map[string]string) (explore.Model, Values, error) {
+func (e *Definition) Build(given map[string]string) (explore.Model, Values, error) {
 	values, about := Values{}, map[string]Parameter{}
 	var names []string
 	for _, p := range e.Parameters {
 		values[p.Name], about[p.Name], names = p.Default, p, append(names, p.Name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(set)) {
+	for _, name := range slices.Sorted(maps.Keys(given)) {
 		p, known := about[name]
-		value := set[name]
+		value := given[name]
 		wrong := &ParameterError{Model: e.Name, Name: name, Value: value, Found: strconv.Quote(value), Hint: p.describe()}
 		if strings.Contains(value, "=") {
 			wrong.Hint = "each parameter has a --set of its own"
@@ -127,14 +127,13 @@ func (w *ParameterError) Error() string {
 	return fmt.Sprintf("%s: %s=%s: found %s, expected %s", w.Model, w.Name, w.Value, w.Found, w.Expected)
 }
 
-// withChoices completes and returns an error about an unknown parameter name or value, which is the
-// first argument. It adds the allowed names or values to the error, and suggests the most similar
-// one.
-func (w *ParameterError) withChoices(word string, allowed []string) error {
+// withChoices completes w for a parameter name or value that is not allowed, and returns w. It
+// lists the allowed names or values in the error, and suggests the one most similar to rejected.
+func (w *ParameterError) withChoices(rejected string, allowed []string) error {
 	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
 		w.Expected = "no parameter, because this model has none"
 	}
-	if nearest := hint.Nearest(word, allowed); nearest != "" {
+	if nearest := hint.Nearest(rejected, allowed); nearest != "" {
 		w.Hint = fmt.Sprintf("did you mean %q?", nearest)
 	}
 	return w

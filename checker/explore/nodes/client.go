@@ -95,8 +95,8 @@ func (m *Model) deliverRequest(s *mutableState, client int) {
 }
 
 // contactsApplication reports whether a client's request goes to an application node, which uses
-// the cluster as a service, rather than to a server. The second argument is how many nodes the
-// client has tried, including this one.
+// the cluster as a service, rather than to a server. A client tries its nodes in turn, and attempt
+// counts these tries from 1.
 func (m *Model) contactsApplication(client int, attempt uint8) bool {
 	contacts := m.config.Clients[client].Contacts
 	query := contacts[int(attempt-1)%len(contacts)]
@@ -137,13 +137,13 @@ func (m *Model) timeOut(s *mutableState, client int) {
 	m.retry(s, client, c)
 }
 
-// deliverLateRequest delivers a request for which its client has already timed out. The last
-// argument selects it among that client's timed-out requests in flight. The node handles the
+// deliverLateRequest delivers a request for which its client has already timed out. lateIndex is
+// the request's index in the client's list of such requests, clientState.late. The node handles the
 // request if it is up, but no client waits for the reply.
-func (m *Model) deliverLateRequest(s *mutableState, client, at int) {
+func (m *Model) deliverLateRequest(s *mutableState, client, lateIndex int) {
 	c := m.clients.At(s.client(client))
-	late := c.late[at]
-	copy(c.late[at:], c.late[at+1:])
+	late := c.late[lateIndex]
+	copy(c.late[lateIndex:], c.late[lateIndex+1:])
 	c.late[maxLateRequests-1] = lateRequest{}
 	s.setClient(client, m.clients.Intern(c))
 	if node := protocols.NodeID(late.node); s.isUp(node) {
@@ -191,8 +191,8 @@ func (m *Model) reply(s *mutableState, node protocols.NodeID, r reply) {
 	m.sendReply(s, client, c)
 }
 
-// sendReply puts a reply in flight to a client, by storing the client state c that holds the reply.
-// If calls are configured to take no time, it delivers the reply at once.
+// sendReply puts a reply in flight to a client, by storing in s the client state c that holds the
+// reply. If Limits.InstantCalls is set, it delivers the reply at once.
 func (m *Model) sendReply(s *mutableState, client int, c clientState) {
 	s.setClient(client, m.clients.Intern(c))
 	if m.config.Limits.InstantCalls {
@@ -214,10 +214,10 @@ func (m *Model) disconnectClients(s *mutableState, node protocols.NodeID) {
 
 // requestsArriveAtOnce reports whether a client's request reaches its node in the same transition
 // in which the client sends it. That requires the option Limits.InstantCalls, and that no more
-// client timeouts are allowed in the run. The argument holds the run's packed counts of faults and
-// timeouts so far.
-func (m *Model) requestsArriveAtOnce(budgets uint32) bool {
-	return m.config.Limits.InstantCalls && budgetUsed(budgets, usedClientTimeouts) >= m.config.Budgets.ClientTimeouts
+// client timeouts are allowed in the run. faultCounts holds the packed counts of the run's faults
+// and timeouts so far.
+func (m *Model) requestsArriveAtOnce(faultCounts uint32) bool {
+	return m.config.Limits.InstantCalls && budgetUsed(faultCounts, usedClientTimeouts) >= m.config.Budgets.ClientTimeouts
 }
 
 // expandClient adds a successor state for each step that one client can take: invoking a command,

@@ -48,9 +48,9 @@ func (c *nodeState) dueTimers() (due []protocols.Timer) {
 	return due
 }
 
-// tickClock advances a node's clock by one tick, and fires the timers that are due. It records the
-// node's output in o. It returns the node's notes, the milestones that it reports to the invariant
-// checkers, such as winning an election.
+// tickClock advances the clock of node c by one tick, fires the timers that are due, and records
+// the node's output in o. It returns the notes with which the node reported milestones to the
+// invariant checkers, such as winning an election.
 func (m *Model) tickClock(c *nodeState, o *transition) (notes []protocols.Note) {
 	due := c.dueTimers()
 	for i := range c.TimerTicks {
@@ -74,16 +74,16 @@ const clientTimeoutTicks = 10
 
 // expandClientTimeouts adds a successor state for each client that has waited long enough for a
 // reply to time out. It reports whether it added any.
-func (x *expander) expandClientTimeouts() (any bool) {
+func (x *expander) expandClientTimeouts() (added bool) {
 	for client := range x.config.Clients {
 		c := x.clients.At(x.current[x.clientWordIndex(client)])
 		if x.checksService && c.phase == phaseAwaitingReply && int(c.ticksWaited) >= clientTimeoutTicks*x.nodeCount {
 			x.timeOut(x.beginStep(), client)
 			x.finishStep(kindTimeout, client, int(x.contact(client, &c)), 0)
-			any = true
+			added = true
 		}
 	}
-	return any
+	return added
 }
 
 // expandClockTick adds the successor state in which one node's clock ticks. The nodes take turns,
@@ -113,12 +113,12 @@ func (x *expander) expandClockTick() bool {
 	return false
 }
 
-// replayClockTick repeats in the simulator a transition of the model checker in which one node's
-// clock ticks. The slice is the model state before the tick. The given function is called to fire
-// each timer that is due, unless the handler of an earlier timer has canceled or reset it.
-func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, before []uint32, do func(sim.Choice, *sim.Fault)) {
+// replayClockTick repeats, in the simulator w, a transition of the model checker in which node's
+// clock ticks. stateBefore is the model state before the tick. It calls apply to fire each timer
+// that is due, unless the handler of an earlier timer has canceled or reset it.
+func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, stateBefore []uint32, apply func(sim.Choice, *sim.Fault)) {
 	var due []uint64
-	for _, timer := range m.nodeOf(before[node-1]).dueTimers() {
+	for _, timer := range m.nodeOf(stateBefore[node-1]).dueTimers() {
 		for _, armed := range w.Nodes[node-1].Timers {
 			if armed.Timer == timer {
 				due = append(due, armed.ID)
@@ -128,7 +128,7 @@ func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, before []ui
 	for _, id := range due {
 		for _, armed := range w.Nodes[node-1].Timers {
 			if armed.ID == id {
-				do(sim.Choice{Kind: sim.Fire, Node: node, ID: id}, nil)
+				apply(sim.Choice{Kind: sim.Fire, Node: node, ID: id}, nil)
 				break
 			}
 		}
@@ -158,25 +158,25 @@ func (m *Model) clock(c *nodeState) time.Duration {
 	return m.origins[c.ID-1].clock + time.Duration(c.Ticks)*m.config.Tick - time.Duration(c.SlowTicks)*(m.config.Tick-m.config.slowTick())
 }
 
-// afterTick returns the ID of a node's state after one clock tick has passed. The first argument is
-// the ID of its state before the tick. The second says whether its clock ran slow during the tick.
-func (m *Model) afterTick(cell uint32, lags bool) uint32 {
+// afterTick takes the ID of an interned node state, and returns the ID of that node's state one
+// clock tick later. ranSlow says whether the node's clock ran slow during the tick.
+func (m *Model) afterTick(nodeStateID uint32, ranSlow bool) uint32 {
 	how := uint32(0)
-	if lags {
+	if ranSlow {
 		how = 1
 	}
-	return m.tickCache.GetOrCompute(cell, how, func() uint32 {
-		older := *m.nodeOf(cell)
+	return m.tickCache.GetOrCompute(nodeStateID, how, func() uint32 {
+		older := *m.nodeOf(nodeStateID)
 		older.Ticks++
 		older.SlowTicks += how
 		return m.internNode(&older)
 	})
 }
 
-// timeCanPass reports whether the clocks may advance by another tick in the given state, or have
-// reached the search's limit on ticks.
-func (x *expander) timeCanPass(words []uint32) bool {
-	return x.budgets.Ticks > 0 && int(x.nodeOf(words[0]).Ticks) < x.budgets.Ticks
+// timeCanPass reports whether the clocks may advance by another tick in state. It is false once
+// they have reached the limit Budgets.Ticks.
+func (x *expander) timeCanPass(state []uint32) bool {
+	return x.budgets.Ticks > 0 && int(x.nodeOf(state[0]).Ticks) < x.budgets.Ticks
 }
 
 // expandTimePassing adds the successor state in which all clocks advance by one tick. If clocks can
@@ -197,17 +197,17 @@ func (x *expander) expandTimePassing() {
 	}
 }
 
-// replayTimePassing advances the nodes' clocks in the simulator by one tick, to repeat a transition
-// of the model checker. The clock of the given node runs slow and advances by less; the ID 0 means
-// that none does. The given function applies events to the simulator.
-func (m *Model) replayTimePassing(w *sim.World, late protocols.NodeID, do func(sim.Choice, *sim.Fault)) {
+// replayTimePassing advances the nodes' clocks in the simulator w by one tick, to repeat a
+// transition of the model checker. The clock of slowNode advances by less, unless slowNode is 0. It
+// calls apply to carry out each clock jump in w.
+func (m *Model) replayTimePassing(w *sim.World, slowNode protocols.NodeID, apply func(sim.Choice, *sim.Fault)) {
 	for i := range w.Nodes {
 		id, by := w.Nodes[i].ID, m.config.Tick
-		if id == late {
+		if id == slowNode {
 			by = m.config.slowTick()
 		}
 		if by > 0 {
-			do(sim.Choice{}, &sim.Fault{Kind: sim.JumpClock, Node: id, By: by})
+			apply(sim.Choice{}, &sim.Fault{Kind: sim.JumpClock, Node: id, By: by})
 		}
 	}
 }

@@ -42,7 +42,8 @@ type Config struct {
 	Codec *codec.Codec
 	// Clients lists the clients and their commands. It must be empty if Prefix is set.
 	Clients []Client
-	// Start says where the search starts if Prefix is nil.
+	// Start says in which cluster state the search starts, such as just after boot. It is ignored
+	// if Prefix is set.
 	Start Start
 	// Prefix, if not nil, is a simulated run whose final state is the start of the search.
 	Prefix *Prefix
@@ -134,7 +135,7 @@ type Budgets struct {
 }
 
 // Limits make the search smaller by leaving out some orders of events. InstantCalls and
-// SkipNoOpDatagrams hide no violation. The other limits may.
+// SkipNoOpDatagrams never cause the search to miss a violation, but the other limits may.
 type Limits struct {
 	// BlockOnFsync gives a node no input while its fsync is running. The node may still crash.
 	BlockOnFsync bool

@@ -30,22 +30,22 @@ func (l lostPackets) of(peer protocols.NodeID) int {
 	return int(l >> (lossBits * (peer - 1)) & maxLoss)
 }
 
-// snapshotLost is a flag in the encoding of a node's crash. It means that the snapshot which the
-// node was writing to disk is lost. It is added to the number of unsynced writes that survive the
-// crash.
+// snapshotLost is a flag bit which says that a crashing node loses the snapshot that it was writing
+// to disk. A crash is encoded as the number of unsynced writes that survive, ORed with this flag if
+// it applies.
 const snapshotLost = 0x80
 
-// expandCrashes adds a successor state for each way in which the given node's crash can lose
-// packets in flight. The second argument is the number of unsynced disk writes that survive the
-// crash. The function recurses over the node's peers; the last two arguments are the next peer to
-// consider and the losses chosen so far.
-func (x *expander) expandCrashes(id protocols.NodeID, keep int, peer protocols.NodeID, lost lostPackets) {
+// expandCrashes adds a successor state for each way in which a crash of node id can lose packets in
+// flight. keptWrites is the number of unsynced disk writes that survive the crash, possibly with
+// the flag snapshotLost. The function recurses over the node's peers: peer is the next to consider,
+// and lost holds the losses chosen so far.
+func (x *expander) expandCrashes(id protocols.NodeID, keptWrites int, peer protocols.NodeID, lost lostPackets) {
 	if int(peer) > x.nodeCount {
-		x.crash(id, keep, lost)
+		x.crash(id, keptWrites, lost)
 		return
 	}
 	for n := range x.maxLostPackets(id, peer) + 1 {
-		x.expandCrashes(id, keep, peer+1, lost.with(peer, n))
+		x.expandCrashes(id, keptWrites, peer+1, lost.with(peer, n))
 	}
 }
 
@@ -63,10 +63,10 @@ func (x *expander) maxLostPackets(id, peer protocols.NodeID) int {
 	return min(p.inFlight(directionTo(peer, id)), maxLoss)
 }
 
-// crash adds the successor state in which the given node has crashed. The second argument is the
-// number of its unsynced disk writes that survive. The third says how many of its packets to each
-// peer are lost.
-func (x *expander) crash(id protocols.NodeID, keep int, lost lostPackets) {
+// crash adds the successor state in which node id has crashed. keptWrites is the number of its
+// unsynced disk writes that survive, possibly with the flag snapshotLost. lost says how many of its
+// packets to each peer never arrive.
+func (x *expander) crash(id protocols.NodeID, keptWrites int, lost lostPackets) {
 	s := x.beginStep()
 	for _, peer := range x.ids {
 		if peer != id {
@@ -79,23 +79,23 @@ func (x *expander) crash(id protocols.NodeID, keep int, lost lostPackets) {
 			s.words[at] = x.linkTransitionOf(s.words[at], v).link
 		}
 	}
-	s.words[id-1] = x.transitionOf(s.nodeWord(id), input{kind: inputCrash, variant: keep}).node
+	s.words[id-1] = x.transitionOf(s.nodeWord(id), input{kind: inputCrash, variant: keptWrites}).node
 	s.upNodes &^= 1 << (id - 1)
 	s.observeCrash(id)
 	x.disconnectClients(s, id)
 	x.useBudget(usedCrashes)
 	x.completeFsyncs(s)
-	x.finishStep(kindCrash, int(id), keep, uint32(lost))
+	x.finishStep(kindCrash, int(id), keptWrites, uint32(lost))
 }
 
 // replayPowerLoss repeats in the simulator the packet loss of a node's crash, by breaking the
 // node's connection to each peer that loses packets. The simulator's crash alone would let all
 // packets arrive.
-func (m *Model) replayPowerLoss(w *sim.World, id protocols.NodeID, lost lostPackets, do func(sim.Choice, *sim.Fault)) {
+func (m *Model) replayPowerLoss(w *sim.World, id protocols.NodeID, lost lostPackets, apply func(sim.Choice, *sim.Fault)) {
 	for _, peer := range m.ids {
 		if n := lost.of(peer); n > 0 {
 			keep := w.Network.InFlight(id, peer) - n
-			do(sim.Choice{Kind: sim.Break, Node: id, Peer: peer, Keep: uint32(keep)}, nil)
+			apply(sim.Choice{Kind: sim.Break, Node: id, Peer: peer, Keep: uint32(keep)}, nil)
 		}
 	}
 }

@@ -12,11 +12,11 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// listViolations names the invariants that are violated, given the ID of the invariant checkers'
-// state. If a node has panicked or misbehaved in some other directly detected way, it also
-// describes that.
-func (m *Model) listViolations(id uint32) i18n.Message {
-	o := m.monitors.At(id)
+// listViolations names the violated invariants, given monitorID, the ID of an interned state of the
+// invariant checkers. It also describes a node's panic, a message that claims more than its sender
+// has on disk, or a deviation from the specification, if there was one.
+func (m *Model) listViolations(monitorID uint32) i18n.Message {
+	o := m.monitors.At(monitorID)
 	var all []i18n.Message
 	for i, checked := range m.invariants {
 		if o.hits&(bitFirstInvariant<<i) != 0 {
@@ -71,26 +71,28 @@ func (m *Model) historyDifferences(before, after uint32) (changes []explain.Chan
 	return changes
 }
 
-// nodeDifferences lists the changes to a node's status, clock, fields and disk between two of its
-// states. The earlier state is the first argument.
-func (m *Model) nodeDifferences(was, is *nodeState) []explain.Change {
+// nodeDifferences lists the changes to a node's status, clock, fields and disk from oldState to
+// newState.
+func (m *Model) nodeDifferences(oldState, newState *nodeState) []explain.Change {
 	var changes []explain.Change
-	if was.Up != is.Up {
-		before, after := i18n.New("explore.change.down", "Node", m.name(is.ID)), i18n.New("explore.change.up", "Node", m.name(is.ID))
-		if was.Up {
+	if oldState.Up != newState.Up {
+		before, after := i18n.New("explore.change.down", "Node", m.name(newState.ID)), i18n.New("explore.change.up", "Node", m.name(newState.ID))
+		if oldState.Up {
 			before, after = after, before
 		}
 		changes = append(changes, explain.Change{Before: before, After: after})
 	}
-	if m.clock(was) != m.clock(is) {
+	if m.clock(oldState) != m.clock(newState) {
 		changes = append(changes, explain.Change{
-			Before: i18n.New("explore.change.clock", "Node", m.name(is.ID), "Time", fmt.Sprint(m.clock(was))),
-			After:  i18n.New("explore.change.clock", "Node", m.name(is.ID), "Time", fmt.Sprint(m.clock(is))),
+			Before: i18n.New("explore.change.clock", "Node", m.name(newState.ID), "Time", fmt.Sprint(m.clock(oldState))),
+			After:  i18n.New("explore.change.clock", "Node", m.name(newState.ID), "Time", fmt.Sprint(m.clock(newState))),
 		})
 	}
-	nodeField := func(path, value string) i18n.Message { return i18n.Plain(m.name(is.ID) + "." + path + ": " + value) }
+	nodeField := func(path, value string) i18n.Message {
+		return i18n.Plain(m.name(newState.ID) + "." + path + ": " + value)
+	}
 	diskField := func(path, value string) i18n.Message {
-		return i18n.New("explore.change.disk", "Node", m.name(is.ID), "Field", path, "Value", value)
+		return i18n.New("explore.change.disk", "Node", m.name(newState.ID), "Field", path, "Value", value)
 	}
 	add := func(describe func(path, value string) i18n.Message, diffs []codec.Change) {
 		for _, d := range diffs {
@@ -104,15 +106,15 @@ func (m *Model) nodeDifferences(was, is *nodeState) []explain.Change {
 			changes = append(changes, c)
 		}
 	}
-	if was.Up && is.Up {
-		diffs := codec.Diff(was.Node, is.Node)
+	if oldState.Up && newState.Up {
+		diffs := codec.Diff(oldState.Node, newState.Node)
 		for i := range diffs {
 			diffs[i].Path = strings.TrimPrefix(diffs[i].Path, "Inner.") // Hide the field through which a mutant wraps the node.
 		}
 		add(nodeField, diffs)
 	}
-	add(diskField, codec.Diff(was.Disk.Durable, is.Disk.Durable))
-	if before, after := was.Disk.Unsynced(), is.Disk.Unsynced(); before != after {
+	add(diskField, codec.Diff(oldState.Disk.Durable, newState.Disk.Durable))
+	if before, after := oldState.Disk.Unsynced(), newState.Disk.Unsynced(); before != after {
 		changes = append(changes, explain.Change{
 			Before: diskField("Unsynced", fmt.Sprint(before)), After: diskField("Unsynced", fmt.Sprint(after)),
 		})

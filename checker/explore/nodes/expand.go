@@ -53,7 +53,8 @@ func (s *mutableState) transitionOf(node protocols.NodeID, a input) *transition 
 	return s.m.transitionOf(s.nodeWord(node), a)
 }
 
-// nodeWord returns the ID of a node's current state.
+// nodeWord returns the node's entry in the state vector: the ID of its interned state, combined
+// with the flags nodeUp and nodeSyncing.
 func (s *mutableState) nodeWord(node protocols.NodeID) uint32 { return s.words[node-1] }
 
 // linkIndex returns the position, in the vector that encodes a model state, of the link between the
@@ -69,9 +70,11 @@ func (m *Model) clientWordIndex(client int) int { return m.nodeCount + m.pairCou
 // client returns the ID of the current state of the client with the given index.
 func (s *mutableState) client(client int) uint32 { return s.words[s.m.clientWordIndex(client)] }
 
-// setClient replaces one client's part of this model state. The arguments are the client's index
-// and the ID of its new state.
-func (s *mutableState) setClient(client int, id uint32) { s.words[s.m.clientWordIndex(client)] = id }
+// setClient stores stateID, the ID of an interned clientState, as the new state of the client with
+// index clientIndex.
+func (s *mutableState) setClient(clientIndex int, stateID uint32) {
+	s.words[s.m.clientWordIndex(clientIndex)] = stateID
+}
 
 // history returns a pointer to the entry of the state vector that identifies the client history.
 func (s *mutableState) history() *uint32 { return &s.words[len(s.words)-3] }
@@ -162,9 +165,9 @@ type expander struct {
 	// upNodes is the set of running nodes, and blockedNodes the set of those that get no input until
 	// their fsync completes. Node i+1 is bit i.
 	upNodes, blockedNodes uint32
-	// inPending is true while partial-order reduction tests whether the steps of one node or client
+	// testingActor is true while partial-order reduction tests whether the steps of one node or client
 	// may be explored before all others.
-	inPending bool
+	testingActor bool
 	// onlyNode restricts the expansion to the steps of one node, and frozenNode leaves out the steps
 	// of one node. Both are 0 except during partial-order reduction.
 	onlyNode, frozenNode protocols.NodeID
@@ -185,24 +188,24 @@ type expander struct {
 }
 
 // Matches returns the properties that a state violates or reaches, with property i as bit i.
-func (x *expander) Matches(words []uint32) uint64 {
-	n := len(words)
-	checked := x.monitors.At(words[n-2])
-	found := x.histories.At(words[n-3]).hits | checked.hits
-	if (checked.pending|checked.watching&^x.exercised.Load())&^found != 0 && x.isFinal(words) {
+func (x *expander) Matches(state []uint32) uint64 {
+	n := len(state)
+	checked := x.monitors.At(state[n-2])
+	found := x.histories.At(state[n-3]).hits | checked.hits
+	if (checked.pending|checked.watching&^x.exercised.Load())&^found != 0 && x.isFinal(state) {
 		found |= checked.pending
 		x.exercised.Or(checked.watching)
 	}
 	if x.checksLocks || x.checksBalances {
-		found |= x.resourceHits(words)
+		found |= x.resourceHits(state)
 	}
 	if x.config.CheckLiveness {
-		found |= x.livenessHits(words)
+		found |= x.livenessHits(state)
 	}
 	if found == 0 {
 		return 0
 	}
-	disturbed := words[n-1] != 0 // A fault has occurred or a timer has fired.
+	disturbed := state[n-1] != 0 // A fault has occurred or a timer has fired.
 	var hits uint64
 	for i := range x.properties {
 		if found&x.properties[i].bit != 0 && !(disturbed && x.properties[i].Name == faultFreeInvariant) {
@@ -220,43 +223,47 @@ func (x *expander) beginStep() *mutableState {
 	return &x.next
 }
 
-// finishStep emits the successor state that is being built. The arguments identify the transition
-// that leads to it: its kind, such as a delivery or a crash, and three operands, such as node IDs.
+// finishStep emits the successor state that is being built. The transition that leads to it is
+// identified by kind, such as kindDeliver, and by the operands a, b and c. For a delivery these are
+// the sender, the receiver and the message ID.
 func (x *expander) finishStep(kind, a, b int, c uint32) {
 	x.hasRoutineStep = x.hasRoutineStep || kinds[kind].isRoutine
 	switch {
 	case x.frozenNode != 0:
 		x.checkAffectsFrozen()
-	case x.next.isOrderDependent && x.inPending:
+	case x.next.isOrderDependent && x.testingActor:
 		x.affectsActor = true
 	}
-	x.attribute(kind, a, b)
+	x.declareActor(kind, a, b)
 	if x.config.CheckLiveness {
 		x.batch.SetDischarged(x.next.timerClasses | x.classOf(kind, a, b))
 	}
 	x.batch.Add(explore.Label(kind) | explore.Label(a)<<8 | explore.Label(b)<<16 | explore.Label(c)<<24)
 }
 
-// hasBudget reports whether one more fault or timeout of some kind is allowed in the run. The first
-// argument selects the kind by the bit offset of its counter, such as usedCrashes. The second is
-// how many are allowed in total.
-func (x *expander) hasBudget(field, limit int) bool {
-	return budgetUsed(x.current[len(x.current)-1], field) < limit
+// hasBudget reports whether fewer than limit faults or timeouts of one kind have occurred in the
+// run so far. counterShift selects the kind: it is the bit offset of that kind's counter in the
+// model state, such as usedCrashes.
+func (x *expander) hasBudget(counterShift, limit int) bool {
+	return budgetUsed(x.current[len(x.current)-1], counterShift) < limit
 }
 
-// budgetUsed returns how often one kind of fault or timeout has occurred in a run. The arguments
-// are the packed counters of a model state, and the bit offset of the counter to read.
-func budgetUsed(budgets uint32, field int) int { return int(budgets >> field & (1<<budgetBits - 1)) }
+// budgetUsed returns how often one kind of fault or timeout has occurred in a run. faultCounts
+// packs one small counter for each kind, and counterShift is the bit offset of the counter to read,
+// such as usedCrashes.
+func budgetUsed(faultCounts uint32, counterShift int) int {
+	return int(faultCounts >> counterShift & (1<<budgetBits - 1))
+}
 
-// useBudget counts one more fault or timeout in the successor state that is being built. The
-// argument selects the kind by the bit offset of its counter, such as usedCrashes.
-func (x *expander) useBudget(field int) { *x.next.budgets() += 1 << field }
+// useBudget counts one more fault or timeout in the successor state that is being built.
+// counterShift selects the kind: it is the bit offset of that kind's counter in the model state,
+// such as usedCrashes.
+func (x *expander) useBudget(counterShift int) { *x.next.budgets() += 1 << counterShift }
 
-// load prepares to compute the successors of a model state, which is given as a vector. They will
-// be added to the buffer b.
-func (x *expander) load(words []uint32, b *explore.Batch) {
-	x.batch, x.current, x.upNodes, x.blockedNodes = b, words, 0, 0
-	for i, word := range words[:x.nodeCount] {
+// load prepares x to compute the successors of state and to add them to the buffer b.
+func (x *expander) load(state []uint32, b *explore.Batch) {
+	x.batch, x.current, x.upNodes, x.blockedNodes = b, state, 0, 0
+	for i, word := range state[:x.nodeCount] {
 		x.upNodes |= word & nodeUp << i
 		x.blockedNodes |= word & nodeSyncing / nodeSyncing << i
 	}
@@ -268,14 +275,14 @@ func (x *expander) load(words []uint32, b *explore.Batch) {
 // node returns the given node's part of the model state whose successors are being computed.
 func (x *expander) node(id protocols.NodeID) *nodeState { return x.nodeOf(x.current[id-1]) }
 
-// Expand adds all successors of a model state, which is given as a vector, to the buffer b.
-func (x *expander) Expand(words []uint32, b *explore.Batch) {
-	x.load(words, b)
+// Expand adds all successors of state to the buffer b.
+func (x *expander) Expand(state []uint32, b *explore.Batch) {
+	x.load(state, b)
 	x.hasRoutineStep = false
-	if x.monitors.At(words[len(words)-2]).hits&bitPanic != 0 {
+	if x.monitors.At(state[len(state)-2]).hits&bitPanic != 0 {
 		return // A run ends when a node panics.
 	}
-	if x.checksService && !x.inWarmUp && x.allClientsServed(words) {
+	if x.checksService && !x.inWarmUp && x.allClientsServed(state) {
 		return // The liveness property is satisfied, and later steps do not matter.
 	}
 	x.advisoryFirst = x.config.Limits.AdvisoryFirst && !x.inWarmUp && x.deliverFirstAdvisory()
@@ -351,17 +358,16 @@ func (x *expander) expandNode(id protocols.NodeID) {
 	}
 }
 
-// restart adds the successor state in which a crashed node has restarted. The second argument says
-// how: with its disk intact, empty or replaced by an older copy, or with an upgraded software
-// version (restartIntact and so on).
-func (x *expander) restart(id protocols.NodeID, disk int) {
+// restart adds the successor state in which the crashed node id has restarted. variant is
+// restartIntact, restartEmptyDisk, restartOlderDisk or restartUpgraded.
+func (x *expander) restart(id protocols.NodeID, variant int) {
 	s := x.beginStep()
-	s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: disk}))
-	x.finishStep(kindRestart, int(id), disk, 0)
+	s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: variant}))
+	x.finishStep(kindRestart, int(id), variant, 0)
 }
 
-// countMaintenance returns how many disks have been replaced and how many configurations have been
-// edited in the current state.
+// countMaintenance returns how many disks have been replaced, and how many nodes have had their
+// configuration edited, on the way to the state that is being expanded.
 func (x *expander) countMaintenance() (losses, edits int) {
 	for _, id := range x.ids {
 		c := x.node(id)
@@ -408,29 +414,29 @@ func (x *expander) expandLink(a, b protocols.NodeID) {
 	}
 }
 
-// expandDatagrams adds the successor states in which a datagram in flight from one node to another
-// is delivered, lost or duplicated. It leaves the delivery of the first datagram to its caller. The
-// first argument is the link's index in the state vector, and the last selects one of the link's
-// two queues.
-func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction int) {
-	queue := x.linkOf(x.current[at]).queues[direction]
+// expandDatagrams adds the successor states in which a datagram in flight from sender to receiver
+// is delivered, lost or duplicated. It leaves the delivery of the first datagram to its caller.
+// linkAt is the index of the nodes' link in the state vector, and direction is 0 if sender has the
+// lower ID and 1 otherwise.
+func (x *expander) expandDatagrams(linkAt int, sender, receiver protocols.NodeID, direction int) {
+	queue := x.linkOf(x.current[linkAt]).queues[direction]
 	for i, item := range queue {
 		if i > 0 && queue[i-1] == item {
 			continue
 		}
 		if i > 0 && !x.advisoryFirst {
-			x.deliver(at, from, to, direction, i)
+			x.deliver(linkAt, sender, receiver, direction, i)
 		}
-		x.expandDatagramFaults(at, from, to, direction, i)
+		x.expandDatagramFaults(linkAt, sender, receiver, direction, i)
 	}
 }
 
-// expandBreaks adds the successor states in which the connection between the nodes a and b breaks.
-// There is one for each choice of how many packets still arrive in each direction. The first
-// argument is the link's index in the state vector.
-func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
+// expandBreaks adds the successor states in which the connection between the nodes a and b breaks,
+// one for each choice of how many packets still arrive in each direction. linkAt is the index of
+// the nodes' link in the state vector.
+func (x *expander) expandBreaks(linkAt int, a, b protocols.NodeID) {
 	x.affectsActor = x.affectsActor || x.frozenNode == a || x.frozenNode == b
-	p := x.linkOf(x.current[at])
+	p := x.linkOf(x.current[linkAt])
 	forward, backward := p.inFlight(0), p.inFlight(1)
 	if (&mutableState{m: x.Model, words: x.current}).isCut(a, b) {
 		forward, backward = 0, 0 // Packets that the partition holds back have not reached the other machine.
@@ -438,7 +444,7 @@ func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
 	for there := range forward + 1 {
 		for back := range backward + 1 {
 			s := x.beginStep()
-			s.words[at] = x.linkTransitionOf(s.words[at], linkEvent{
+			s.words[linkAt] = x.linkTransitionOf(s.words[linkAt], linkEvent{
 				kind: breakStream, at: uint8(there), back: uint8(back), up: s.upPair(a, b), cut: s.isCut(a, b),
 			}).link
 			x.useBudget(usedBreaks)
@@ -447,62 +453,63 @@ func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
 	}
 }
 
-// deliver adds the successor state in which the ith packet in flight from one node to another has
+// deliver adds the successor state in which the i'th packet in flight from sender to receiver has
 // arrived. It adds nothing and returns false if the packet cannot arrive now, or if it would have
 // no effect and the search skips such deliveries.
 //
-// The first argument is the link's index in the state vector, and the fourth selects one of the
-// link's two queues.
-func (x *expander) deliver(at int, from, to protocols.NodeID, direction, i int) bool {
+// linkAt is the index of the nodes' link in the state vector, and direction is 0 if sender has the
+// lower ID and 1 otherwise.
+func (x *expander) deliver(linkAt int, sender, receiver protocols.NodeID, direction, i int) bool {
 	s := x.beginStep()
-	d := x.linkTransitionOf(s.words[at], linkEvent{
-		kind: deliverPacket, direction: uint8(direction), at: uint8(i), up: s.upPair(min(from, to), max(from, to)), cut: s.isCut(from, to),
+	d := x.linkTransitionOf(s.words[linkAt], linkEvent{
+		kind: deliverPacket, direction: uint8(direction), at: uint8(i), up: s.upPair(min(sender, receiver), max(sender, receiver)), cut: s.isCut(sender, receiver),
 	})
-	s.words[at] = d.link
+	s.words[linkAt] = d.link
 	switch d.outcome {
 	case network.Held:
 		return false
 	case network.Delivered:
-		o := s.transitionOf(to, input{kind: inputMessage, peer: from, message: d.message})
-		if x.skipNoOps && o.node == s.nodeWord(to) && o.isSilent() {
+		o := s.transitionOf(receiver, input{kind: inputMessage, peer: sender, message: d.message})
+		if x.skipNoOps && o.node == s.nodeWord(receiver) && o.isSilent() {
 			return false // Leaving the datagram in flight covers this case.
 		}
-		s.apply(to, o)
-		x.finishStep(kindDeliver, int(from), int(to), d.message)
+		s.apply(receiver, o)
+		x.finishStep(kindDeliver, int(sender), int(receiver), d.message)
 	case network.Broken:
-		s.apply(to, s.transitionOf(to, input{kind: inputDisconnect, peer: from}))
-		x.finishStep(kindDisconnect, int(from), int(to), 0)
+		s.apply(receiver, s.transitionOf(receiver, input{kind: inputDisconnect, peer: sender}))
+		x.finishStep(kindDisconnect, int(sender), int(receiver), 0)
 	case network.Dropped:
 		if x.skipNoOps {
 			return false
 		}
 		kind := kindLostToPartition
-		if !s.isUp(to) {
+		if !s.isUp(receiver) {
 			kind = kindLostToCrash
 		}
-		x.finishStep(kind, int(from), int(to), d.message)
+		x.finishStep(kind, int(sender), int(receiver), d.message)
 	}
 	return true
 }
 
-// expandDatagramFaults adds the successor states in which the ith datagram in flight from one node
-// to another is lost or duplicated, if the run may have more such faults. The first argument is the
-// link's index in the state vector, and the fourth selects one of the link's two queues.
-func (x *expander) expandDatagramFaults(at int, from, to protocols.NodeID, direction, i int) {
-	message := x.linkOf(x.current[at]).queues[direction][i] - 1
+// expandDatagramFaults adds the successor states in which the i'th datagram in flight from sender
+// to receiver is lost or duplicated, if the run may have more such faults. linkAt is the index of
+// the nodes' link in the state vector, and direction is 0 if sender has the lower ID and 1
+// otherwise.
+func (x *expander) expandDatagramFaults(linkAt int, sender, receiver protocols.NodeID, direction, i int) {
+	message := x.linkOf(x.current[linkAt]).queues[direction][i] - 1
 	v := linkEvent{direction: uint8(direction), at: uint8(i)}
 	if x.hasBudget(usedDrops, x.budgets.Drops) && !x.dropsAreRedundant() {
 		s := x.beginStep()
-		v.kind, v.up = dropPacket, s.upPair(min(from, to), max(from, to))
-		s.words[at] = x.linkTransitionOf(s.words[at], v).link
+		v.kind, v.up = dropPacket, s.upPair(min(sender, receiver), max(sender, receiver))
+		s.words[linkAt] = x.linkTransitionOf(s.words[linkAt], v).link
 		x.useBudget(usedDrops)
-		x.finishStep(kindDrop, int(from), int(to), message)
+		x.finishStep(kindDrop, int(sender), int(receiver), message)
 	}
 	if x.hasBudget(usedDuplicates, x.budgets.Duplicates) {
 		s := x.beginStep()
-		v.kind, v.up = duplicatePacket, s.upPair(min(from, to), max(from, to))
-		s.words[at] = x.linkTransitionOf(s.words[at], v).link
+		v.kind, v.up = duplicatePacket, s.upPair(min(sender, receiver), max(sender, receiver))
+		s.words[linkAt] = x.linkTransitionOf(s.words[linkAt], v).link
 		x.useBudget(usedDuplicates)
-		x.finishStep(kindDuplicate, int(from), int(to), message)
+		x.finishStep(kindDuplicate, int(sender), int(receiver), message)
 	}
 }

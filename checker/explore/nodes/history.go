@@ -89,9 +89,9 @@ func (m *Model) checkHistory(entries []historyEntry) *checkedHistory {
 	return checked
 }
 
-// operations returns the client operations from before the search began, continued by the given
-// invocations and returns. The timestamp of an invocation or a return is its position among all of
-// them.
+// operations returns the client history: the operations from before the search began, continued by
+// the invocations and returns in entries. Its timestamps are logical: they number all invocations
+// and returns in order.
 func (m *Model) operations(entries []historyEntry) history.History {
 	ops := slices.Clone(m.prefixHistory)
 	invoked, open := make([]int, len(m.config.Clients)), make([]int, len(m.config.Clients))
@@ -115,19 +115,21 @@ func (m *Model) operations(entries []historyEntry) history.History {
 	return ops
 }
 
-// newOperation returns an operation that was invoked at the given time and has not returned.
-func (m *Model) newOperation(id int, client protocols.ClientID, command protocols.Command, invoke int64) history.Operation {
+// newOperation returns a client history entry for command, which client invoked at the logical time
+// invokedAt and which has not returned.
+func (m *Model) newOperation(id int, client protocols.ClientID, command protocols.Command, invokedAt int64) history.Operation {
 	op := history.Operation{
 		ID: id, Session: uint64(client), Client: m.narrator.ClientName(client),
-		Invoke: invoke, Return: history.Never, Outcome: history.Info,
+		Invoke: invokedAt, Return: history.Never, Outcome: history.Info,
 	}
 	m.fillOperation(&op, command, nil)
 	return op
 }
 
-// History returns the clients' operations along a path of the model, sorted by invocation. The
-// first result holds artificial writes that give the keys their initial values. Each timestamp is
-// the number of a transition in the path, or 0 for anything before the start of the search.
+// History returns, in ops, the clients' operations along path, sorted by invocation. initial holds
+// artificial writes that give the keys their initial values. Each timestamp divided by
+// history.TicksPerStep is the number of a transition in path, or 0 for anything before the start of
+// the search.
 func (m *Model) History(path *explore.Path) (initial, ops history.History) {
 	var entries []historyEntry
 	entrySteps := make([][]int64, len(m.config.Clients)) // the step of each entry, by client

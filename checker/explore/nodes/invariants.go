@@ -30,8 +30,8 @@ type monitor struct {
 	parent, via uint32
 	// hits has a bit set for each violated property.
 	hits uint64
-	// watching has a bit set for each liveness invariant that the run has put to the test, and
-	// pending for each that is violated if the run ends here.
+	// watching has a bit set for each liveness invariant that the run has exercised, and pending
+	// for each that is violated if the run ends here.
 	watching, pending uint64
 	// violation describes a panic, a message that claims more than its sender has on disk, or a
 	// deviation from the specification.
@@ -45,9 +45,9 @@ type monitor struct {
 	committed []uint64
 }
 
-// observation holds what the invariant checkers need to know about one transition. That is a node's
-// boot or crash, its replies to clients and its notes (milestones that it reports, such as winning
-// an election), or the successful return of a client's request.
+// observation holds what the invariant checkers need to know about one transition: a node's boot or
+// crash, its replies to clients, the milestones that it reported (notes, such as winning an
+// election), or the successful return of a client's request.
 type observation struct {
 	Stopped protocols.NodeID  // the node that crashed, or 0
 	Node    protocols.NodeID  // the node that took the step, or 0
@@ -58,11 +58,11 @@ type observation struct {
 	Request uint64            // the number of that request
 }
 
-// checkObservation passes o, the summary of one transition, to a set of invariant checkers. The
-// last argument is scratch space, which the caller provides to avoid an allocation.
-func (m *Model) checkObservation(set *invariant.Set, o *observation, step *sim.Step) {
-	step.Stopped, step.Node, step.Event, step.Effects, step.Client = o.Stopped, o.Node, o.Event, o.Effects, o.Client
-	set.CheckStep(view{m, o}, step)
+// checkObservation passes o, the summary of one transition, to a set of invariant checkers. It
+// overwrites scratch, which the caller provides to avoid an allocation.
+func (m *Model) checkObservation(set *invariant.Set, o *observation, scratch *sim.Step) {
+	scratch.Stopped, scratch.Node, scratch.Event, scratch.Effects, scratch.Client = o.Stopped, o.Node, o.Event, o.Effects, o.Client
+	set.CheckStep(view{m, o}, scratch)
 }
 
 // MissingEvidence lists the kinds of information that invariant checkers get in a simulation but
@@ -145,10 +145,10 @@ func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 // faults.
 func (v view) IsHealthy() bool { return false }
 
-// observeNodeStep stores what the invariant checkers need to know about a node's handling of one
-// event. That includes its replies to clients and its notes, the milestones that it reports, such
-// as winning an election. It returns 1 plus the ID of the stored record, or 0 if nothing matters to
-// the checkers.
+// observeNodeStep interns a summary of how node c handled event, for the invariant checkers. The
+// summary includes the node's replies to clients and its notes, which report milestones such as
+// winning an election. It returns 1 plus the ID of the summary, or 0 if nothing in the step matters
+// to the checkers.
 func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
 	o := m.newObservation(c, event, notes, replies)
 	if o == nil {
@@ -192,43 +192,44 @@ func (m *Model) internObservation(o *observation) uint32 {
 	return 1 + internEncoded(m, &m.observations, o, func() *observation { return o })
 }
 
-// advanceMonitor makes the invariant checkers check one more transition, and returns the ID of
-// their new state. The first argument is the ID of their state before it. The second is 1 plus the
-// ID of the transition's summary, or 0 if the transition does not matter to them.
-func (m *Model) advanceMonitor(id, observed uint32) uint32 {
-	if observed == 0 {
-		return id
+// advanceMonitor makes the invariant checkers check one more transition. It takes monitorID, the ID
+// of the checkers' interned state, and returns the ID of their next state. observationRef is 1 plus
+// the ID of the transition's interned summary, or 0 if the transition does not matter to the
+// checkers.
+func (m *Model) advanceMonitor(monitorID, observationRef uint32) uint32 {
+	if observationRef == 0 {
+		return monitorID
 	}
-	if known, ok := m.monitorCache.Get(id, observed); ok {
+	if known, ok := m.monitorCache.Get(monitorID, observationRef); ok {
 		return known
 	}
-	set, o := m.rebuildSet(id), m.observations.At(observed-1)
+	set, o := m.rebuildSet(monitorID), m.observations.At(observationRef-1)
 	m.checkObservation(set, o, new(sim.Step))
-	before := m.monitors.At(id)
+	before := m.monitors.At(monitorID)
 	after := &monitor{
-		parent: id, via: observed, hits: before.hits & stepViolationBits, violation: before.violation, leader: before.leader, term: before.term,
+		parent: monitorID, via: observationRef, hits: before.hits & stepViolationBits, violation: before.violation, leader: before.leader, term: before.term,
 	}
 	after.trackLeader(o)
 	number := m.internMonitor(set, after)
-	m.monitorCache.Put(id, observed, number)
+	m.monitorCache.Put(monitorID, observationRef, number)
 	return number
 }
 
-// trackLeader updates the leader and term that are recorded here, if a node announces in the
-// transition o that it leads in the same or a higher term.
-func (after *monitor) trackLeader(o *observation) {
+// trackLeader records a new leader and term in mon if, in the transition that o summarizes, a node
+// announces that it leads in a term of at least mon.term.
+func (mon *monitor) trackLeader(o *observation) {
 	for _, effect := range o.Effects {
-		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Leading && note.Term >= after.term {
-			after.leader, after.term = o.Node, note.Term
+		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Leading && note.Term >= mon.term {
+			mon.leader, mon.term = o.Node, note.Term
 		}
 	}
 }
 
-// rebuildSet returns new invariant checkers in the state with the given ID. It gets them there by
-// replaying the steps that first led to that state.
-func (m *Model) rebuildSet(id uint32) *invariant.Set {
+// rebuildSet returns a new set of invariant checkers that is in the interned state monitorID. It
+// replays to the new set the steps that first led to that state.
+func (m *Model) rebuildSet(monitorID uint32) *invariant.Set {
 	set, step := m.emptySet.NewEmpty(), new(sim.Step)
-	for _, o := range slices.Concat(m.prefixObservations, m.observationsTo(id)) {
+	for _, o := range slices.Concat(m.prefixObservations, m.observationsTo(monitorID)) {
 		m.checkObservation(set, o, step)
 	}
 	return set
@@ -236,26 +237,26 @@ func (m *Model) rebuildSet(id uint32) *invariant.Set {
 
 // observationsTo returns summaries of the steps that first led the invariant checkers to the state
 // with the given ID, oldest first.
-func (m *Model) observationsTo(id uint32) (all []*observation) {
-	for id != 0 {
-		o := m.monitors.At(id)
+func (m *Model) observationsTo(monitorID uint32) (all []*observation) {
+	for monitorID != 0 {
+		o := m.monitors.At(monitorID)
 		if o.via != 0 {
 			all = append(all, m.observations.At(o.via-1))
 		}
-		id = o.parent
+		monitorID = o.parent
 	}
 	slices.Reverse(all)
 	return all
 }
 
-// internMonitor returns the ID that stands for the state of a set of invariant checkers in model
-// states. Equal checker states get the same ID. It first fills in o, the summary stored under that
-// ID, with the checkers' verdicts.
-func (m *Model) internMonitor(set *invariant.Set, o *monitor) uint32 {
+// internMonitor returns the ID that represents the current state of the invariant checkers in set;
+// equal states get the same ID. It first adds the checkers' verdicts to summary, and stores summary
+// under the ID if the state is new.
+func (m *Model) internMonitor(set *invariant.Set, summary *monitor) uint32 {
 	tested := uint64(0)
 	for i, f := range set.Verdicts() {
 		if f.Status == verdict.Violated {
-			o.hits |= bitFirstInvariant << i
+			summary.hits |= bitFirstInvariant << i
 		}
 		if !f.IsVacuous() {
 			tested |= bitFirstInvariant << i
@@ -266,23 +267,23 @@ func (m *Model) internMonitor(set *invariant.Set, o *monitor) uint32 {
 	}
 	buffer := keyBuffers.Get().(*[]byte)
 	defer keyBuffers.Put(buffer)
-	key := binary.LittleEndian.AppendUint64((*buffer)[:0], o.hits)
-	key = binary.AppendUvarint(append(key, byte(o.leader)), o.term)
+	key := binary.LittleEndian.AppendUint64((*buffer)[:0], summary.hits)
+	key = binary.AppendUvarint(append(key, byte(summary.leader)), summary.term)
 	key = set.AppendState(key, m.appendInterned)
 	*buffer = key
-	size := int(unsafe.Sizeof(*o)) + 2*len(key) // A vote takes about twice as much memory as its encoding.
+	size := int(unsafe.Sizeof(*summary)) + 2*len(key) // A vote takes about twice as much memory as its encoding.
 	return intern.Bytes(&m.monitors, key, size, func() *monitor {
-		o.yesVotes, o.committed = set.YesVotes(), set.CommittedTxns()
+		summary.yesVotes, summary.committed = set.YesVotes(), set.CommittedTxns()
 		for i := range m.invariants {
 			waits, missing := set.Pending(i)
 			if waits {
-				o.watching |= bitFirstInvariant << i
+				summary.watching |= bitFirstInvariant << i
 			}
 			if !missing.IsZero() {
-				o.pending |= bitFirstInvariant << i
+				summary.pending |= bitFirstInvariant << i
 			}
 		}
-		return o
+		return summary
 	})
 }
 
@@ -294,8 +295,8 @@ func (m *Model) IsVacuous(property string) bool {
 	return bit == 0 || bit >= bitFirstInvariant && m.exercised.Load()&bit == 0
 }
 
-// WhyVacuous explains why the search never put a property to the test, if the property can be
-// judged only at the end of a run. It returns the zero Message for any other property.
+// WhyVacuous explains why the search never exercised a property that can be checked only at the end
+// of a run, such as a liveness invariant. It returns the zero Message for any other property.
 func (m *Model) WhyVacuous(property string) i18n.Message {
 	if m.isCheckedOnSuffixes(property) {
 		return i18n.New("model.vacuous.suffixes")
@@ -312,13 +313,13 @@ func (m *Model) appendInterned(dst []byte, value any) []byte {
 	return binary.AppendUvarint(dst, uint64(internEncoded(m, &m.values, value, func() struct{} { return struct{}{} })))
 }
 
-// addViolation records a violation in the state of the invariant checkers, and returns the ID of
-// their new state. The arguments are the ID of their old state, a bit set of the violated
-// properties, and a description.
-func (m *Model) addViolation(id uint32, hits uint64, violation i18n.Message) uint32 {
-	o := *m.monitors.At(id)
-	o.parent, o.via, o.hits, o.violation = id, 0, o.hits|hits, violation
-	return m.internMonitor(m.rebuildSet(id), &o)
+// addViolation takes monitorID, the ID of an interned state of the invariant checkers, and returns
+// the ID of that state with one violation added. violatedBits has a bit for each violated property,
+// and violation describes what happened.
+func (m *Model) addViolation(monitorID uint32, violatedBits uint64, violation i18n.Message) uint32 {
+	o := *m.monitors.At(monitorID)
+	o.parent, o.via, o.hits, o.violation = monitorID, 0, o.hits|violatedBits, violation
+	return m.internMonitor(m.rebuildSet(monitorID), &o)
 }
 
 // observeCrash tells the invariants that a node has crashed, which ends the distributed locks that
@@ -375,12 +376,12 @@ func (m *Model) checkRefinement(c *nodeState, event protocols.Event, effects pro
 // isFinal reports whether nothing more can happen without a fault or a new request. All nodes are
 // up and connected, none has a timer or an fsync pending, and the messages in flight would change
 // nothing. A liveness invariant that is still pending in such a state is violated.
-func (x *expander) isFinal(words []uint32) bool {
-	if words[len(words)-1]>>isolatedField != 0 {
+func (x *expander) isFinal(state []uint32) bool {
+	if state[len(state)-1]>>isolatedField != 0 {
 		return false
 	}
 	for i, to := range x.ids {
-		if c := x.nodeOf(words[i]); !c.Up || c.Disk.Syncing > 0 || len(c.Timers) > 0 {
+		if c := x.nodeOf(state[i]); !c.Up || c.Disk.Syncing > 0 || len(c.Timers) > 0 {
 			return false
 		}
 		for _, from := range x.ids {
@@ -388,18 +389,18 @@ func (x *expander) isFinal(words []uint32) bool {
 				continue
 			}
 			at, direction := x.linkIndex(min(from, to), max(from, to)), directionTo(to, from)
-			for _, item := range x.linkOf(words[at]).queues[direction] {
+			for _, item := range x.linkOf(state[at]).queues[direction] {
 				if item == 0 {
 					return false
 				}
-				if o := x.transitionOf(words[i], input{kind: inputMessage, peer: from, message: item - 1}); o.node != words[i] || !o.isSilent() {
+				if o := x.transitionOf(state[i], input{kind: inputMessage, peer: from, message: item - 1}); o.node != state[i] || !o.isSilent() {
 					return false
 				}
 			}
 		}
 	}
 	for client := range x.config.Clients {
-		if phase := x.clients.At(words[x.clientWordIndex(client)]).phase; phase == phaseRequestInFlight || phase == phaseReplyInFlight {
+		if phase := x.clients.At(state[x.clientWordIndex(client)]).phase; phase == phaseRequestInFlight || phase == phaseReplyInFlight {
 			return false
 		}
 	}
@@ -435,9 +436,9 @@ type lockCount struct {
 	Count       int
 }
 
-// newNodeView copies the parts of a node that the invariant checkers may query after the node has
-// handled an event. Which parts they need depends on the second argument: the node's notes, the
-// milestones that it just reported, such as deciding a transaction.
+// newNodeView copies the parts of node that the invariant checkers may query after the node has
+// handled an event. Which parts they need depends on emitted, the milestones that the node just
+// reported, such as deciding a transaction.
 func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h nodeView) {
 	if participant, ok := protocols.As[commit.Participant](node); ok && m.isCommitProtocol {
 		owned := participant.Resource()

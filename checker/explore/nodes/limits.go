@@ -134,10 +134,10 @@ func (x *expander) expandTimers() {
 	}
 }
 
-// expandNodeTimers adds a successor state for the firing of each of a node's timers. Firings are
-// limited per run, and the second argument is the bit offset, in the state's packed counters, of
-// the one to increment.
-func (x *expander) expandNodeTimers(id protocols.NodeID, field int) {
+// expandNodeTimers adds a successor state for the firing of each timer of node id. Firings are
+// limited per run, so each increments a counter in the model state. counterShift is that counter's
+// bit offset: usedTimers or usedIdle.
+func (x *expander) expandNodeTimers(id protocols.NodeID, counterShift int) {
 	for i, timer := range x.node(id).Timers {
 		if only := x.config.Limits.TimerNames; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.inWarmUp {
 			continue
@@ -145,7 +145,7 @@ func (x *expander) expandNodeTimers(id protocols.NodeID, field int) {
 		s, number := x.beginStep(), x.timers.Intern(timer)
 		s.apply(id, s.transitionOf(id, input{kind: inputTimer, timer: number}))
 		if !x.inWarmUp {
-			x.useBudget(field)
+			x.useBudget(counterShift)
 		}
 		x.finishStep(kindFire, int(id), i, number)
 	}

@@ -72,8 +72,8 @@ type linkTransition struct {
 	message uint32          // the ID of the message that was delivered
 }
 
-// internLink returns the uint32 that stands for a link's state in model states, which is the same
-// for equal links. It sorts datagrams first, because their order does not matter.
+// internLink returns the uint32 that stands for the link state p in model states, which is the same
+// for equal links. It first sorts the datagrams in p, because their order does not matter.
 func (m *Model) internLink(p *linkState) uint32 {
 	if m.config.Protocol.Links == protocols.Datagram {
 		for i := range p.queues {
@@ -109,35 +109,34 @@ func (m *Model) internLink(p *linkState) uint32 {
 	return word
 }
 
-// linkTransitionOf returns the result of an event, such as a delivery, on the network link between
-// two nodes. The first argument is the ID of the link's state before the event. The result is
-// cached.
-func (m *Model) linkTransitionOf(id uint32, v linkEvent) *linkTransition {
-	what := v.key()
-	if known, ok := m.linkCache.Get(id, what); ok {
+// linkTransitionOf returns the result of event, such as a delivery, on the network link between two
+// nodes. linkStateID identifies the link's interned state before the event. The result is cached.
+func (m *Model) linkTransitionOf(linkStateID uint32, event linkEvent) *linkTransition {
+	what := event.key()
+	if known, ok := m.linkCache.Get(linkStateID, what); ok {
 		return m.linkTransitions.At(known)
 	}
-	d := m.computeLinkTransition(m.linkOf(id), v)
+	d := m.computeLinkTransition(m.linkOf(linkStateID), event)
 	m.arenaMu.Lock()
 	defer m.arenaMu.Unlock()
-	if known, ok := m.linkCache.Get(id, what); ok {
+	if known, ok := m.linkCache.Get(linkStateID, what); ok {
 		return m.linkTransitions.At(known)
 	}
 	number, item := m.linkTransitions.Add()
 	*item = d
-	m.linkCache.Put(id, what, number)
+	m.linkCache.Put(linkStateID, what, number)
 	return item
 }
 
-// linkAfterSend returns the ID of a network link's state after the send v. The first argument is
-// the ID of its state before. Sends are so frequent that they have their own cache, which maps
-// directly from ID to ID.
-func (m *Model) linkAfterSend(id uint32, v linkEvent) uint32 {
-	what := v.key()
-	known, ok := m.sendCache.Get(id, what)
+// linkAfterSend takes the ID of a network link's interned state, and returns the ID of the link's
+// state after sendEvent has put a message on it. Sends are so frequent that they have their own
+// cache, which maps directly from ID to ID.
+func (m *Model) linkAfterSend(linkStateID uint32, sendEvent linkEvent) uint32 {
+	what := sendEvent.key()
+	known, ok := m.sendCache.Get(linkStateID, what)
 	if !ok {
-		known = m.computeLinkTransition(m.linkOf(id), v).link
-		m.sendCache.Put(id, what, known)
+		known = m.computeLinkTransition(m.linkOf(linkStateID), sendEvent).link
+		m.sendCache.Put(linkStateID, what, known)
 	}
 	return known
 }
@@ -214,17 +213,17 @@ func (m *Model) computeLinkTransition(p *linkState, v linkEvent) linkTransition 
 	return d
 }
 
-// extractLink returns the state of the link between the nodes a < b of a simulated network, in the
-// model checker's form. The given function returns the number that stands for a message in the
-// link's queues.
-func extractLink(n *network.Network, a, b protocols.NodeID, item func(protocols.Message) uint32) *linkState {
+// extractLink returns the state of the link between the nodes a < b of the simulated network n, in
+// the model checker's form. messageNumber returns the nonzero number that stands for a message in
+// the link's queues.
+func extractLink(n *network.Network, a, b protocols.NodeID, messageNumber func(protocols.Message) uint32) *linkState {
 	p := &linkState{established: n.Kind == protocols.Stream && n.Connection(a, b).Established}
 	for direction, from := range []protocols.NodeID{a, b} {
 		for _, packet := range n.Link(from, a+b-from).Queue {
 			if packet.Break {
 				p.queues[direction] = append(p.queues[direction], 0)
 			} else {
-				p.queues[direction] = append(p.queues[direction], item(packet.Message))
+				p.queues[direction] = append(p.queues[direction], messageNumber(packet.Message))
 			}
 		}
 	}

@@ -102,9 +102,9 @@ func (m *Model) timerClass(node protocols.NodeID, timer protocols.Timer) uint64 
 	return 1 << number
 }
 
-// classOf returns the bit of the fairness constraint that a step satisfies, given the step's kind
-// and its operands (node IDs or a client index). It returns 0 for timers, which are tracked
-// separately, and for faults, which need never happen.
+// classOf returns the bit of the fairness constraint that a step fulfills. kind is the step's kind,
+// such as kindDeliver, and a and b are the nodes or the client that it involves. It returns 0 for
+// timers, which are tracked separately, and for faults that need never happen.
 func (m *Model) classOf(kind, a, b int) uint64 {
 	switch kind {
 	case kindDeliver, kindDisconnect, kindLostToPartition, kindLostToCrash, kindDrop:
@@ -122,12 +122,12 @@ func (m *Model) classOf(kind, a, b int) uint64 {
 // Obligations returns, as a bit set, what a fair run cannot put off forever in the given state:
 // pending deliveries, fsyncs, restarts, timers, client steps and the healing of a partition. It
 // returns 0 if liveness is not checked.
-func (x *expander) Obligations(words []uint32) (owed uint64) {
+func (x *expander) Obligations(state []uint32) (owed uint64) {
 	if !x.config.CheckLiveness {
 		return 0
 	}
 	for i, id := range x.ids {
-		c := x.nodeOf(words[i])
+		c := x.nodeOf(state[i])
 		if !c.Up && !x.config.Limits.NoRestarts || c.Up && c.Disk.Syncing > 0 {
 			owed |= x.linkClass(id, id)
 		}
@@ -136,7 +136,7 @@ func (x *expander) Obligations(words []uint32) (owed uint64) {
 		}
 		for j := range i {
 			other := protocols.NodeID(j + 1)
-			queues := &x.linkOf(words[x.linkIndex(other, id)]).queues
+			queues := &x.linkOf(state[x.linkIndex(other, id)]).queues
 			if len(queues[0]) > 0 {
 				owed |= x.linkClass(other, id)
 			}
@@ -146,11 +146,11 @@ func (x *expander) Obligations(words []uint32) (owed uint64) {
 		}
 	}
 	for client := range x.config.Clients {
-		if c := x.clients.At(words[x.clientWordIndex(client)]); c.isOpen || int(c.invoked) < len(x.config.Clients[client].Commands) {
+		if c := x.clients.At(state[x.clientWordIndex(client)]); c.isOpen || int(c.invoked) < len(x.config.Clients[client].Commands) {
 			owed |= x.clientClass(client)
 		}
 	}
-	if words[len(words)-1]>>isolatedField != 0 {
+	if state[len(state)-1]>>isolatedField != 0 {
 		owed |= x.healClass()
 	}
 	return owed
@@ -201,13 +201,12 @@ func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	}
 }
 
-// setIdleField stores a number that the liveness check needs in the successor state that is being
-// built. It is the node whose clock ticks next, or 1 to show that some timer has fired. It reuses
-// the bits that otherwise count the timers fired in an idle cluster, because liveness checks do not
-// need that count.
-func (x *expander) setIdleField(mark int) {
+// setIdleField stores value in the successor state that is being built, in the counter usedIdle,
+// which liveness checks do not need for counting timers. With Config.RoundRobinClocks, value is the
+// node whose clock ticks next. Otherwise it is 1, to show that some timer has fired.
+func (x *expander) setIdleField(value int) {
 	budgets := x.next.budgets()
-	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(mark)<<usedIdle
+	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(value)<<usedIdle
 }
 
 // wakeClients makes all clients that are backing off retry.
@@ -228,23 +227,23 @@ func (x *expander) restartAttempts(s *mutableState, client int) {
 	}))
 }
 
-// livenessHits returns a bit set of properties that contains the liveness property if the given
-// state satisfies its goal, and is otherwise 0. The goal is that all clients are served or, for a
-// commit protocol, that no participant is in doubt.
-func (x *expander) livenessHits(words []uint32) (hits uint64) {
+// livenessHits returns the property bit bitServed or bitNoneInDoubt if state satisfies the goal of
+// the liveness check, and otherwise 0. The goal is that all clients are served or, for a commit
+// protocol, that no participant is in doubt.
+func (x *expander) livenessHits(state []uint32) (hits uint64) {
 	switch {
-	case !x.checksService && x.noneInDoubt(words):
+	case !x.checksService && x.noneInDoubt(state):
 		return bitNoneInDoubt
-	case x.checksService && x.allClientsServed(words):
+	case x.checksService && x.allClientsServed(state):
 		return bitServed
 	}
 	return 0
 }
 
 // allClientsServed reports whether all commands of all clients have returned.
-func (x *expander) allClientsServed(words []uint32) bool {
+func (x *expander) allClientsServed(state []uint32) bool {
 	for client := range x.config.Clients {
-		c := x.clients.At(words[x.clientWordIndex(client)])
+		c := x.clients.At(state[x.clientWordIndex(client)])
 		if c.isOpen || int(c.invoked) < len(x.config.Clients[client].Commands) {
 			return false
 		}
@@ -254,9 +253,9 @@ func (x *expander) allClientsServed(words []uint32) bool {
 
 // noneInDoubt reports whether every participant that voted YES has decided and released its locks.
 // With Limits.NoRestarts, crashed participants are exempt.
-func (x *expander) noneInDoubt(words []uint32) bool {
-	for _, p := range x.monitors.At(words[len(words)-2]).yesVotes {
-		cell := words[p.Node-1]
+func (x *expander) noneInDoubt(state []uint32) bool {
+	for _, p := range x.monitors.At(state[len(state)-2]).yesVotes {
+		cell := state[p.Node-1]
 		switch {
 		case !x.nodeOf(cell).Up:
 			if !p.Decided && !x.config.Limits.NoRestarts {

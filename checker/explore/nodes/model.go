@@ -89,13 +89,13 @@ type Model struct {
 	// exercised holds the bits of the properties that some state could have violated.
 	exercised atomic.Uint64
 
-	checksDurability bool // the protocol has the invariant durability
-	isCommitProtocol bool // the protocol is a commit protocol
-	checksLocks      bool // the protocol has the invariant in-doubt-locks
-	checksBalances   bool // the balances must add up to initialBalance
-	checksExecution  bool // an invariant re-executes the delivered commands
-	checksService    bool // the liveness property is that all clients are served
-	initialBalance   int64
+	checksDurability bool  // the protocol has the invariant durability
+	isCommitProtocol bool  // the protocol is a commit protocol
+	checksLocks      bool  // the protocol has the invariant in-doubt-locks
+	checksBalances   bool  // the balances must add up to initialBalance
+	checksExecution  bool  // an invariant re-executes the delivered commands
+	checksService    bool  // the liveness property is that all clients are served
+	initialBalance   int64 // the sum of all account balances at the start of the search
 	timerFairness    timerClasses
 
 	// warmUp is the fault-free path from boot to the state where the search starts. It is nil if

@@ -185,24 +185,24 @@ func shiftNumber(number uint32, bits int) uint32 {
 	return number << bits
 }
 
-// transitionOf returns a node's next state and output when it handles an input, such as a message
-// or a timer. The first argument is the ID of the node's state before. The node's code runs only
+// transitionOf returns a node's next state and output when it handles nodeInput, such as a message
+// or a timer. nodeStateID identifies the node's interned state before. The node's code runs only
 // the first time, and the result is cached.
-func (m *Model) transitionOf(cell uint32, a input) *transition {
-	what := m.inputKey(a)
-	if known, ok := m.transitionCache.Get(cell, what); ok {
+func (m *Model) transitionOf(nodeStateID uint32, nodeInput input) *transition {
+	what := m.inputKey(nodeInput)
+	if known, ok := m.transitionCache.Get(nodeStateID, what); ok {
 		return m.transitions.At(known)
 	}
-	o := m.computeTransition(m.nodeOf(cell), a)
+	o := m.computeTransition(m.nodeOf(nodeStateID), nodeInput)
 	m.arenaMu.Lock()
 	defer m.arenaMu.Unlock()
-	if known, ok := m.transitionCache.Get(cell, what); ok {
+	if known, ok := m.transitionCache.Get(nodeStateID, what); ok {
 		return m.transitions.At(known)
 	}
 	m.recordCoverage(o)
 	id, item := m.transitions.Add()
 	*item = *o
-	m.transitionCache.Put(cell, what, id)
+	m.transitionCache.Put(nodeStateID, what, id)
 	return item
 }
 
@@ -317,18 +317,19 @@ const (
 	restartUpgraded         // The node runs a newer version with an edited configuration.
 )
 
-// replacementDisk returns the contents of the disk with which a node restarts after losing its own.
-// The second argument selects an empty disk, or the old disk as it was before the last fsync.
-func (m *Model) replacementDisk(c *nodeState, how int) protocols.Disk {
-	if how == restartOlderDisk {
+// replacementDisk returns the contents of the disk with which node c restarts after losing its own.
+// If variant is restartOlderDisk, that is the old disk as it was before the last fsync. Otherwise
+// the disk is empty.
+func (m *Model) replacementDisk(c *nodeState, variant int) protocols.Disk {
+	if variant == restartOlderDisk {
 		return m.disks.At(c.OlderDisk - 1)
 	}
 	return protocols.Disk{}
 }
 
-// stepNode lets a node handle one event. It applies the effects to the node's timers and disk, and
-// records its messages and replies in o. It returns the given slice extended by the node's notes,
-// the milestones that it reports, such as winning an election.
+// stepNode lets node c handle one event. It applies the effects to the node's timers and disk, and
+// records its messages and replies in o. It appends to emitted the notes with which the node
+// reports milestones, such as winning an election, and returns the extended slice.
 func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emitted []protocols.Note) []protocols.Note {
 	var effects, sent protocols.Effects
 	var failure string
@@ -430,10 +431,9 @@ var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // encoding.
 const memoryPerKeyByte = 5
 
-// internEncoded returns the ID of a value in the table n, which it looks up by the value's
-// canonical encoding. If the value is new, it calls the given function for the object to store
-// under that ID.
-func internEncoded[T any](m *Model, n *intern.Interner[string, T], value any, keep func() T) uint32 {
+// internEncoded returns the ID of value in interner, where it is looked up by its canonical
+// encoding. If value is new, the result of newStored is stored under that ID.
+func internEncoded[T any](m *Model, interner *intern.Interner[string, T], value any, newStored func() T) uint32 {
 	buffer := keyBuffers.Get().(*[]byte)
 	defer keyBuffers.Put(buffer)
 	key, err := m.codec.AppendCanonical((*buffer)[:0], value)
@@ -441,5 +441,5 @@ func internEncoded[T any](m *Model, n *intern.Interner[string, T], value any, ke
 		panic(err)
 	}
 	*buffer = key
-	return intern.Bytes(n, key, memoryPerKeyByte*len(key), keep)
+	return intern.Bytes(interner, key, memoryPerKeyByte*len(key), newStored)
 }

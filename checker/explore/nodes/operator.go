@@ -121,8 +121,8 @@ func (m *Model) command(a input) protocols.Command {
 }
 
 // expandOperator adds the successor states in which a membership change is requested, one for each
-// server that could be added or removed. The argument is the state of the operator, the client that
-// makes these requests.
+// server that could be added or removed. c is the state of the operator, the client that makes
+// these requests.
 func (x *expander) expandOperator(c clientState) {
 	for i := range x.serverCount() {
 		wanted := c.members.current ^ 1<<i
@@ -141,8 +141,8 @@ func (x *expander) expandOperator(c clientState) {
 	}
 }
 
-// OperatorRequest returns the membership change that is requested in the model transition with the
-// given identifier, or nil if there is none. To repeat that transition in the simulator, the caller
+// OperatorRequest returns the membership change that is requested in the model transition that
+// label identifies, or nil if there is none. To repeat that transition in the simulator, the caller
 // must first submit this request there.
 func (m *Model) OperatorRequest(label explore.Label) *sim.Submission {
 	client, next, wanted := operands(label)

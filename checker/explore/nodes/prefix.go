@@ -40,7 +40,8 @@ type StartError struct {
 func (e *StartError) Error() string { return e.Reason + ", which the model checker cannot represent" }
 
 // startErrorf returns the error for a simulated run from whose final state the model checker cannot
-// start. The arguments format the part of that state that the model cannot represent.
+// start. format and args describe, as for fmt.Sprintf, the part of that state that the model cannot
+// represent.
 func startErrorf(format string, args ...any) error { return &StartError{fmt.Sprintf(format, args...)} }
 
 // prefixRecord holds what the model remembers of the prefix, the simulated run whose final state is
@@ -147,13 +148,13 @@ func lateCalls(w *sim.World, client *sim.Client) (calls []sim.Call) {
 // finishPrefix brings the simulator, at the end of the run that precedes the search, into a state
 // that the model can represent. It resumes paused nodes, and completes the fsyncs and replies that
 // take no time in the model.
-func (m *Model) finishPrefix(w *sim.World, do func(sim.Choice, *sim.Fault)) {
+func (m *Model) finishPrefix(w *sim.World, apply func(sim.Choice, *sim.Fault)) {
 	for i := range w.Nodes {
 		if w.Nodes[i].Paused {
-			do(sim.Choice{Kind: sim.Resume, Node: w.Nodes[i].ID}, nil)
+			apply(sim.Choice{Kind: sim.Resume, Node: w.Nodes[i].ID}, nil)
 		}
 	}
-	m.replayInstantEvents(w, make([]uint32, m.Width()), do)
+	m.replayInstantEvents(w, make([]uint32, m.Width()), apply)
 }
 
 // prefixImporter observes the simulated run that precedes the search, and collects the parts of the
@@ -260,17 +261,16 @@ func updateSlowNodes(slow []protocols.NodeID, f *sim.Fault) []protocols.NodeID {
 	return slow
 }
 
-// observeNode checks one event that a node handled in the simulated run that precedes the search,
-// in the same way as the search checks its own transitions. The first argument is the simulated
-// node.
-func (p *prefixImporter) observeNode(cell *sim.Machine, step *sim.Step) {
-	c := &p.tracked[cell.ID-1]
-	c.ID, c.Node, c.Disk = cell.ID, cell.Node, cell.Disk
+// observeNode checks one event that machine, a simulated node, handled in the run that precedes the
+// search. It applies the same checks as the search does to its own transitions.
+func (p *prefixImporter) observeNode(machine *sim.Machine, step *sim.Step) {
+	c := &p.tracked[machine.ID-1]
+	c.ID, c.Node, c.Disk = machine.ID, machine.Node, machine.Disk
 	if kind := step.Choice.Kind; p.config.Budgets.DiskLosses > 0 && (kind == sim.Sync || kind == sim.Restart) {
-		if older := p.lastDurable[cell.ID-1]; kind == sim.Sync {
+		if older := p.lastDurable[machine.ID-1]; kind == sim.Sync {
 			c.OlderDisk = 1 + internEncoded(p.Model, &p.disks, older, func() protocols.Disk { return older })
 		}
-		p.lastDurable[cell.ID-1] = cell.Disk.Copy()
+		p.lastDurable[machine.ID-1] = machine.Disk.Copy()
 	}
 	var emitted []protocols.Note
 	var replies []reply

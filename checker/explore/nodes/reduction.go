@@ -40,18 +40,18 @@ func (x *expander) ActorCount() int { return x.nodeCount + len(x.config.Clients)
 // ExpandActor adds to b the successors of a state that result from the steps of one actor (a node
 // or a client). It reports whether partial-order reduction may explore these steps before those of
 // all other actors.
-func (x *expander) ExpandActor(words []uint32, actor int, b *explore.Batch) bool {
-	x.load(words, b)
+func (x *expander) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
+	x.load(state, b)
 	x.affectsActor = false
-	n := len(words)
-	if x.monitors.At(words[n-2]).hits&bitPanic != 0 || words[n-1]>>isolatedField != 0 || !x.noGlobalEventsLeft() {
+	n := len(state)
+	if x.monitors.At(state[n-2]).hits&bitPanic != 0 || state[n-1]>>isolatedField != 0 || !x.noGlobalEventsLeft() {
 		return false
 	}
 	if actor >= x.nodeCount {
-		if client := actor - x.nodeCount; x.nextRecipient(client, words[x.clientWordIndex(client)]) == 0 { // Otherwise the step belongs to that node.
-			x.inPending = true
+		if client := actor - x.nodeCount; x.nextRecipient(client, state[x.clientWordIndex(client)]) == 0 { // Otherwise the step belongs to that node.
+			x.testingActor = true
 			x.expandClient(client)
-			x.inPending = false
+			x.testingActor = false
 		}
 		return !x.affectsActor
 	}
@@ -59,7 +59,7 @@ func (x *expander) ExpandActor(words []uint32, actor int, b *explore.Batch) bool
 	if x.upNodes>>actor&1 == 0 || x.canUseBudget(id) {
 		return false
 	}
-	x.onlyNode, x.inPending = id, true
+	x.onlyNode, x.testingActor = id, true
 	x.expandNode(id)
 	for _, peer := range x.ids {
 		if peer != id {
@@ -67,11 +67,11 @@ func (x *expander) ExpandActor(words []uint32, actor int, b *explore.Batch) bool
 		}
 	}
 	for client := range x.config.Clients {
-		if x.nextRecipient(client, words[x.clientWordIndex(client)]) == id {
+		if x.nextRecipient(client, state[x.clientWordIndex(client)]) == id {
 			x.expandClient(client)
 		}
 	}
-	x.onlyNode, x.inPending = 0, false
+	x.onlyNode, x.testingActor = 0, false
 	return !x.affectsActor
 }
 
@@ -132,30 +132,30 @@ func directionTo(node, peer protocols.NodeID) int {
 //
 // For a node, it erases the node's own state, all but the first packet in each queue to it, the
 // client history and the state of the invariant checkers.
-func (x *expander) Project(words []uint32, actor int) {
+func (x *expander) Project(state []uint32, actor int) {
 	if actor >= x.nodeCount { // For a client, only the client states matter.
-		clear(words[:x.clientWordIndex(0)])
-		clear(words[x.clientWordIndex(len(x.config.Clients)):])
+		clear(state[:x.clientWordIndex(0)])
+		clear(state[x.clientWordIndex(len(x.config.Clients)):])
 		return
 	}
-	s := &mutableState{m: x.Model, words: words}
+	s := &mutableState{m: x.Model, words: state}
 	id := protocols.NodeID(actor + 1)
-	words[actor] = x.Model.internNode(&nodeState{ID: id, Up: true})
+	state[actor] = x.Model.internNode(&nodeState{ID: id, Up: true})
 	*s.history(), *s.monitor() = 0, 0
 	for _, peer := range x.ids {
 		if peer != id {
-			x.abstractIncoming(words, id, peer)
+			x.abstractIncoming(state, id, peer)
 		}
 	}
 }
 
-// abstractIncoming replaces, in a state vector, the packets in flight to one node from one peer
-// with a single placeholder. States that differ only in these packets then become equal, which
-// saves work in partial-order reduction.
-func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
+// abstractIncoming replaces, in state, the packets in flight from peer to node id with a single
+// placeholder. States that differ only in these packets then become equal, which saves work in
+// partial-order reduction.
+func (x *expander) abstractIncoming(state []uint32, id, peer protocols.NodeID) {
 	at, direction := x.linkIndex(min(id, peer), max(id, peer)), directionTo(id, peer)
-	words[at] = x.abstractionCache.GetOrCompute(words[at], uint32(direction), func() uint32 {
-		blurred := *x.linkOf(words[at])
+	state[at] = x.abstractionCache.GetOrCompute(state[at], uint32(direction), func() uint32 {
+		blurred := *x.linkOf(state[at])
 		if len(blurred.queues[direction]) > 0 {
 			blurred.queues[direction] = []uint32{1}
 		}
@@ -166,8 +166,8 @@ func (x *expander) abstractIncoming(words []uint32, id, peer protocols.NodeID) {
 // ExpandOthers adds to the buffer b the successors of a state that all nodes and clients except one
 // (the actor) can produce. It reports whether any of these transitions affects that actor, which
 // partial-order reduction needs to know.
-func (x *expander) ExpandOthers(words []uint32, actor int, b *explore.Batch) (touched bool) {
-	x.load(words, b)
+func (x *expander) ExpandOthers(state []uint32, actor int, b *explore.Batch) (touched bool) {
+	x.load(state, b)
 	x.affectsActor = false
 	if actor >= x.nodeCount {
 		return x.otherClientsActive(actor - x.nodeCount)
@@ -182,7 +182,7 @@ func (x *expander) ExpandOthers(words []uint32, actor int, b *explore.Batch) (to
 		}
 	}
 	for client := range x.config.Clients {
-		if x.nextRecipient(client, words[x.clientWordIndex(client)]) != x.frozenNode {
+		if x.nextRecipient(client, state[x.clientWordIndex(client)]) != x.frozenNode {
 			x.expandClient(client)
 		}
 	}
@@ -248,13 +248,13 @@ func (x *expander) checkAffectsFrozen() {
 	*x.next.history(), *x.next.monitor() = 0, 0
 }
 
-// attribute tells partial-order reduction which actor (node or client) takes the transition that is
-// being generated, and which other actors it affects. The arguments are the transition's kind and
-// its operands, such as node IDs.
+// declareActor tells partial-order reduction which actor (node or client) takes the transition that
+// is being generated, and which other actors it affects. kind is the transition's kind, such as
+// kindDeliver, and a and b are the nodes or the client that it involves.
 //
 // Deliveries, fsyncs and requests belong to their node, and invocations and replies to their
 // client. Any other transition gets no actor, so the search treats it as dependent on all others.
-func (x *expander) attribute(kind, a, b int) {
+func (x *expander) declareActor(kind, a, b int) {
 	if !x.batch.NeedsActors() {
 		return
 	}

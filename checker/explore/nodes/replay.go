@@ -29,9 +29,9 @@ func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 // ignoreStep is an observer of simulator steps that does nothing.
 func ignoreStep(*sim.World, *sim.Step) {}
 
-// replayObserved repeats a path of the model in the simulator, and checks that the two agree. It
-// passes each simulator event to the given observer, numbered like the path's transitions; events
-// before the start of the search have the number 0. If the path ends with a node's panic, it
+// replayObserved repeats a path of the model in the simulator, and checks that the model and the
+// simulator agree. It passes each simulator event to observe, numbered like the path's transitions;
+// events before the start of the search have the number 0. If the path ends with a node's panic, it
 // returns that failure.
 func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.Failure, error) {
 	w, err := m.buildStartWorld(observe)
@@ -84,12 +84,12 @@ func (m *Model) buildStartWorld(observe observerFunc) (w *sim.World, err error) 
 
 // bootAll boots all nodes in the simulator as if at the same instant, so that each finds the others
 // running.
-func (m *Model) bootAll(w *sim.World, do func(sim.Choice, *sim.Fault)) {
+func (m *Model) bootAll(w *sim.World, apply func(sim.Choice, *sim.Fault)) {
 	for i := range m.nodeCount {
 		for j := range m.nodeCount {
 			w.Network.Up[j] = j != i
 		}
-		do(sim.Choice{Kind: sim.Restart, Node: protocols.NodeID(i + 1)}, nil)
+		apply(sim.Choice{Kind: sim.Restart, Node: protocols.NodeID(i + 1)}, nil)
 	}
 }
 
@@ -113,54 +113,53 @@ func (m *Model) simClient(w *sim.World, client int) *sim.Client {
 	return &w.Clients[m.config.Clients[client].id-1]
 }
 
-// ReplayStep repeats one transition of the model, given by its identifier, in the simulator w. It
-// calls the given function with each event or fault that the transition consists of, and that
-// function must apply it to w.
+// ReplayStep repeats the model transition that label identifies in the simulator w. It calls apply
+// with each event or fault that the transition consists of, and apply must carry it out in w.
 //
-// The two slices are the model states before and after the transition. The second is nil for the
+// stateBefore and stateAfter are the model states around the transition. stateAfter is nil for the
 // transitions that lead up to the start of the search, in which each fsync is a transition of its
 // own.
-func (m *Model) ReplayStep(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error {
-	if err := m.replayMainPart(w, label, before, do); err != nil {
+func (m *Model) ReplayStep(w *sim.World, label explore.Label, stateBefore, stateAfter []uint32, apply func(sim.Choice, *sim.Fault)) error {
+	if err := m.replayMainPart(w, label, stateBefore, apply); err != nil {
 		return err
 	}
-	if label.Kind() == kindInvoke && m.requestsArriveAtOnce(before[len(before)-1]) {
+	if label.Kind() == kindInvoke && m.requestsArriveAtOnce(stateBefore[len(stateBefore)-1]) {
 		client, _, _ := operands(label)
-		do(sim.Choice{Kind: sim.Arrive, ID: m.simClient(w, client).Call}, nil)
+		apply(sim.Choice{Kind: sim.Arrive, ID: m.simClient(w, client).Call}, nil)
 	}
-	m.replayInstantEvents(w, after, do)
+	m.replayInstantEvents(w, stateAfter, apply)
 	return nil
 }
 
 // replayPathStep repeats step i of a path in the simulator. The path may also be the one that leads
 // from boot to the start of the search.
-func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, do func(sim.Choice, *sim.Fault)) error {
+func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, apply func(sim.Choice, *sim.Fault)) error {
 	if path == m.warmUp {
-		return m.ReplayStep(w, path.Steps[i], path.States[i], nil, do)
+		return m.ReplayStep(w, path.Steps[i], path.States[i], nil, apply)
 	}
-	return m.ReplayStep(w, path.Steps[i], path.States[i], path.States[i+1], do)
+	return m.ReplayStep(w, path.Steps[i], path.States[i], path.States[i+1], apply)
 }
 
 // replayMainPart repeats a step of the model in the simulator, but not the requests, replies and
 // fsyncs that the model completes as part of the same step.
-func (m *Model) replayMainPart(w *sim.World, label explore.Label, before []uint32, do func(sim.Choice, *sim.Fault)) error {
+func (m *Model) replayMainPart(w *sim.World, label explore.Label, stateBefore []uint32, apply func(sim.Choice, *sim.Fault)) error {
 	switch label.Kind() {
 	case kindRetry:
 		return nil // The simulator's client has already moved on to its next contact.
 	case kindClockTick:
-		m.replayClockTick(w, protocols.NodeID(label>>8&0xff), before, do)
+		m.replayClockTick(w, protocols.NodeID(label>>8&0xff), stateBefore, apply)
 		return nil
 	case kindTimePasses:
-		m.replayTimePassing(w, protocols.NodeID(label>>8&0xff), do)
+		m.replayTimePassing(w, protocols.NodeID(label>>8&0xff), apply)
 		return nil
 	case kindCrash:
-		m.replayPowerLoss(w, protocols.NodeID(label>>8&0xff), lostPackets(label>>24), do)
+		m.replayPowerLoss(w, protocols.NodeID(label>>8&0xff), lostPackets(label>>24), apply)
 	case kindRestart:
 		node, how, _ := operands(label)
 		if id := protocols.NodeID(node); how == restartUpgraded {
-			do(sim.Choice{}, &sim.Fault{Kind: sim.EditConfig, Node: id, Edit: m.configEdit(id)})
+			apply(sim.Choice{}, &sim.Fault{Kind: sim.EditConfig, Node: id, Edit: m.configEdit(id)})
 		} else if how != restartIntact {
-			do(sim.Choice{}, &sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: m.replacementDisk(m.nodeOf(before[id-1]), how)})
+			apply(sim.Choice{}, &sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: m.replacementDisk(m.nodeOf(stateBefore[id-1]), how)})
 		}
 	}
 	choice, fault, err := m.SimulatorAction(w, label)
@@ -168,19 +167,19 @@ func (m *Model) replayMainPart(w *sim.World, label explore.Label, before []uint3
 		w.RedoExternal(sim.ExternalChange{Submitted: query})
 	}
 	if err == nil {
-		do(choice, fault)
+		apply(choice, fault)
 	}
 	return err
 }
 
-// replayInstantEvents completes, in the simulator, the fsyncs and replies that the model treats as
-// instantaneous. The slice is the model state that should result, or nil if fsyncs must stay
-// pending. The given function applies events to the simulator.
-func (m *Model) replayInstantEvents(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fault)) {
-	if words != nil && m.config.Limits.BlockOnFsync && budgetUsed(words[len(words)-1], usedCrashes) >= m.config.Budgets.Crashes {
+// replayInstantEvents completes, in the simulator w, the fsyncs and replies that the model treats
+// as instantaneous. It calls apply to carry out each of them. stateAfter is the model state that
+// should result, or nil if fsyncs must stay pending.
+func (m *Model) replayInstantEvents(w *sim.World, stateAfter []uint32, apply func(sim.Choice, *sim.Fault)) {
+	if stateAfter != nil && m.config.Limits.BlockOnFsync && budgetUsed(stateAfter[len(stateAfter)-1], usedCrashes) >= m.config.Budgets.Crashes {
 		for i := range w.Nodes {
 			for w.Nodes[i].Up && w.Nodes[i].Disk.Syncing > 0 {
-				do(sim.Choice{Kind: sim.Sync, Node: protocols.NodeID(i + 1)}, nil)
+				apply(sim.Choice{Kind: sim.Sync, Node: protocols.NodeID(i + 1)}, nil)
 			}
 		}
 	}
@@ -189,7 +188,7 @@ func (m *Model) replayInstantEvents(w *sim.World, words []uint32, do func(sim.Ch
 		if at < 0 {
 			return
 		}
-		do(sim.Choice{Kind: sim.Arrive, ID: w.Calls[at].ID}, nil)
+		apply(sim.Choice{Kind: sim.Arrive, ID: w.Calls[at].ID}, nil)
 	}
 }
 
@@ -233,21 +232,21 @@ func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFun
 	return nil, nil
 }
 
-// catchPanic calls a function. It returns the value and the stack of the function's panic, or nil
-// if the function returned normally.
-func catchPanic(do func()) (failure *sim.Failure) {
+// catchPanic calls f. It returns the value and the stack of f's panic, or nil if f returned
+// normally.
+func catchPanic(f func()) (failure *sim.Failure) {
 	defer func() {
 		if r := recover(); r != nil {
 			failure = &sim.Failure{Deterministic: true, What: fmt.Sprint(r), Stack: sim.PanicStack()}
 		}
 	}()
-	do()
+	f()
 	return nil
 }
 
 // hasPanicked reports whether a node has panicked on the way to a state.
-func (m *Model) hasPanicked(words []uint32) bool {
-	return m.monitors.At(words[len(words)-2]).hits&bitPanic != 0
+func (m *Model) hasPanicked(state []uint32) bool {
+	return m.monitors.At(state[len(state)-2]).hits&bitPanic != 0
 }
 
 // endlessRetries is how often a simulated client tries each node when it stands for a model client
@@ -255,9 +254,9 @@ func (m *Model) hasPanicked(words []uint32) bool {
 const endlessRetries = 1 << 10
 
 // SimulatorAction returns the simulator event, such as a delivery or a crash, that corresponds to
-// the model transition with the given identifier. For a transition that starts or heals a
-// partition, it returns a fault instead. It returns an error if no such event is possible in the
-// simulated cluster w.
+// the model transition that label identifies. For a transition that starts or heals a partition, it
+// returns a fault instead. It returns an error if no such event is possible in the simulated
+// cluster w.
 func (m *Model) SimulatorAction(w *sim.World, label explore.Label) (c sim.Choice, fault *sim.Fault, err error) {
 	a, b, detail := operands(label)
 	c.Node, c.Peer = protocols.NodeID(a), protocols.NodeID(b)
@@ -310,11 +309,11 @@ func (m *Model) SimulatorAction(w *sim.World, label explore.Label) (c sim.Choice
 	return sim.Choice{}, nil, errors.New("the simulator has no such choice")
 }
 
-// findPacket returns the simulator's ID for the first packet in flight from one node to another
-// that carries a given message. The message is given by its ID in the model.
-func (m *Model) findPacket(w *sim.World, from, to protocols.NodeID, message uint32) (uint64, error) {
-	for _, packet := range w.Network.Link(from, to).Queue {
-		if !packet.Break && m.internMessage(packet.Message) == message {
+// findPacket returns the simulator's ID for the first packet in flight from sender to receiver that
+// carries the message which the model has interned as messageID.
+func (m *Model) findPacket(w *sim.World, sender, receiver protocols.NodeID, messageID uint32) (uint64, error) {
+	for _, packet := range w.Network.Link(sender, receiver).Queue {
+		if !packet.Break && m.internMessage(packet.Message) == messageID {
 			return packet.ID, nil
 		}
 	}
@@ -323,8 +322,8 @@ func (m *Model) findPacket(w *sim.World, from, to protocols.NodeID, message uint
 
 // compareWithWorld returns an error that names the first difference between a simulated cluster and
 // a model state, or nil if they are equal.
-func (m *Model) compareWithWorld(w *sim.World, words []uint32) error {
-	s := &mutableState{m: m, words: words}
+func (m *Model) compareWithWorld(w *sim.World, state []uint32) error {
+	s := &mutableState{m: m, words: state}
 	for i, id := range m.ids {
 		cell := &w.Nodes[i]
 		c := &nodeState{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk, Edited: cell.Newer}

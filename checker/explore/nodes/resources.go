@@ -14,8 +14,8 @@ import (
 
 // preservesBalances reports whether the workload only moves money between accounts: there are
 // clients, and all of their unfinished and future commands leave the sum of the balances unchanged.
-func (m *Model) preservesBalances(words []uint32) bool {
-	s := &mutableState{m: m, words: words}
+func (m *Model) preservesBalances(state []uint32) bool {
+	s := &mutableState{m: m, words: state}
 	for client := range m.clientCount() {
 		c := m.clients.At(s.client(client))
 		first := int(c.invoked)
@@ -32,21 +32,22 @@ func (m *Model) preservesBalances(words []uint32) bool {
 }
 
 // resourceOf returns the transactional data (account balances and locks) of a participant in a
-// commit protocol. The argument is the ID of the node's state. It returns nil if the node is down
-// or is not a participant.
-func (m *Model) resourceOf(cell uint32) commit.Resource {
-	if participant, ok := protocols.As[commit.Participant](m.nodeOf(cell).Node); ok {
+// commit protocol. nodeStateID identifies the node's interned state. It returns nil if the node is
+// down or is not a participant.
+func (m *Model) resourceOf(nodeStateID uint32) commit.Resource {
+	if participant, ok := protocols.As[commit.Participant](m.nodeOf(nodeStateID).Node); ok {
 		return participant.Resource()
 	}
 	return nil
 }
 
-// queryResource calls the given function on a commit participant's transactional data (account
-// balances and locks), and caches the result. The other arguments form the cache key: the ID of the
-// node's state, the kind of query, and the transaction, or 0 if the query concerns none.
-func (m *Model) queryResource(cell uint32, question uint32, transaction uint64, ask func(commit.Resource) int64) int64 {
-	return int64(int32(m.resourceCache.GetOrCompute(cell, m.transactions.Intern(transaction)<<2|question, func() uint32 {
-		value := ask(m.resourceOf(cell))
+// queryResource calls compute on a commit participant's transactional data (account balances and
+// locks), and caches the result. nodeStateID identifies the participant's interned state. The cache
+// key also includes queryKind, such as queryLocks, and transaction, which is 0 if the query
+// concerns no transaction.
+func (m *Model) queryResource(nodeStateID uint32, queryKind uint32, transaction uint64, compute func(commit.Resource) int64) int64 {
+	return int64(int32(m.resourceCache.GetOrCompute(nodeStateID, m.transactions.Intern(transaction)<<2|queryKind, func() uint32 {
+		value := compute(m.resourceOf(nodeStateID))
 		if value != int64(int32(value)) {
 			panic("nodes: a balance does not fit into 32 bits")
 		}
@@ -65,8 +66,8 @@ const (
 // lockCountOf returns how many locks a transaction holds at a node, given the ID of the node's
 // state. For a node that manages no data it returns a huge number, so that any check for enough
 // locks passes.
-func (m *Model) lockCountOf(cell uint32, transaction uint64) int {
-	return int(m.queryResource(cell, queryLocks, transaction, func(r commit.Resource) int64 {
+func (m *Model) lockCountOf(nodeStateID uint32, transaction uint64) int {
+	return int(m.queryResource(nodeStateID, queryLocks, transaction, func(r commit.Resource) int64 {
 		if r == nil {
 			return math.MaxInt32
 		}
@@ -76,9 +77,9 @@ func (m *Model) lockCountOf(cell uint32, transaction uint64) int {
 
 // totalBalance returns the sum of the account balances at all participants, including amounts that
 // are committed but not yet applied. The sum is known only while all nodes are up.
-func (m *Model) totalBalance(words []uint32) (sum int64, known bool) {
-	committed := m.monitors.At(words[len(words)-2]).committed
-	for _, cell := range words[:m.nodeCount] {
+func (m *Model) totalBalance(state []uint32) (sum int64, known bool) {
+	committed := m.monitors.At(state[len(state)-2]).committed
+	for _, cell := range state[:m.nodeCount] {
 		c := m.nodeOf(cell)
 		if _, owns := protocols.As[commit.Participant](c.Node); c.Up && !owns {
 			continue
@@ -97,17 +98,17 @@ func (m *Model) totalBalance(words []uint32) (sum int64, known bool) {
 // resourceHits checks two invariants of commit protocols in a state: that the total of the account
 // balances is unchanged, and that participants in doubt still hold their locks. It returns the bits
 // of the violated ones.
-func (m *Model) resourceHits(words []uint32) (hits uint64) {
+func (m *Model) resourceHits(state []uint32) (hits uint64) {
 	if m.checksBalances {
-		if sum, known := m.totalBalance(words); known && sum != m.initialBalance {
+		if sum, known := m.totalBalance(state); known && sum != m.initialBalance {
 			hits |= bitConservation
 		}
 	}
 	if !m.checksLocks {
 		return hits
 	}
-	for _, p := range m.monitors.At(words[len(words)-2]).yesVotes {
-		cell := words[p.Node-1]
+	for _, p := range m.monitors.At(state[len(state)-2]).yesVotes {
+		cell := state[p.Node-1]
 		if !p.Decided && m.nodeOf(cell).Up && !p.HoldsEnoughLocks(m.lockCountOf(cell, p.Transaction)) {
 			hits |= bitLocks
 		}

@@ -12,8 +12,8 @@ import (
 // with an elected leader. It is ignored if the search continues from the end of a simulated run.
 type Start int
 
-// The states in which a search can start. The last two are reached by a warm-up, a single run from
-// boot without faults.
+// The states in which a search can start. StartAtRest and StartWithLeader are reached by a single
+// run from boot without faults.
 const (
 	// StartAtBoot starts right after all nodes have booted, before any message has arrived.
 	StartAtBoot Start = iota
@@ -93,12 +93,12 @@ func (m *Model) electLeader(stepper *explore.Stepper) error {
 	return nil
 }
 
-// nextTimer picks a transition that fires a timer, giving the nodes turns. Among the given
-// transitions, it returns the index of the first that fires a timer of a node with an ID above the
-// second argument, wrapping around to the first node. It returns -1 if none fires a timer.
-func nextTimer(labels []explore.Label, afterNode int) int {
+// nextTimer picks a transition that fires a timer, giving the nodes turns. It returns the index in
+// enabledSteps of the first timer firing at a node with an ID above afterNode or, if there is none,
+// at any node. It returns -1 if no step fires a timer.
+func nextTimer(enabledSteps []explore.Label, afterNode int) int {
 	firstFrom := func(minNode int) int {
-		return slices.IndexFunc(labels, func(l explore.Label) bool {
+		return slices.IndexFunc(enabledSteps, func(l explore.Label) bool {
 			node, _, _ := operands(l)
 			return l.Kind() == kindFire && node >= minNode
 		})

@@ -67,8 +67,8 @@ var kinds = [kindCount]stepKind{
 	kindTimePasses:      {"time passes", false},
 }
 
-// operands unpacks the three numbers that, with its kind, identify a step. For a delivery, for
-// example, they are the sender, the receiver and the message.
+// operands unpacks the three numbers that, with its kind, identify a step of the model. For a
+// delivery, for example, a is the sender, b the receiver and c the ID of the message.
 func operands(label explore.Label) (a, b int, c uint32) {
 	return int(label >> 8 & 0xff), int(label >> 16 & 0xff), uint32(label >> 24)
 }
@@ -83,8 +83,9 @@ func (m *Model) Kinds() []string {
 	return names
 }
 
-// Actor returns who takes a step. The nodes are numbered from 0, the clients follow, and the last
-// number stands for the environment, which causes faults.
+// Actor returns the number of the process that takes the step that label identifies. The nodes are
+// numbered from 0, the clients follow, and the last number stands for the environment, which causes
+// faults.
 func (m *Model) Actor(label explore.Label) int {
 	a, b, _ := operands(label)
 	switch label.Kind() {

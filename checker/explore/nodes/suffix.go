@@ -30,9 +30,9 @@ type Suffixes struct {
 }
 
 // StepTaker leads the simulated cluster w from the state where the model checker's search starts to
-// a state that it explored. It calls its second argument with each event or fault on the way, and
-// that function must apply it to w.
-type StepTaker func(w *sim.World, do func(sim.Choice, *sim.Fault)) error
+// a state that the search explored. It calls apply with each event or fault on the way, and apply
+// must carry it out in w.
+type StepTaker func(w *sim.World, apply func(sim.Choice, *sim.Fault)) error
 
 // MaxSuffixes returns from how many explored states, at most, a simulation is run onward to check
 // the properties that need time to pass.

@@ -97,12 +97,15 @@ type walker struct {
 	stepper  *explore.Stepper
 	expander explore.Expander
 	model    explore.Model
-	random   uint64
+	// random is the state of the pseudorandom generator.
+	random uint64
 
 	// priorities holds each actor's PCT priority. The enabled actor with the highest priority runs.
 	priorities []int
-	lowest     int
-	nextActor  int
+	// lowest is the priority of the actor that PCT demoted last.
+	lowest int
+	// nextActor is the actor whose turn it is under the Delay scheduler.
+	nextActor int
 	// changePoints holds the steps at which the scheduler demotes or skips the actor that would
 	// run.
 	changePoints map[int]bool
@@ -146,11 +149,11 @@ func (w *walker) walk(r *explore.Result) {
 	}
 }
 
-// checkState evaluates the model's properties in the given state, which is the last of the given
-// path. If an invariant is violated or a goal is reached there, it stores the path in r as a
-// counterexample or example. An earlier path for that property is kept if it is at least as short.
-func (w *walker) checkState(r *explore.Result, path *explore.Path, now []uint32) {
-	hits := w.expander.Matches(now)
+// checkState evaluates the model's properties in lastState, the end of path. If an invariant is
+// violated or a goal is reached there, it stores path in r as a counterexample or example. An
+// earlier path for that property is kept if it is at least as short.
+func (w *walker) checkState(r *explore.Result, path *explore.Path, lastState []uint32) {
+	hits := w.expander.Matches(lastState)
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		if hits>>i&1 == 0 || f.Property.Expectation == explore.Eventually || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
@@ -161,25 +164,25 @@ func (w *walker) checkState(r *explore.Result, path *explore.Path, now []uint32)
 	}
 }
 
-// pickStep chooses the next transition of a random walk by the configured strategy. It takes the
-// identifiers of the enabled transitions, and returns an index into them. If the second argument is
-// true, the process that would run is first given the lowest priority or skipped.
-func (w *walker) pickStep(labels []explore.Label, change bool) int {
+// pickStep chooses the next transition of a random walk by the configured strategy, and returns its
+// index in enabledSteps. If demote is true, the process that would run is first given the lowest
+// priority or skipped.
+func (w *walker) pickStep(enabledSteps []explore.Label, demote bool) int {
 	if w.options.Scheduler == Uniform {
-		return w.randomInt(len(labels))
+		return w.randomInt(len(enabledSteps))
 	}
-	actor := w.topActor(labels)
-	if change { // Demote or skip the actor.
+	actor := w.topActor(enabledSteps)
+	if demote { // Demote or skip the actor.
 		if w.options.Scheduler == PCT {
 			w.lowest--
 			w.priorities[actor] = w.lowest
 		}
 		w.nextActor = actor + 1
-		actor = w.topActor(labels)
+		actor = w.topActor(enabledSteps)
 	}
 	w.nextActor = actor + 1
 	var of []int
-	for i, label := range labels {
+	for i, label := range enabledSteps {
 		if w.model.Actor(label) == actor {
 			of = append(of, i)
 		}
@@ -189,9 +192,9 @@ func (w *walker) pickStep(labels []explore.Label, change bool) int {
 
 // topActor returns the process with the highest scheduling priority among those that take one of
 // the given enabled steps.
-func (w *walker) topActor(labels []explore.Label) int {
+func (w *walker) topActor(enabledSteps []explore.Label) int {
 	first, highest := -1, math.MinInt
-	for _, label := range labels {
+	for _, label := range enabledSteps {
 		actor := w.model.Actor(label)
 		if rank := w.rank(actor); rank > highest {
 			first, highest = actor, rank

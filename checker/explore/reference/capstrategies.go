@@ -83,7 +83,7 @@ func (*CapStrategies) Properties() []explore.Property {
 // when and what the two nodes answer.
 func (m *CapStrategies) Initial(b *explore.Batch) { m.addStrategies(b, nil) }
 
-// addStrategies adds to the buffer b every strategy that begins with the given decisions. A
+// addStrategies adds to the buffer b every strategy that begins with the decisions in decided. A
 // strategy is a vector with one decision, to answer or to wait, for each situation in the CAP
 // proof.
 func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
@@ -130,10 +130,10 @@ func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	return matches
 }
 
-// checkRuns continues r, a partial run of the CAP proof's scenario, in every possible way. The
-// first argument holds the rules by which the two nodes answer the read and the write. The first
-// result says whether all continuations are linearizable. The second says whether both requests are
-// answered in all those in which the link between the nodes is cut.
+// checkRuns continues r, a partial run of the CAP proof's scenario, in every possible way. strategy
+// holds the rules by which the two nodes answer the read and the write. linearizable says whether
+// all continuations are linearizable. available says whether both requests are answered in every
+// continuation in which the link between the nodes is cut.
 func (m *CapStrategies) checkRuns(strategy []uint32, r capRun) (linearizable, available bool) {
 	linearizable = r.read != answerOld || !r.readAfterWrite
 	available = !r.writeInvoked || !r.readInvoked || r.ackDelivered || r.writeDone && r.read != wait

@@ -62,14 +62,14 @@ func All() []modeldef.Definition {
 }
 
 // registerDefinition returns the definition by which users select and configure a model of a
-// replicated read/write register. Users can set the numbers of clients and servers, and the kind of
-// network. The integer argument is the default number of servers.
-func registerDefinition(name, summary string, servers int, create func(modeldef.Values) (explore.Model, error)) modeldef.Definition {
+// replicated read/write register. Users can set the number of clients, the number of servers
+// (defaultServers unless set), and the kind of network. create builds the model from these values.
+func registerDefinition(name, summary string, defaultServers int, create func(modeldef.Values) (explore.Model, error)) modeldef.Definition {
 	return modeldef.Definition{
 		Name: name, Summary: summary, New: create,
 		Parameters: []modeldef.Parameter{
 			modeldef.IntParameter("clients", 2, 1, maxClients, "clients, each of which writes and then reads"),
-			modeldef.IntParameter("servers", servers, 1, maxServers, "servers"),
+			modeldef.IntParameter("servers", defaultServers, 1, maxServers, "servers"),
 			{
 				Name: "network", Default: networkNames[unorderedNonDuplicating], Choices: networkNames,
 				Help: "how messages are delivered: once in any order (nondup), any number of times (dup; register-abd then has infinitely many states), or in order",

@@ -31,9 +31,9 @@ func (s *packedModel) Initial(b *explore.Batch) {
 	b.Add(0)
 }
 
-// Project does nothing in these models. In others, it blanks out the irrelevant parts of a state
-// before partial-order reduction explores ahead to see whether processes affect each other. These
-// models can tell that from the state alone.
+// Project implements explore.Reducible, and does nothing. Other models use it to simplify a state
+// before partial-order reduction explores ahead from there. Models that embed packedModel need no
+// such look-ahead.
 func (s *packedModel) Project([]uint32, int) {}
 
 // decisionProperties returns the properties of the transaction commit models: no resource manager

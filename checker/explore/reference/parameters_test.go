@@ -41,7 +41,7 @@ func TestParameters(t *testing.T) {
 			}
 			for name, value := range values {
 				if len(value) > 1 && value[0] == '0' {
-					t.Errorf("%s: %s is told as %s", e.Name, name, value)
+					t.Errorf("%s: %s is reported as %s", e.Name, name, value)
 				}
 			}
 			r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, MaxStates: states})

@@ -23,7 +23,8 @@ import (
 type paxosInstance struct {
 	acceptors, ballots int
 	// values holds the names of the values.
-	values  []string
+	values []string
+	// quorums holds each quorum as a bit mask of acceptors.
 	quorums []uint32
 	// index is the number of this instance. Acceptor a is at position index+a*instanceCount of the
 	// state vector.
@@ -76,15 +77,16 @@ const (
 // specification.
 var paxosActions = []string{phase1a: "Phase1a", phase2a: "Phase2a", phase1b: "Phase1b", phase2b: "Phase2b"}
 
-// label returns the encoded identifier of a step in this Paxos instance. The last argument is the
-// acceptor in phases 1b and 2b, and the proposed value in phase 2a.
-func (s *paxosInstance) label(kind, ballot, which int) explore.Label {
-	return makeLabel(kind, s.index|ballot<<8|which<<16)
+// label returns the encoded identifier of a step in this Paxos instance. kind is phase1a, phase1b,
+// phase2a or phase2b. acceptorOrValue is the acceptor in phases 1b and 2b, and the proposed value
+// in phase 2a.
+func (s *paxosInstance) label(kind, ballot, acceptorOrValue int) explore.Label {
+	return makeLabel(kind, s.index|ballot<<8|acceptorOrValue<<16)
 }
 
 // splitPaxosLabel decodes the identifier of a Paxos step. It returns the number of the Paxos
 // instance, the ballot, and either the acceptor or the proposed value.
-func splitPaxosLabel(label explore.Label) (number, ballot, which int) {
+func splitPaxosLabel(label explore.Label) (instance, ballot, acceptorOrValue int) {
 	return int(label >> 8 & 0xff), int(label >> 16 & 0xff), int(label >> 24)
 }
 
@@ -129,27 +131,27 @@ func (s *paxosInstance) voters(state []uint32, ballot int) (set uint32) {
 	return set
 }
 
+// isMajority reports whether the bit mask set contains a majority of the acceptors.
 func (s *paxosInstance) isMajority(set uint32) bool { return bits.OnesCount32(set) > s.acceptors/2 }
 
-// acceptorsBelow returns the acceptors that have taken part only in ballots below the given one. It
-// returns two bit masks: by acceptor number, and by the process number that partial-order reduction
-// uses.
-func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (set, actors uint32) {
+// acceptorsBelow returns the acceptors that have not taken part in ballot or in any higher one. It
+// returns them as two bit masks: byAcceptor is indexed by acceptor number, and byActor by the
+// process number that partial-order reduction uses.
+func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (byAcceptor, byActor uint32) {
 	for a := range s.acceptors {
 		if s.maxBal(state, a) < ballot {
-			set, actors = set|1<<a, actors|1<<s.word(a)
+			byAcceptor, byActor = byAcceptor|1<<a, byActor|1<<s.word(a)
 		}
 	}
-	return set, actors
+	return byAcceptor, byActor
 }
 
-// addWithWord adds to the buffer b a successor that differs from the given state vector in one
-// element. The last three arguments are that element's index, its new value, and the identifier of
-// the transition.
-func addWithWord(b *explore.Batch, state []uint32, at int, word uint32, label explore.Label) {
+// addWithWord adds to the buffer b a successor that is a copy of state, with the element at index
+// replaced by newValue. label identifies the transition.
+func addWithWord(b *explore.Batch, state []uint32, index int, newValue uint32, label explore.Label) {
 	successor := b.Reserve()
 	copy(successor, state)
-	successor[at] = word
+	successor[index] = newValue
 	b.Add(label)
 }
 
@@ -207,8 +209,8 @@ func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxos
 
 // expandAcceptor adds to the buffer b the successor states in which the given acceptor sends a 1b
 // (promise) or 2b (vote) message.
-func (s *paxosInstance) expandAcceptor(state []uint32, a int, b *explore.Batch) {
-	at, promised := s.word(a), s.maxBal(state, a)
+func (s *paxosInstance) expandAcceptor(state []uint32, acceptor int, b *explore.Batch) {
+	at, promised := s.word(acceptor), s.maxBal(state, acceptor)
 	word := state[at] &^ (7 << maxBalShift)
 	for ballot := promised + 1; ballot < s.ballots; ballot++ {
 		if !s.hasSent1a(state, ballot) {
@@ -217,28 +219,28 @@ func (s *paxosInstance) expandAcceptor(state []uint32, a int, b *explore.Batch) 
 		if b.SetActor(at, 0); s.msg2a(state, ballot) == 0 {
 			b.SetActor(at, 1<<(s.leaderActorBase+ballot))
 		}
-		addWithWord(b, state, at, word|uint32(1+ballot)<<maxBalShift|(1+word>>voteShift&31)<<(msg1bShift+5*ballot), s.label(phase1b, ballot, a))
+		addWithWord(b, state, at, word|uint32(1+ballot)<<maxBalShift|(1+word>>voteShift&31)<<(msg1bShift+5*ballot), s.label(phase1b, ballot, acceptor))
 	}
 	for ballot := max(promised, 0); ballot < s.ballots; ballot++ {
 		value := s.msg2a(state, ballot)
 		if value == 0 {
 			continue
 		}
-		if b.SetActor(at, 0); b.NeedsActors() && word>>(msg2bShift+ballot)&1 == 0 && s.isMajority(s.voters(state, ballot)|1<<a) {
+		if b.SetActor(at, 0); b.NeedsActors() && word>>(msg2bShift+ballot)&1 == 0 && s.isMajority(s.voters(state, ballot)|1<<acceptor) {
 			b.SetActor(at, s.learners)
 		}
 		vote := uint32(ballot*len(s.values)) + value
-		addWithWord(b, state, at, word&^(31<<voteShift)|uint32(1+ballot)<<maxBalShift|vote<<voteShift|1<<(msg2bShift+ballot), s.label(phase2b, ballot, a))
+		addWithWord(b, state, at, word&^(31<<voteShift)|uint32(1+ballot)<<maxBalShift|vote<<voteShift|1<<(msg2bShift+ballot), s.label(phase2b, ballot, acceptor))
 	}
 }
 
-// canAffectAcceptor reports whether some leader may still enable a new transition of the given
-// acceptor, while that acceptor does nothing. Partial-order reduction needs to know this. The last
-// argument is the lowest ballot whose leader is considered.
-func (s *paxosInstance) canAffectAcceptor(state []uint32, a, first int) bool {
-	promised := s.maxBal(state, a)
-	for ballot := max(promised, first); ballot < s.ballots; ballot++ {
-		if ballot > promised && !s.hasSent1a(state, ballot) || s.msg2a(state, ballot) == 0 && s.canCompletePhase1(state, ballot, a) {
+// canAffectAcceptor reports whether the leader of minBallot or of a higher ballot may still enable
+// a new transition of acceptor, while acceptor does nothing. Partial-order reduction needs to know
+// this.
+func (s *paxosInstance) canAffectAcceptor(state []uint32, acceptor, minBallot int) bool {
+	promised := s.maxBal(state, acceptor)
+	for ballot := max(promised, minBallot); ballot < s.ballots; ballot++ {
+		if ballot > promised && !s.hasSent1a(state, ballot) || s.msg2a(state, ballot) == 0 && s.canCompletePhase1(state, ballot, acceptor) {
 			return true
 		}
 	}
@@ -253,10 +255,10 @@ func (s *paxosInstance) canAffectLeader(state []uint32, ballot int) bool {
 }
 
 // canCompletePhase1 reports whether the leader of a ballot may still get 1b messages from a quorum,
-// even if one acceptor does nothing more. The last argument is that acceptor's number.
-func (s *paxosInstance) canCompletePhase1(state []uint32, ballot, idle int) bool {
+// even if idleAcceptor does nothing more.
+func (s *paxosInstance) canCompletePhase1(state []uint32, ballot, idleAcceptor int) bool {
 	able, _ := s.acceptorsBelow(state, ballot)
-	able &^= 1 << idle
+	able &^= 1 << idleAcceptor
 	for a := range s.acceptors {
 		if s.msg1b(state, a, ballot) != 0 {
 			able |= 1 << a
@@ -274,21 +276,21 @@ func (s *paxosInstance) describeVote(vote uint32) string {
 }
 
 // describeAcceptor formats the promise, the last vote and the sent messages of the given acceptor.
-func (s *paxosInstance) describeAcceptor(state []uint32, a int) string {
+func (s *paxosInstance) describeAcceptor(state []uint32, acceptor int) string {
 	var sent []string
 	for ballot := range s.ballots {
-		if msg1b := s.msg1b(state, a, ballot); msg1b != 0 {
+		if msg1b := s.msg1b(state, acceptor, ballot); msg1b != 0 {
 			sent = append(sent, fmt.Sprintf("1b(%d, %s)", ballot, s.describeVote(msg1b-1)))
 		}
-		if s.voters(state, ballot)>>a&1 != 0 {
+		if s.voters(state, ballot)>>acceptor&1 != 0 {
 			sent = append(sent, fmt.Sprintf("2b(%d)", ballot))
 		}
 	}
-	promised := s.maxBal(state, a)
+	promised := s.maxBal(state, acceptor)
 	if s.isPaxosCommit {
 		promised = max(promised, 0) // In PaxosCommit, mbal starts at 0.
 	}
-	return fmt.Sprintf("promised %d, voted %s, sent {%s}", promised, s.describeVote(state[s.word(a)]>>voteShift&31), strings.Join(sent, ", "))
+	return fmt.Sprintf("promised %d, voted %s, sent {%s}", promised, s.describeVote(state[s.word(acceptor)]>>voteShift&31), strings.Join(sent, ", "))
 }
 
 // describeLeader formats the messages that the leader of a ballot has sent.
@@ -303,14 +305,14 @@ func (s *paxosInstance) describeLeader(state []uint32, ballot int) string {
 	return "sent {" + strings.Join(sent, ", ") + "}"
 }
 
-// quorums returns the quorums of the given number of acceptors as bit masks: all majorities, or
-// only the minimal ones.
-func quorums(acceptors int, minimal bool) []uint32 {
+// quorums returns the quorums of acceptorCount acceptors as bit masks. These are all majorities, or
+// only the smallest ones if minimalOnly is true.
+func quorums(acceptorCount int, minimalOnly bool) []uint32 {
 	var found []uint32
-	majority := acceptors/2 + 1
-	for set := range uint32(1) << acceptors {
+	majority := acceptorCount/2 + 1
+	for set := range uint32(1) << acceptorCount {
 		size := bits.OnesCount32(set)
-		if size == majority || size > majority && !minimal {
+		if size == majority || size > majority && !minimalOnly {
 			found = append(found, set)
 		}
 	}

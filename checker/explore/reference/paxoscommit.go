@@ -13,11 +13,8 @@ import (
 // Transaction Commit"). It runs one instance of Paxos for each resource manager, on shared
 // acceptors.
 //
-// A state is a vector with one uint32 for each pair of acceptor and instance. Then comes one for
-// each resource manager, which also holds the messages of that instance's leaders, and last one for
-// the Commit and Abort messages. Partial-order reduction treats each element but the last as a
-// process. Further processes are the leader of each ballot above 0 of each instance, and one that
-// announces the decision.
+// A state is a vector of uint32 values: one for each pair of acceptor and instance, one for each
+// resource manager and the leaders of its instance, and one for the Commit and Abort messages.
 type PaxosCommit struct {
 	packedModel
 	rms, acceptors, ballots int
@@ -214,9 +211,9 @@ func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) b
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers reports whether the other processes may still enable a new step of the given one
-// (actor) while it waits. Partial-order reduction needs to know this. The answer follows from the
-// state alone, so it generates no successor states.
+// ExpandOthers reports whether the other processes may still enable a new step of the process
+// numbered actor while it waits. Partial-order reduction needs to know this. The answer follows
+// from the state alone, so no successor states are generated.
 func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	switch {
 	case actor < m.rmWord(0):
@@ -246,15 +243,15 @@ func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
 	return false
 }
 
-// canDecisionArrive reports whether a new Commit or Abort message may be sent while one resource
-// manager does nothing. The last argument is that manager's number.
+// canDecisionArrive reports whether a new Commit or Abort message may be sent while the resource
+// manager numbered idleRM does nothing.
 //
 // In each Paxos instance, only the resource manager proposes in ballot 0. Leaders of later ballots
 // may propose "aborted" or any value that has a vote.
-func (m *PaxosCommit) canDecisionArrive(state []uint32, idle int) bool {
+func (m *PaxosCommit) canDecisionArrive(state []uint32, idleRM int) bool {
 	commits, aborts := true, m.ballots > 1
 	for i := range m.instances {
-		at0, undecided := m.instances[i].msg2a(state, 0), i != idle && m.isWorking(state, i)
+		at0, undecided := m.instances[i].msg2a(state, 0), i != idleRM && m.isWorking(state, i)
 		commits, aborts = commits && (at0 == 1+pcPrepared || undecided), aborts || at0 == 1+pcAborted || undecided
 	}
 	decision := state[m.decisionWord()]
@@ -309,7 +306,7 @@ func (m *PaxosCommit) DescribeState(state []uint32) (lines []string) {
 	return append(lines, "decision: "+decided)
 }
 
-// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// DescribeStep describes the transition that label identifies. It returns the name and the
 // arguments of the matching action in the TLA+ specification.
 func (m *PaxosCommit) DescribeStep(label explore.Label) i18n.Message {
 	i, ballot, which := splitPaxosLabel(label)
@@ -333,7 +330,7 @@ func (m *PaxosCommit) Processes() []string {
 	return append(append([]string{"leaders"}, numberedNames("a", m.acceptors)...), numberedNames("r", m.rms)...)
 }
 
-// Actor returns which process takes the transition with the given identifier, as an index into the
+// Actor returns which process takes the transition that label identifies, as an index into the
 // model's list of process names.
 func (m *PaxosCommit) Actor(label explore.Label) int {
 	switch label.Kind() {

@@ -114,16 +114,16 @@ func (m *PaxosSpec) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// permuteValues copies the second slice, a state vector, to the first, and replaces every
-// proposable value v by order[v]. Symmetry reduction uses it.
-func (m *PaxosSpec) permuteValues(into, state []uint32, order []int) {
+// permuteValues copies the state vector src to dst, and replaces every proposable value v by
+// order[v]. Symmetry reduction uses it.
+func (m *PaxosSpec) permuteValues(dst, src []uint32, order []int) {
 	rename := func(vote uint32) uint32 {
 		if vote == 0 {
 			return 0
 		}
 		return vote - (vote-1)%uint32(len(order)) + uint32(order[(vote-1)%uint32(len(order))])
 	}
-	for a, word := range state[:m.acceptors] {
+	for a, word := range src[:m.acceptors] {
 		next := word &^ (31 << voteShift)
 		next |= rename(word>>voteShift&31) << voteShift
 		for ballot := range m.ballots {
@@ -132,16 +132,16 @@ func (m *PaxosSpec) permuteValues(into, state []uint32, order []int) {
 				next = next&^(31<<shift) | (1+rename(msg1b-1))<<shift
 			}
 		}
-		into[a] = next
+		dst[a] = next
 	}
-	leaders := state[m.acceptors]
+	leaders := src[m.acceptors]
 	for ballot := range m.ballots {
 		shift := msg2aShift + 3*ballot
 		if value := leaders >> shift & 7; value != 0 {
 			leaders = leaders&^(7<<shift) | uint32(1+order[value-1])<<shift
 		}
 	}
-	into[m.acceptors] = leaders
+	dst[m.acceptors] = leaders
 }
 
 // DescribeState formats a state vector for showing a counterexample. It returns one line for each
@@ -156,7 +156,7 @@ func (m *PaxosSpec) DescribeState(state []uint32) (lines []string) {
 	return lines
 }
 
-// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// DescribeStep describes the transition that label identifies. It returns the name and the
 // arguments of the matching action in the TLA+ specification.
 func (m *PaxosSpec) DescribeStep(label explore.Label) i18n.Message {
 	_, ballot, which := splitPaxosLabel(label)
@@ -175,7 +175,7 @@ func (m *PaxosSpec) Processes() []string {
 	return append([]string{"leaders"}, numberedNames("a", m.acceptors)...)
 }
 
-// Actor returns which process takes the transition with the given identifier, as an index into the
+// Actor returns which process takes the transition that label identifies, as an index into the
 // model's list of process names.
 func (m *PaxosSpec) Actor(label explore.Label) int {
 	switch label.Kind() {

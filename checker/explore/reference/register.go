@@ -27,14 +27,14 @@ type Register struct {
 	envelopes   intern.Set[envelope]
 	actorStates intern.Set[actorState]
 	inboxes     intern.Interner[string, []envelope]
-	// endpoints numbers the pairs of a process's local state and inbox. It stores with each the
-	// result of computeTransitions, or 0 before that is computed.
+	// endpoints numbers the pairs of a process's local state and incoming messages. With each pair
+	// it stores where the effects of delivering those messages are in transitions (see
+	// computeTransitions), or 0 until they are computed.
 	endpoints intern.Interner[endpoint, atomic.Uint64]
 	outcomes  intern.Interner[delivery, outcome]
 	// histories stores with each history whether it is linearizable.
 	histories intern.Interner[history, bool]
-	// sendCache maps a process's state and inbox, and a message, to the same with that message
-	// added to the inbox.
+	// sendCache caches the results of addInFlight, which adds a message to a process's inbox.
 	sendCache intern.Memo
 	// historyCache maps a history and a client's completed operation to the extended history.
 	historyCache intern.Memo
@@ -78,9 +78,9 @@ const (
 // inboxOf returns the messages in flight to the server or client that s describes.
 func (m *Register) inboxOf(s endpoint) inbox { return m.inboxes.At(s.inbox >> endpointFlagBits) }
 
-// transition is the cached effect of delivering one message to a server or client. Both fields are
-// indexes into tables of distinct values. The first stands for the receiver's new local state and
-// remaining incoming messages, and the second for what its message handler did.
+// transition is the cached effect of delivering one message to a server or client. endpoint is the
+// ID in Register.endpoints of the receiver's new local state and remaining incoming messages.
+// outcome is the ID in Register.outcomes of what the receiver's message handler did.
 type transition struct{ endpoint, outcome uint32 }
 
 // delivery is the cache key for running a message handler: the numbers under which the receiver's
@@ -94,7 +94,8 @@ type outcome struct {
 	state    uint32
 	envelope uint32 // the envelope that was handled
 	kind     uint8
-	noop     bool
+	// noop is true if the handler neither wrote to the local state nor sent a message.
+	noop bool
 	// event encodes the client operation that completed, or is 0 if none did.
 	event uint32
 	sent  []outgoing
@@ -130,8 +131,8 @@ func (m *Register) Bytes() uint64 {
 		m.histories.Bytes() + m.sendCache.Bytes() + m.historyCache.Bytes() + m.transitions.Bytes()
 }
 
-// Archive saves in a checkpoint file the tables of values to which the model's states refer by
-// number. If the given file is open for reading, it loads them instead.
+// Archive saves to the checkpoint file a the tables of values to which the model's states refer by
+// number. If a is open for reading, it loads the tables instead.
 func (m *Register) Archive(a *intern.Archive) {
 	m.envelopes.Archive(a)
 	m.actorStates.Archive(a)
@@ -232,8 +233,8 @@ func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	}
 }
 
-// internEndpoint returns the number that stands for one server or client in a state vector. The
-// arguments are the ID of its local state, and the messages in flight to it. Equal arguments give
+// internEndpoint returns the number that stands for one server or client in a state vector. stateID
+// identifies its interned local state, and box holds the messages in flight to it. Equal pairs get
 // the same number.
 func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 	s := endpoint{stateID, internSlice(&m.inboxes, box) << endpointFlagBits}
@@ -244,30 +245,30 @@ func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 }
 
 // transitionsAt returns the range of m.transitions that holds the effects of all possible message
-// deliveries to one server or client. The argument is that process's element of the state vector,
-// which stands for its local state and incoming messages. The effects are computed on first use.
-func (m *Register) transitionsAt(id uint32) (first, count uint32) {
-	known := m.endpoints.Ref(id)
+// deliveries to one server or client. endpointID identifies that process's local state and incoming
+// messages in m.endpoints. The effects are computed on first use.
+func (m *Register) transitionsAt(endpointID uint32) (first, count uint32) {
+	known := m.endpoints.Ref(endpointID)
 	moves := known.Load()
 	if moves == 0 { // Two workers may compute equal transitions, which is harmless.
-		moves = m.computeTransitions(m.endpoints.Key(id))
+		moves = m.computeTransitions(m.endpoints.Key(endpointID))
 		known.Store(moves)
 	}
 	return uint32(moves>>16 - 1), uint32(moves & 0xffff)
 }
 
-// computeTransitions works out the effect of each message that can be delivered to one server or
-// client, and appends the effects to m.transitions. The argument gives that process's local state
-// and incoming messages. The result locates the appended effects: the low 16 bits hold their count,
-// and the higher bits hold 1 plus the index of the first.
-func (m *Register) computeTransitions(at endpoint) uint64 {
-	box := m.inboxOf(at)
+// computeTransitions works out the effect of each message that can be delivered to receiver, a
+// server or client with its inbox, and appends the effects to m.transitions. The result locates the
+// appended effects: the low 16 bits hold their count, and the higher bits hold 1 plus the index of
+// the first.
+func (m *Register) computeTransitions(receiver endpoint) uint64 {
+	box := m.inboxOf(receiver)
 	var found []transition
 	for i, e := range box {
 		if !m.network.canDeliver(box, i) {
 			continue
 		}
-		number := m.internOutcome(at.state, e)
+		number := m.internOutcome(receiver.state, e)
 		if o := m.outcomes.Ref(number); !o.noop || m.network == ordered {
 			found = append(found, transition{m.internEndpoint(o.state, m.network.afterDelivery(box, i)), number})
 		}
@@ -282,9 +283,8 @@ func (m *Register) computeTransitions(at endpoint) uint64 {
 	return (first+1)<<16 | uint64(len(found))
 }
 
-// internOutcome returns the ID under which the result of handling the message e is cached. The
-// first argument is the ID of the receiver's local state. The message handler runs only on first
-// use.
+// internOutcome returns the ID in m.outcomes of the result of handling the message e. stateID
+// identifies the receiver's interned local state. The message handler runs only on first use.
 func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
 	envelopeID := m.envelopes.Intern(e)
 	const sentBytes = 16 // bytes
@@ -305,16 +305,16 @@ func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
 	})
 }
 
-// addInFlight puts a message in flight to a server or client. The first argument is the receiver's
-// element of the state vector, which stands for its local state and incoming messages. The second
-// is the message's ID. The result is the receiver's new element.
-func (m *Register) addInFlight(id, envelopeID uint32) uint32 {
-	if known, ok := m.sendCache.Get(id, envelopeID); ok {
+// addInFlight puts the interned message envelopeID in flight to a server or client. endpointID
+// identifies the receiver's local state and inbox in m.endpoints. It returns the ID of the same
+// local state with the message added to the inbox.
+func (m *Register) addInFlight(endpointID, envelopeID uint32) uint32 {
+	if known, ok := m.sendCache.Get(endpointID, envelopeID); ok {
 		return known
 	}
-	before := m.endpoints.Key(id)
+	before := m.endpoints.Key(endpointID)
 	after := m.internEndpoint(before.state, m.network.add(m.inboxOf(before), m.envelopes.At(envelopeID)))
-	m.sendCache.Put(id, envelopeID, after)
+	m.sendCache.Put(endpointID, envelopeID, after)
 	return after
 }
 
@@ -324,12 +324,12 @@ func (m *Register) internHistory(h history) uint32 {
 	return m.histories.Intern(h, 0, h.isLinearizable)
 }
 
-// record adds a completed operation to a history of client operations. It takes the ID of the
-// history, and returns the ID of the extended one. The second argument encodes the client, the
-// operation's result, and whether the client then invokes a read.
-func (m *Register) record(id, event uint32) uint32 {
-	return m.historyCache.GetOrCompute(id, event, func() uint32 {
-		h, client := m.histories.Key(id), int(event&0xff)
+// record adds a completed operation to the interned history of client operations historyID, and
+// returns the ID of the extended history. event encodes the client, the operation's result, and
+// whether the client then invokes a read.
+func (m *Register) record(historyID, event uint32) uint32 {
+	return m.historyCache.GetOrCompute(historyID, event, func() uint32 {
+		h, client := m.histories.Key(historyID), int(event&0xff)
 		h.complete(client, uint8(event>>8))
 		if event&invokesRead != 0 {
 			h.invoke(client, true)

@@ -69,9 +69,8 @@ type abdServer struct {
 // its sequence number is the pair of 0 and the server's number.
 func (abd) start(self int) actorState { return actorState{abd: abdServer{newest: stampOf(0, self, 0)}} }
 
-// handle processes the message e at an ABD server. The first two arguments are the server's number
-// and state, and the last collects the messages that it sends. It returns false if the server
-// ignores the message.
+// handle processes the message e at the ABD server with the number self and the state c. It adds
+// the messages that the server sends to out. It returns false if the server ignores the message.
 func (a abd) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	s := &c.abd
 	isQuerying, isCurrent := s.responses[self] != 0, s.request == e.request()

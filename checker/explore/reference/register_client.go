@@ -17,11 +17,11 @@ const invokesRead = 1 << 16
 // number, for recording in the history of operations.
 func event(client int, answer uint32) uint32 { return uint32(client) | answer<<8 }
 
-// handleClient processes a server's reply at a client. After its write is acknowledged, the client
-// reads from the next server, and after the read it stops. The results say whether the client's
-// state changed, and encode the completed operation to record in the history. As in the Stateright
-// model checker, even an unexpected reply is recorded.
-func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox) (affected bool, recorded uint32) {
+// handleClient processes a server's reply e at the client with the process number self and the
+// state c. After its write is acknowledged, the client reads from the next server, and after the
+// read it stops. It reports whether c changed, and returns the completed operation, encoded for the
+// history. As in the Stateright model checker, even an unexpected reply is recorded.
+func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox) (changed bool, recorded uint32) {
 	client := self - m.servers
 	awaited := c.pendingRequest != 0 && e.request() == c.pendingRequest
 	switch e.kind() {
@@ -35,9 +35,9 @@ func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox
 	case getOkMessage:
 		if awaited && c.pendingRequest == 2*uint32(self) {
 			c.pendingRequest = 0
-			affected = true
+			changed = true
 		}
-		return affected, event(client, readOK+e.value())
+		return changed, event(client, readOK+e.value())
 	}
 	panic("reference: a client received a message that is meant for servers")
 }

@@ -26,7 +26,8 @@ const (
 type history struct {
 	// invalid is true once a client has received a response without a pending operation, or has
 	// invoked two operations at once. Nothing is recorded afterwards.
-	invalid    bool
+	invalid bool
+	// completed counts each client's completed operations.
 	completed  [maxClients]uint8
 	isPending  [maxClients]bool
 	operations [maxClients][2]operation
@@ -72,8 +73,8 @@ func (h *history) isLinearizable() bool {
 	return !h.invalid && h.linearize([maxClients]uint8{}, 0)
 }
 
-// linearize reports whether a partial linearization can be completed. It contains the first done[c]
-// operations of each client c, and leaves the given value in the register.
+// linearize reports whether a partial linearization can be completed. The partial linearization
+// contains the first done[c] operations of each client c, and leaves value in the register.
 func (h *history) linearize(done [maxClients]uint8, value uint8) bool {
 	finished := true
 	for client, n := range done {

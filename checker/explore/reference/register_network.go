@@ -24,9 +24,8 @@ var networkNames = []string{unorderedNonDuplicating: "nondup", unorderedDuplicat
 // except that an ordered network keeps each sender's messages in sending order.
 type inbox []envelope
 
-// add returns the messages in flight to one receiver with the message e added, in the order in
-// which this kind of network stores them. The first argument holds the messages so far, and is not
-// modified.
+// add returns box, the messages in flight to one receiver, with the message e inserted where this
+// kind of network stores it. It does not modify box.
 func (k networkKind) add(box inbox, e envelope) inbox {
 	at, found := slices.BinarySearch(box, e)
 	switch {
@@ -90,8 +89,8 @@ func (e envelope) to() int { return int(e >> toShift & (1<<actorBits - 1)) }
 // kind returns the message's type, such as putMessage.
 func (e envelope) kind() int { return int(e >> payloadBits & (1<<kindBits - 1)) }
 
-// field extracts a bit field from the message's payload. The arguments are the position of the
-// field's lowest bit, and its width in bits.
+// field returns the bit field of the message's payload that is size bits wide and starts at bit
+// shift.
 func (e envelope) field(shift, size int) uint32 { return uint32(e >> shift & (1<<size - 1)) }
 
 // These are the kinds of message between clients and servers, with their payloads. A protocol
@@ -158,16 +157,15 @@ type outbox struct {
 	sent []envelope
 }
 
-// send records an outgoing message. The arguments are the number of the receiving server or client,
-// the message's type, and its payload.
-func (o *outbox) send(to, kind int, payload uint64) {
-	o.sent = append(o.sent, makeEnvelope(o.self, to, kind, payload))
+// send records an outgoing message of the given kind and payload for receiver, the number of a
+// server or client.
+func (o *outbox) send(receiver, kind int, payload uint64) {
+	o.sent = append(o.sent, makeEnvelope(o.self, receiver, kind, payload))
 }
 
-// broadcast sends a message to every server except the sender. The first argument is the number of
-// servers.
-func (o *outbox) broadcast(servers, kind int, payload uint64) {
-	for to := range servers {
+// broadcast sends a message to each of the serverCount servers, except the sender.
+func (o *outbox) broadcast(serverCount, kind int, payload uint64) {
+	for to := range serverCount {
 		if to != o.self {
 			o.send(to, kind, payload)
 		}

@@ -56,9 +56,9 @@ type paxosServer struct {
 // start returns the initial state of a Paxos server, which has no ballot, proposal or vote.
 func (paxos) start(int) actorState { return actorState{} }
 
-// handle processes the message e at a Paxos server. The first two arguments are the server's number
-// and state, and the last collects the messages that it sends. It reports whether it wrote to the
-// server's state, even if no value changed.
+// handle processes the message e at the Paxos server with the number self and the state c. It adds
+// the messages that the server sends to out. It reports whether it wrote to c, even if no value
+// changed.
 func (p paxos) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	s := &c.paxos
 	ballot := e.field(0, ballotBits)
@@ -96,9 +96,10 @@ func (p paxos) handle(self int, c *actorState, e envelope, out *outbox) bool {
 	return true
 }
 
-// ballotPayload packs a ballot and a second number into the payload of a Paxos message. The second
-// number encodes a vote or a proposal.
-func ballotPayload(ballot, rest uint32) uint64 { return uint64(ballot) | uint64(rest)<<ballotBits }
+// ballotPayload packs a ballot and an encoded vote or proposal into the payload of a Paxos message.
+func ballotPayload(ballot, voteOrProposal uint32) uint64 {
+	return uint64(ballot) | uint64(voteOrProposal)<<ballotBits
+}
 
 // startPhase2 broadcasts Accept for the value of the highest vote among the promises, or for the
 // server's own proposal if there is no vote.
@@ -110,7 +111,8 @@ func (p paxos) startPhase2(self int, s *paxosServer, out *outbox) {
 	out.broadcast(p.servers, paxosAccept, ballotPayload(s.ballot, s.proposal))
 }
 
-// decide announces the value that a majority has accepted.
+// decide announces the value that a majority has accepted to the other servers, and acknowledges
+// the write to the client that requested it.
 func (p paxos) decide(s *paxosServer, out *outbox) {
 	s.decided = true
 	out.broadcast(p.servers, paxosDecided, ballotPayload(s.ballot, s.proposal))

@@ -51,7 +51,7 @@ func (m *Register) ExpandActor(state []uint32, actor int, b *explore.Batch) bool
 
 // Project blanks out the parts of a state that do not matter when partial-order reduction looks
 // ahead at what the other processes can do while one (actor) waits. These are the clients' history
-// and, on an unordered network, the waiting process's own state and inbox.
+// and, on an unordered network without duplicates, the waiting process's own state and inbox.
 func (m *Register) Project(state []uint32, actor int) {
 	state[m.servers+m.clients] = 0
 	if m.network == unorderedNonDuplicating {
@@ -59,9 +59,9 @@ func (m *Register) Project(state []uint32, actor int) {
 	}
 }
 
-// ExpandOthers adds to the buffer b the successors for the steps of all processes except the given
-// one (actor). It reports whether one of these steps affects that process, for example by sending
-// it a message. Partial-order reduction uses it to look ahead.
+// ExpandOthers adds to the buffer b the successors for the steps of all processes except actor. It
+// reports whether one of these steps affects actor, for example by sending it a message.
+// Partial-order reduction uses it to look ahead.
 func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (affected bool) {
 	for other, id := range state[:m.servers+m.clients] {
 		if other == actor {
@@ -91,9 +91,8 @@ func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (af
 	return false
 }
 
-// hasMessageFrom reports whether a message from the given sender is in flight to a server or
-// client. The first argument is that receiver's element of the state vector, which stands for its
-// local state and incoming messages.
-func (m *Register) hasMessageFrom(id uint32, sender int) bool {
-	return slices.ContainsFunc(m.inboxOf(m.endpoints.Key(id)), func(e envelope) bool { return e.from() == sender })
+// hasMessageFrom reports whether a message from sender is in flight to a server or client.
+// endpointID identifies that receiver's local state and incoming messages in m.endpoints.
+func (m *Register) hasMessageFrom(endpointID uint32, sender int) bool {
+	return slices.ContainsFunc(m.inboxOf(m.endpoints.Key(endpointID)), func(e envelope) bool { return e.from() == sender })
 }

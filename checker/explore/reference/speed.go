@@ -9,20 +9,20 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// MeasureSpeed explores a newly built model completely, the given number of times. Each time it
-// runs several independent copies concurrently, each with the given number of workers. It returns
-// the states per second that all copies generate together, and the bytes per distinct state.
-func MeasureSpeed(ctx context.Context, model func() (explore.Model, error), copies, workers, times int) (perSecond, bytes float64, err error) {
+// MeasureSpeed benchmarks the model checker on the model that newModel builds. In each of rounds
+// rounds, it runs copies independent searches at once, each with workers goroutines. It returns the
+// states per second that all copies generate together, and the bytes of memory per distinct state.
+func MeasureSpeed(ctx context.Context, newModel func() (explore.Model, error), copies, workers, rounds int) (perSecond, bytes float64, err error) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(copies * workers))
 	generated, seconds := make([]float64, copies), make([]float64, copies)
 	results, failed := make([]*explore.Result, copies), make([]error, copies)
-	for range times {
+	for range rounds {
 		runtime.GC() // Do not charge this run for the garbage of earlier runs.
 		var group sync.WaitGroup
 		for i := range copies {
 			group.Go(func() {
 				var m explore.Model
-				if m, failed[i] = model(); failed[i] == nil {
+				if m, failed[i] = newModel(); failed[i] == nil {
 					results[i], failed[i] = explore.Run(ctx, m, explore.Options{Workers: workers})
 				}
 			})

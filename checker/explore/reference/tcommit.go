@@ -118,7 +118,7 @@ func describeRMs(state []uint32, managers int) (lines []string) {
 	return lines
 }
 
-// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// DescribeStep describes the transition that label identifies. It returns the name and the
 // arguments of the matching action in the TLA+ specification.
 func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s(r%d)", tcommitKinds[label.Kind()], label>>8+1))
@@ -133,9 +133,9 @@ func (m *TCommit) ActorCount() int { return m.rms }
 
 // affectedActors returns, for partial-order reduction, a bit mask of the resource managers that a
 // transition of manager i affects. These are all the others if the transition changes whether they
-// may commit or abort, and otherwise none. The first argument counts the managers in each state.
-// The last two are the current state of manager i and the kind of transition.
-func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
+// may commit or abort, and otherwise none. counts holds the number of managers in each state,
+// currentState is the state of manager i, and kind is the kind of transition.
+func (m *TCommit) affectedActors(counts [4]int, i, currentState, kind int) uint32 {
 	var changes bool
 	switch ready := counts[prepared]+counts[committed] == m.rms; kind {
 	case tcPrepare:
@@ -143,7 +143,7 @@ func (m *TCommit) affectedActors(counts [4]int, i, now, kind int) uint32 {
 	case tcCommit:
 		changes = counts[committed] == 0
 	case tcAbort:
-		changes = ready && now == prepared
+		changes = ready && currentState == prepared
 	}
 	if !changes {
 		return 0
@@ -160,9 +160,8 @@ func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool 
 }
 
 // ExpandOthers reports, for partial-order reduction, whether the other resource managers may enable
-// or disable a step of the given one (actor) while it waits. They cannot if it has not prepared,
-// because then none can commit. If it has, they can until some manager has decided. It generates no
-// successor states.
+// or disable a step of the manager numbered actor while it waits. That is so only if actor has
+// prepared and no manager has decided yet. It generates no successor states.
 func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	counts := countRMStates(state, m.rms)
 	return rmState(state, actor) == prepared && counts[committed] == 0 && counts[aborted] == 0
@@ -171,6 +170,6 @@ func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (aff
 // Processes returns the names of the resource managers.
 func (m *TCommit) Processes() []string { return numberedNames("r", m.rms) }
 
-// Actor returns which process takes the transition with the given identifier, as an index into the
+// Actor returns which process takes the transition that label identifies, as an index into the
 // model's list of process names.
 func (m *TCommit) Actor(label explore.Label) int { return int(label >> 8) }

@@ -27,9 +27,9 @@ var tmStateNames = [...]string{"init", "committed", "aborted"}
 // on Transaction Commit", 2006). It has resource managers, a transaction manager, and a set of
 // messages that never shrinks.
 //
-// A state is two uint32 values. The first has two bits for each resource manager's state, and the
-// set of managers that have sent Prepared. The second has the set of managers that the transaction
-// manager knows to be prepared, its own state, and whether Commit and Abort were sent.
+// A state is two uint32 values. state[0] has two bits for each resource manager's state, and the
+// set of managers that have sent Prepared. state[1] has the transaction manager's state, the set of
+// managers that it knows to be prepared, and whether Commit and Abort were sent.
 type TwoPhase struct {
 	packedModel
 	rms int
@@ -43,7 +43,7 @@ const maxTwoPhaseRMs = 10
 // of two-phase commit.
 const (
 	rmStateShift     = 0                  // first word, 2 bits for each resource manager
-	preparedMsgShift = 2 * maxTwoPhaseRMs //
+	preparedMsgShift = 2 * maxTwoPhaseRMs // first word, 1 bit for each resource manager
 	tmPreparedShift  = 0                  // second word, 1 bit for each resource manager
 	tmStateShift     = maxTwoPhaseRMs     // 2 bits
 	commitMsgShift   = tmStateShift + 2   // 1 bit
@@ -95,15 +95,15 @@ func makeLabel(kind int, argument int) explore.Label {
 	return explore.Label(kind) | explore.Label(argument)<<8
 }
 
-// addSuccessor adds a successor state to the buffer b. The two uint32 values after b form its state
-// vector, and the next two arguments identify the transition. The last two are for partial-order
-// reduction: the process that takes the transition, and a bit mask of the processes whose
+// addSuccessor adds the successor state {word0, word1} to the buffer b. The transition has the
+// given kind, and concerns the resource manager numbered rm, if any. For partial-order reduction,
+// actor is the process that takes the transition, and affected is a bit mask of the processes whose
 // transitions it can enable.
-func (m *TwoPhase) addSuccessor(b *explore.Batch, first, second uint32, kind, argument, actor int, affected uint32) {
+func (m *TwoPhase) addSuccessor(b *explore.Batch, word0, word1 uint32, kind, rm, actor int, affected uint32) {
 	successor := b.Reserve()
-	successor[0], successor[1] = first, second
+	successor[0], successor[1] = word0, word1
 	b.SetActor(actor, affected)
-	b.Add(makeLabel(kind, argument))
+	b.Add(makeLabel(kind, rm))
 }
 
 // Expand adds all successors of a state to the buffer b.
@@ -189,7 +189,7 @@ func (m *TwoPhase) DescribeState(state []uint32) []string {
 	return append(lines, "msgs: {"+strings.Join(sent, ", ")+"}")
 }
 
-// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// DescribeStep describes the transition that label identifies. It returns the name and the
 // arguments of the matching action in the TLA+ specification.
 func (m *TwoPhase) DescribeStep(label explore.Label) i18n.Message {
 	switch label.Kind() {
@@ -232,9 +232,9 @@ func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool
 }
 
 // ExpandOthers reports, for partial-order reduction, whether the other processes may still enable a
-// new step of the given one (actor) while it waits. For a resource manager they may until the
-// transaction manager decides. For the transaction manager they may while some resource manager can
-// still prepare. It generates no successor states.
+// new step of the process numbered actor while it waits. If actor is a resource manager, they may
+// until the transaction manager decides. If actor is the transaction manager, they may while some
+// resource manager can still prepare. No successor states are generated.
 func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.rms {
 		return state[1]>>tmStateShift&3 == 0
@@ -251,7 +251,7 @@ func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (af
 // managers.
 func (m *TwoPhase) Processes() []string { return append([]string{"tm"}, numberedNames("r", m.rms)...) }
 
-// Actor returns which process takes the transition with the given identifier, as an index into the
+// Actor returns which process takes the transition that label identifies, as an index into the
 // model's list of process names.
 func (m *TwoPhase) Actor(label explore.Label) int {
 	switch label.Kind() {

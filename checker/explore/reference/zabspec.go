@@ -22,7 +22,7 @@ import (
 // the global variables. Each element is the number of an interned value.
 type ZabSpec struct {
 	zabInterners
-	n                  int
+	n                  int // the number of servers
 	maxTransactionNum  uint8
 	maxTimeoutFailures uint8
 	maxRestarts        uint8
@@ -139,21 +139,21 @@ func (m *ZabSpec) decode(words []uint32, s *zabState) {
 	s.zabGlobal = m.globals.At(words[m.n*m.n])
 }
 
-// encode packs the state s into a state vector, which is the last argument. The other two arguments
-// are the predecessor of s, unpacked and as a vector. The elements for unchanged servers are copied
-// from that vector.
-func (m *ZabSpec) encode(s, before *zabState, beforeWords, words []uint32) {
-	copy(words, beforeWords)
+// encode packs the state s into the state vector dst. predecessor is the state from which s was
+// derived, and predecessorVector is its packed form, from which the elements for unchanged servers
+// are copied.
+func (m *ZabSpec) encode(s, predecessor *zabState, predecessorVector, dst []uint32) {
+	copy(dst, predecessorVector)
 	for i := range m.n {
 		for j := range m.n {
 			if i != j {
-				words[m.channelAt(i, j)] = s.channels[i][j]
-			} else if s.servers[i] != before.servers[i] {
-				words[m.channelAt(i, i)] = m.servers.Intern(s.servers[i])
+				dst[m.channelAt(i, j)] = s.channels[i][j]
+			} else if s.servers[i] != predecessor.servers[i] {
+				dst[m.channelAt(i, i)] = m.servers.Intern(s.servers[i])
 			}
 		}
 	}
-	words[m.n*m.n] = m.globals.Intern(s.zabGlobal)
+	dst[m.n*m.n] = m.globals.Intern(s.zabGlobal)
 }
 
 // Initial adds the initial states to the buffer b.
@@ -263,10 +263,10 @@ func (x *zabExpander) finishStep(action, i, j int) {
 func (m *ZabSpec) isQuorum(set uint8) bool { return 2*bits.OnesCount8(set) > m.n }
 
 // sids returns a bit mask of the servers from which a leader has received one kind of message, such
-// as CEPOCH. The argument holds the leader's record of that message for each server.
-func sids(set *[maxZabServers]peerRecord) uint8 {
+// as CEPOCH. records holds the leader's record of that message for each server.
+func sids(records *[maxZabServers]peerRecord) uint8 {
 	var mask uint8
-	for sid, r := range set {
+	for sid, r := range records {
 		if r.isPresent {
 			mask |= 1 << sid
 		}
@@ -275,11 +275,11 @@ func sids(set *[maxZabServers]peerRecord) uint8 {
 }
 
 // connectedSids returns a bit mask of the servers from which a leader has received one kind of
-// message, such as CEPOCH, and which are still connected to it. The argument holds the leader's
-// record of that message for each server.
-func connectedSids(set *[maxZabServers]peerRecord) uint8 {
+// message, such as CEPOCH, and which are still connected to it. records holds the leader's record
+// of that message for each server.
+func connectedSids(records *[maxZabServers]peerRecord) uint8 {
 	var mask uint8
-	for sid, r := range set {
+	for sid, r := range records {
 		if r.isPresent && r.connected {
 			mask |= 1 << sid
 		}
@@ -301,6 +301,6 @@ const (
 // Processes returns the names of the servers.
 func (m *ZabSpec) Processes() []string { return numberedNames("s", m.n) }
 
-// Actor returns which process takes the transition with the given identifier, as an index into the
+// Actor returns which process takes the transition that label identifies, as an index into the
 // model's list of process names.
 func (m *ZabSpec) Actor(label explore.Label) int { return int(label >> 8 & 0xff) }

@@ -84,7 +84,7 @@ func (m *ZabSpec) DescribeState(words []uint32) []string {
 		fmt.Sprintf("counted: %d timeouts, %d restarts, %d transactions, impossible: %05b", s.timeouts, s.restarts, s.txns, s.violatedInvariants))
 }
 
-// DescribeStep describes a transition, given by its encoded identifier. It returns the name and the
+// DescribeStep describes the transition that label identifies. It returns the name and the
 // arguments of the matching action in the TLA+ specification.
 func (m *ZabSpec) DescribeStep(label explore.Label) i18n.Message {
 	name, i, j := zabActions[label.Kind()], label>>8&0xff, label>>16

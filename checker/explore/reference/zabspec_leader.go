@@ -102,11 +102,11 @@ func (m *ZabSpec) lastZxid(history uint32) zxid {
 	return h[len(h)-1].zxid
 }
 
-// recordProposals adds transactions to the global set of all proposals ever made (proposalMsgsLog
-// in the specification). They are those of the history with the given ID, which leader i is sending
-// to its followers. Only the invariants read that set.
-func (x *zabExpander) recordProposals(i int, history uint32) {
-	for _, t := range x.histories.At(history) {
+// recordProposals adds each transaction of the interned history historyID, which leader i is
+// sending to its followers, to the global set of all proposals ever made (proposalMsgsLog in the
+// specification). Only the invariants read that set.
+func (x *zabExpander) recordProposals(i int, historyID uint32) {
+	for _, t := range x.histories.At(historyID) {
 		x.recordProposal(zabProposal{uint8(i), x.next.servers[i].acceptedEpoch, t.zxid, t.value})
 	}
 }

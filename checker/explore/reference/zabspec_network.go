@@ -29,22 +29,22 @@ func (x *zabExpander) reply(i, j int, m zabMessage) {
 	x.send(i, j, m)
 }
 
-// sendAll sends a message from leader i to several followers, which the second argument gives as a
-// bit mask. It skips those that are not connected to the leader.
-func (x *zabExpander) sendAll(i int, to uint8, m zabMessage) {
-	to &= x.now.servers[i].learners
+// sendAll sends m from leader i to each follower in the bit mask receivers that is connected to the
+// leader.
+func (x *zabExpander) sendAll(i int, receivers uint8, m zabMessage) {
+	receivers &= x.now.servers[i].learners
 	for j := range x.n {
-		if j != i && to>>j&1 != 0 {
+		if j != i && receivers>>j&1 != 0 {
 			x.send(i, j, m)
 		}
 	}
 }
 
 // cleanInputBuffers discards all messages in flight to the servers in the given bit mask.
-func (x *zabExpander) cleanInputBuffers(to uint8) {
+func (x *zabExpander) cleanInputBuffers(receivers uint8) {
 	for i := range x.n {
 		for j := range x.n {
-			if i != j && to>>j&1 != 0 {
+			if i != j && receivers>>j&1 != 0 {
 				x.next.channels[i][j] = 0
 			}
 		}

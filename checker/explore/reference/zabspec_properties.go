@@ -9,9 +9,9 @@ import (
 )
 
 // Properties returns the invariants of the TLA+ specification of Zab, and the goal that a follower
-// commits a transaction. One invariant is stronger than the published one: LocalPrimaryOrder there
-// demands the order only of some pair of a primary's transactions, which is nearly always true.
-// This model demands it of all pairs.
+// commits a transaction. One invariant is stronger than in the specification: its LocalPrimaryOrder
+// requires only some pair of a primary's transactions to be delivered in order, while this model
+// requires that of all pairs.
 func (m *ZabSpec) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "should not be triggered", Statement: i18n.New("explore.zab.not-triggered")},
@@ -81,9 +81,9 @@ type zabView struct {
 // follows reports whether server i is a follower.
 func (v *zabView) follows(i int) bool { return v.servers[i].state == zabFollowing }
 
-// leads reports whether server i is a leader that is in the given Zab phase or a later one.
-func (v *zabView) leads(i int, from uint8) bool {
-	return v.servers[i].state == zabLeading && v.servers[i].phase >= from
+// leads reports whether server i is a leader whose Zab phase is minPhase or a later one.
+func (v *zabView) leads(i int, minPhase uint8) bool {
+	return v.servers[i].state == zabLeading && v.servers[i].phase >= minPhase
 }
 
 // deliveryIndex returns the index of a transaction among those that server i has delivered, or -1.

@@ -85,13 +85,13 @@ type peerRecord struct {
 type zabServer struct {
 	state, phase                uint8
 	acceptedEpoch, currentEpoch uint8
-	history                     uint32
+	history                     uint32 // the ID of the interned transaction history
 	committedIndex              uint8
 	committed                   zxid
-	learners                    uint8
-	cepochRecv                  [maxZabServers]peerRecord // epoch: f.p
-	ackeRecv                    [maxZabServers]peerRecord // epoch: f.a; history: h(f)
-	ackldRecv                   [maxZabServers]peerRecord
+	learners                    uint8                     // a bit mask of a leader and its connected followers
+	cepochRecv                  [maxZabServers]peerRecord // the CEPOCH messages received, with each sender's accepted epoch
+	ackeRecv                    [maxZabServers]peerRecord // the ACKEPOCH messages received, with each sender's current epoch and history
+	ackldRecv                   [maxZabServers]peerRecord // the ACKLD messages received
 	// sendCounter is the counter of the last transaction that a leader has broadcast.
 	sendCounter uint8
 	// connectInfo is 1 plus the leader to which a follower is connected, or 0.
@@ -101,9 +101,9 @@ type zabServer struct {
 // zabGlobal holds the variables of the Zab specification that belong to no server or channel: the
 // leader oracle, records for the invariants, and the counters that bound the model.
 type zabGlobal struct {
-	leaderOracle uint8 // 1 + the server, 0 if none
-	proposals    uint32
-	epochLeader  [maxZabEpoch + 1]uint8
+	leaderOracle uint8                  // 1 + the server, 0 if none
+	proposals    uint32                 // the ID of the interned set of all proposals ever made
+	epochLeader  [maxZabEpoch + 1]uint8 // for each epoch, a bit mask of the servers that have led it
 	// violatedInvariants has one bit for each field of the specification's variable of that name.
 	violatedInvariants uint8
 	timeouts           uint8
@@ -111,7 +111,7 @@ type zabGlobal struct {
 	epoch              uint8
 	restarts           uint8
 	requests           uint8
-	pc                 [3]uint8 // the action, 1 + each of its servers
+	pc                 [3]uint8 // the last action: 1 + its kind, and 1 + each of its servers
 }
 
 // zabProposal records that a leader (source) proposed a transaction in an epoch. The model keeps
@@ -177,8 +177,8 @@ func (t *zabInterners) internChannel(c []zabMessage) uint32 {
 	return intern.Bytes(&t.channels, data, 2*len(data), func() []zabMessage { return slices.Clone(c) })
 }
 
-// Archive saves in a checkpoint file the tables of values to which the model's states refer by
-// number. If the given file is open for reading, it loads them instead.
+// Archive saves to the checkpoint file a the tables of values to which the model's states refer by
+// number. If a is open for reading, it loads the tables instead.
 func (m *ZabSpec) Archive(a *intern.Archive) {
 	m.histories.Archive(a)
 	m.channels.Archive(a)
@@ -202,25 +202,25 @@ func (x *zabExpander) Canonical(words []uint32) {
 	copy(words, best)
 }
 
-// permuteState copies the first slice, a state vector, to the second, and renames the servers by
-// their k'th permutation. Symmetry reduction uses it.
-func (m *ZabSpec) permuteState(k int, words, into []uint32) {
+// permuteState copies the state vector src to dst, and renames the servers by m.permutations[k].
+// Symmetry reduction uses it.
+func (m *ZabSpec) permuteState(k int, src, dst []uint32) {
 	order := m.permutations[k]
 	for i := range m.n {
 		for j := range m.n {
-			word := words[m.channelAt(i, j)]
+			word := src[m.channelAt(i, j)]
 			if i == j {
 				word = m.permuteServer(k, word)
 			} else {
 				word = m.permuteChannel(k, word)
 			}
-			into[m.channelAt(order[i], order[j])] = word
+			dst[m.channelAt(order[i], order[j])] = word
 		}
 	}
-	into[m.n*m.n] = m.permuteGlobal(k, words[m.n*m.n])
+	dst[m.n*m.n] = m.permuteGlobal(k, src[m.n*m.n])
 }
 
-// permuteMask renames the servers in a bit mask by their k'th permutation, for symmetry reduction.
+// permuteMask renames the servers in a bit mask by m.permutations[k], for symmetry reduction.
 func (m *ZabSpec) permuteMask(k int, mask uint8) uint8 {
 	var into uint8
 	for i, to := range m.permutations[k] {
@@ -229,18 +229,17 @@ func (m *ZabSpec) permuteMask(k int, mask uint8) uint8 {
 	return into
 }
 
-// permuteServerRef renames one server by the k'th permutation of the servers. The argument and the
-// result are 1 plus the server's index, or 0 for no server.
-func (m *ZabSpec) permuteServerRef(k int, name uint8) uint8 {
-	if name == 0 {
+// permuteServerRef renames one server by m.permutations[k]. serverRef and the result are 1 plus the
+// server's index, or 0 for no server.
+func (m *ZabSpec) permuteServerRef(k int, serverRef uint8) uint8 {
+	if serverRef == 0 {
 		return 0
 	}
-	return uint8(1 + m.permutations[k][name-1])
+	return uint8(1 + m.permutations[k][serverRef-1])
 }
 
-// permuteHistory renames the acknowledging servers in a transaction history by the k'th permutation
-// of the servers. The second argument and the result are indexes into the table of distinct
-// histories.
+// permuteHistory takes the ID of an interned transaction history, renames the acknowledging servers
+// in it by m.permutations[k], and returns the ID of the result.
 func (m *ZabSpec) permuteHistory(k int, id uint32) uint32 {
 	return m.renamedHistories.GetOrCompute(id, uint32(k), func() uint32 {
 		h := slices.Clone(m.histories.At(id))
@@ -251,9 +250,8 @@ func (m *ZabSpec) permuteHistory(k int, id uint32) uint32 {
 	})
 }
 
-// permuteChannel renames the servers mentioned in a channel's messages by the k'th permutation of
-// the servers. The second argument and the result are indexes into the table of distinct message
-// sequences.
+// permuteChannel takes the ID of an interned sequence of messages, renames the servers that the
+// messages mention by m.permutations[k], and returns the ID of the result.
 func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 	return m.renamedChannels.GetOrCompute(id, uint32(k), func() uint32 {
 		c := slices.Clone(m.channels.At(id))
@@ -264,9 +262,8 @@ func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 	})
 }
 
-// permuteServer renames the servers mentioned in one server's variables by the k'th permutation of
-// the servers. The second argument and the result are indexes into the table of distinct server
-// states.
+// permuteServer takes the ID of one server's interned variables, renames the servers that they
+// mention by m.permutations[k], and returns the ID of the result.
 func (m *ZabSpec) permuteServer(k int, id uint32) uint32 {
 	return m.renamedServers.GetOrCompute(id, uint32(k), func() uint32 {
 		s := m.servers.At(id)
@@ -285,9 +282,8 @@ func (m *ZabSpec) permuteServer(k int, id uint32) uint32 {
 	})
 }
 
-// permuteGlobal renames the servers mentioned in the global variables by the k'th permutation of
-// the servers. The second argument and the result are indexes into the table of distinct values of
-// those variables.
+// permuteGlobal takes the ID of the model's interned global variables, renames the servers that
+// they mention by m.permutations[k], and returns the ID of the result.
 func (m *ZabSpec) permuteGlobal(k int, id uint32) uint32 {
 	return m.renamedGlobals.GetOrCompute(id, uint32(k), func() uint32 {
 		g := m.globals.At(id)

@@ -6,9 +6,6 @@ import (
 	"go/types"
 )
 
-// roundProduct is the advice given for a floating-point product whose result could differ between
-// processors.
-//
 // A compiler may compute x*y + z in one fused instruction, even if the product comes from an
 // earlier statement or an inlined function; processors that have the instruction then round once
 // instead of twice. According to the language specification, only an explicit conversion of the
@@ -26,7 +23,7 @@ func (s *scan) visitOperator(n *ast.BinaryExpr) {
 		s.settled[ast.Unparen(n.X)], s.settled[ast.Unparen(n.Y)] = true, true
 	}
 	if n.Op == token.MUL && s.isFloat(n) && !s.settled[n] {
-		s.found(n, "floating-point product that may be fused with a sum", roundProduct)
+		s.addFinding(n, "floating-point product that may be fused with a sum", roundProduct)
 	}
 }
 
@@ -34,7 +31,7 @@ func (s *scan) visitOperator(n *ast.BinaryExpr) {
 // product with a later addition, which would make its rounding depend on the processor.
 func (s *scan) visitProductAssigned(n *ast.AssignStmt) {
 	if n.Tok == token.MUL_ASSIGN && s.isFloat(n.Lhs[0]) {
-		s.found(n, "floating-point product that may be fused with a sum", roundProduct)
+		s.addFinding(n, "floating-point product that may be fused with a sum", roundProduct)
 	}
 }
 

@@ -77,10 +77,10 @@ func Check(dir string) ([]Finding, error) {
 	}
 	for folder, documented := range m.documented {
 		if !documented {
-			m.found(folder, 0, Documentation, "no comment documents this package", "write a doc.go that says what it is for")
+			m.addFinding(folder, 0, Documentation, "no comment documents this package", "write a doc.go that says what it is for")
 		}
 		if files := m.files[folder]; files > maxPackageFiles {
-			m.found(folder, 0, Size, fmt.Sprintf("%d files, %d are allowed", files, maxPackageFiles), "split the package")
+			m.addFinding(folder, 0, Size, fmt.Sprintf("%d files, %d are allowed", files, maxPackageFiles), "split the package")
 		}
 	}
 	slices.SortFunc(m.findings, func(a, b Finding) int {

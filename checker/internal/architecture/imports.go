@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// checkImport checks one import path against a package's entry in the table of allowed imports. It
-// returns what is wrong with the import, and how to correct it. Both results are "" if the import
-// is allowed.
-func checkImport(m *module, row Row, path string) (text, instead string) {
+// checkImport checks whether a package may import path, according to row, the package's entry in
+// the table of allowed imports. It returns what is wrong with the import, and how to correct it.
+// Both results are "" if the import is allowed.
+func checkImport(m *module, row Row, path string) (problem, remedy string) {
 	inside, within := strings.CutPrefix(path, m.path+"/")
 	if path == m.path {
 		inside, within = ".", true
@@ -39,8 +39,8 @@ func checkImport(m *module, row Row, path string) (text, instead string) {
 	return "", ""
 }
 
-// packageName returns a package's name for error messages, given its entry in the table of allowed
-// imports. That is its folder, or "the root".
+// packageName returns the name by which error messages refer to the package that row describes: the
+// package's folder, or "the root".
 func packageName(row Row) string {
 	if row.Folder == "." {
 		return "the root"

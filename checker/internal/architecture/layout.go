@@ -36,7 +36,7 @@ func (m *module) checkRoot() error {
 				return err == nil && hit
 			})
 		if !free {
-			m.found(name, 0, Layout, "the root does not hold this",
+			m.addFinding(name, 0, Layout, "the root does not hold this",
 				"move it into one of the seven folders, or add it to .gitignore if it is an output")
 		}
 	}
@@ -58,14 +58,14 @@ func ignoredInRoot(root string) ([]string, error) {
 	return patterns, err
 }
 
-// checkFile checks one Go file against those of the project's source-code rules that need no type
-// information. The argument is the file's full path; it may be a test file.
-func (m *module) checkFile(full string) error {
-	text, err := os.ReadFile(full)
+// checkFile checks the Go file at fullPath, which may be a test file, against those of the
+// project's source-code rules that need no type information.
+func (m *module) checkFile(fullPath string) error {
+	text, err := os.ReadFile(fullPath)
 	if err != nil {
 		return err
 	}
-	name := m.relative(full)
+	name := m.relative(fullPath)
 	syntax, err := parser.ParseFile(m.fset, name, text, parser.ParseComments)
 	if err != nil {
 		return err
@@ -73,7 +73,7 @@ func (m *module) checkFile(full string) error {
 	folder, test := path.Dir(name), strings.HasSuffix(name, "_test.go")
 	row, listed := m.rowOf(folder)
 	if !listed {
-		m.found(folder, 0, Imports, "the table has no row for this package",
+		m.addFinding(folder, 0, Imports, "the table has no row for this package",
 			"put the code where the table has it, or give the package a row and say why")
 	}
 	if !test {
@@ -84,10 +84,10 @@ func (m *module) checkFile(full string) error {
 	m.checkLength(name, string(text))
 	for _, spec := range syntax.Imports {
 		if spec.Name != nil && spec.Name.Name == "." {
-			m.found(name, m.line(spec.Pos()), Style, "dot import of "+imported(spec), "name the package where it is used")
+			m.addFinding(name, m.line(spec.Pos()), Style, "dot import of "+imported(spec), "name the package where it is used")
 		}
 		if wrong, instead := checkImport(m, row, imported(spec)); wrong != "" && listed && !test {
-			m.found(name, m.line(spec.Pos()), Imports, wrong, instead)
+			m.addFinding(name, m.line(spec.Pos()), Imports, wrong, instead)
 		}
 		if imported(spec) == "time" && test {
 			m.checkSleeps(name, syntax, cmp.Or(spec.Name, ast.NewIdent("time")).Name)
@@ -116,7 +116,7 @@ func (m *module) checkFieldComments(name string, syntax *ast.File) {
 		for _, field := range structure.Fields.List {
 			exported := len(field.Names) > 0 && field.Names[0].IsExported()
 			if exported && (len(field.Names) > 1 || field.Doc == nil && field.Comment == nil) {
-				m.found(name, m.line(field.Pos()), Documentation, spec.Name.Name+"."+field.Names[0].Name+" has no comment of its own",
+				m.addFinding(name, m.line(field.Pos()), Documentation, spec.Name.Name+"."+field.Names[0].Name+" has no comment of its own",
 					"give each field a line and a comment")
 			}
 		}
@@ -126,7 +126,7 @@ func (m *module) checkFieldComments(name string, syntax *ast.File) {
 // checkLength reports a Go file that has too many lines, and a main.go that has too much code.
 func (m *module) checkLength(name, text string) {
 	if lines := strings.Count(text, "\n"); lines > maxFileLines {
-		m.found(name, maxFileLines+1, Size, fmt.Sprintf("%d lines, %d are allowed", lines, maxFileLines),
+		m.addFinding(name, maxFileLines+1, Size, fmt.Sprintf("%d lines, %d are allowed", lines, maxFileLines),
 			"split the file by what its parts do")
 	}
 	code := 0
@@ -136,34 +136,34 @@ func (m *module) checkLength(name, text string) {
 		}
 	}
 	if name == "main.go" && code > maxMainLines {
-		m.found(name, maxMainLines+1, Layout, fmt.Sprintf("%d lines of code, %d are allowed", code, maxMainLines),
+		m.addFinding(name, maxMainLines+1, Layout, fmt.Sprintf("%d lines of code, %d are allowed", code, maxMainLines),
 			"move the work to tui/command")
 	}
 }
 
 // checkFunction reports a function that has too many lines, and any init function.
-func (m *module) checkFunction(name string, test bool, function *ast.FuncDecl) {
+func (m *module) checkFunction(name string, inTestFile bool, function *ast.FuncDecl) {
 	first, last := m.line(function.Pos()), m.line(function.End())
 	limit := maxFunctionLines
-	if test {
+	if inTestFile {
 		limit = maxTestFunctionLines
 	}
 	if long := last - first + 1; long > limit {
-		m.found(name, first, Size, fmt.Sprintf("%s has %d lines, %d are allowed", function.Name.Name, long, limit),
+		m.addFinding(name, first, Size, fmt.Sprintf("%s has %d lines, %d are allowed", function.Name.Name, long, limit),
 			"give each of its steps a function with a name")
 	}
 	if function.Name.Name == "init" && function.Recv == nil {
-		m.found(name, first, Style, "func init", "let the caller construct what it needs and pass it on")
+		m.addFinding(name, first, Style, "func init", "let the caller construct what it needs and pass it on")
 	}
 }
 
-// checkSleeps reports the uses of time.Sleep in a test file. The last argument is the name under
-// which the file imports package time. It needs no type information, so it also covers tests that
-// are not compiled on this machine.
-func (m *module) checkSleeps(name string, syntax *ast.File, clock string) {
+// checkSleeps reports the uses of time.Sleep in a test file, which imports package time under the
+// name timeImport. It needs no type information, so it also covers tests that are not compiled on
+// this machine.
+func (m *module) checkSleeps(name string, syntax *ast.File, timeImport string) {
 	for n := range ast.Preorder(syntax) {
-		if selector, ok := n.(*ast.SelectorExpr); ok && selector.Sel.Name == "Sleep" && types.ExprString(selector.X) == clock {
-			m.found(name, m.line(n.Pos()), Style, "a test sleeps", "wait for the event itself, or drive a clock of the test's own")
+		if selector, ok := n.(*ast.SelectorExpr); ok && selector.Sel.Name == "Sleep" && types.ExprString(selector.X) == timeImport {
+			m.addFinding(name, m.line(n.Pos()), Style, "a test sleeps", "wait for the event itself, or drive a clock of the test's own")
 		}
 	}
 }

@@ -26,10 +26,10 @@ type module struct {
 	findings []Finding
 }
 
-// found records that a line of a file violates one of the project's source-code rules. The last two
-// arguments describe the problem and how to correct it.
-func (m *module) found(file string, line int, rule Rule, text, instead string) {
-	m.findings = append(m.findings, Finding{File: file, Line: line, Rule: rule, Text: text, Instead: instead})
+// addFinding records that a line of a file violates one of the project's source-code rules. problem
+// says what is wrong, and remedy how to correct it.
+func (m *module) addFinding(file string, line int, rule Rule, problem, remedy string) {
+	m.findings = append(m.findings, Finding{File: file, Line: line, Rule: rule, Text: problem, Instead: remedy})
 }
 
 // readModule reads the go.mod in the given folder, and checks every Go file against those of the

@@ -49,7 +49,7 @@ func (m *module) checkLoaded(p *packages.Package) {
 			strings.HasPrefix(base, ".") || strings.HasPrefix(base, "_") {
 			continue
 		}
-		m.found(m.relative(ignored), 0, Pure, "only some machines compile this file", "write one code for every machine")
+		m.addFinding(m.relative(ignored), 0, Pure, "only some machines compile this file", "write one code for every machine")
 	}
 	for _, syntax := range p.Syntax {
 		s := scan{module: m, row: row, fset: p.Fset, info: p.TypesInfo, settled: map[ast.Node]bool{}}

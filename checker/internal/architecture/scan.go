@@ -20,11 +20,11 @@ type scan struct {
 	settled map[ast.Node]bool
 }
 
-// found records that a syntax node could make the code nondeterministic. The two strings describe
-// the problem and how to correct it.
-func (s *scan) found(n ast.Node, text, instead string) {
+// addFinding records that the syntax node n could make the code nondeterministic. problem says what
+// is wrong, and remedy how to correct it.
+func (s *scan) addFinding(n ast.Node, problem, remedy string) {
 	place := s.fset.Position(n.Pos())
-	s.module.found(s.module.relative(place.Filename), place.Line, Pure, text, instead)
+	s.module.addFinding(s.module.relative(place.Filename), place.Line, Pure, problem, remedy)
 }
 
 // visit reports a syntax node that could make the code nondeterministic, such as a go statement or
@@ -32,9 +32,9 @@ func (s *scan) found(n ast.Node, text, instead string) {
 func (s *scan) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.GoStmt:
-		s.found(n, "go statement", "let the driver call; a step is one sequence")
+		s.addFinding(n, "go statement", "let the driver call; a step is one sequence")
 	case *ast.SelectStmt:
-		s.found(n, "select statement, which picks at random among what is ready",
+		s.addFinding(n, "select statement, which picks at random among what is ready",
 			"let the driver choose, and hand the choice in as an event")
 	case *ast.RangeStmt:
 		if n.Tok == token.ASSIGN {
@@ -42,7 +42,7 @@ func (s *scan) visit(n ast.Node) bool {
 			s.visitWrite(n.Value)
 		}
 		if isMap(s.info.TypeOf(n.X)) {
-			s.found(n, "range over a map, whose order is random",
+			s.addFinding(n, "range over a map, whose order is random",
 				"range over slices.Sorted(maps.Keys(m)); delete with maps.DeleteFunc, copy with maps.Clone")
 		}
 	case *ast.Ident:
@@ -88,17 +88,17 @@ func (s *scan) visitUse(name *ast.Ident) {
 	switch full {
 	case "maps.Keys", "maps.Values", "maps.All":
 		if !s.settled[name] {
-			s.found(name, full+" outside slices.Sorted, in random order",
+			s.addFinding(name, full+" outside slices.Sorted, in random order",
 				"write slices.Sorted(maps.Keys(m)) and look the values up")
 		}
 	case "reflect.Value.MapKeys", "reflect.Value.MapRange", "reflect.Value.Seq", "reflect.Value.Seq2":
 		if !s.row.Reflection {
-			s.found(name, full+", in random order", "let protocols/codec walk it")
+			s.addFinding(name, full+", in random order", "let protocols/codec walk it")
 		}
 	}
 	for _, ban := range banned {
 		if short, of := strings.CutPrefix(full, ban.in+"."); of && object.Pkg().Path() == ban.in && ban.bans(short) {
-			s.found(name, "use of "+full, ban.instead)
+			s.addFinding(name, "use of "+full, ban.instead)
 		}
 	}
 }
@@ -123,7 +123,7 @@ func (s *scan) visitCall(call *ast.CallExpr) {
 	}
 	switch name.Name {
 	case "print", "println":
-		s.found(call, "use of "+name.Name, "return the text")
+		s.addFinding(call, "use of "+name.Name, "return the text")
 	case "delete", "clear", "copy":
 		s.visitWrite(call.Args[0])
 	}
@@ -163,13 +163,13 @@ func (s *scan) visitWrite(target ast.Expr) {
 			target = e.X
 		case *ast.SelectorExpr:
 			if s.isPackageVariable(e.Sel) {
-				s.foundWrite(e.Sel)
+				s.reportWrite(e.Sel)
 				return
 			}
 			target = e.X
 		case *ast.Ident:
 			if s.isPackageVariable(e) {
-				s.foundWrite(e)
+				s.reportWrite(e)
 			}
 			return
 		default:
@@ -183,10 +183,10 @@ func (s *scan) isPackageVariable(name *ast.Ident) bool {
 	return ok && v.Pkg() != nil && v.Parent() == v.Pkg().Scope()
 }
 
-// foundWrite reports a write to the named package variable, which is forbidden in a package that
+// reportWrite reports a write to the named package variable, which is forbidden in a package that
 // must be deterministic.
-func (s *scan) foundWrite(name *ast.Ident) {
-	s.found(name, "write to the package variable "+name.Name, "hold it in a value that the caller owns")
+func (s *scan) reportWrite(name *ast.Ident) {
+	s.addFinding(name, "write to the package variable "+name.Name, "hold it in a value that the caller owns")
 }
 
 // isMap reports whether a range over a value of this type iterates over a map. For a type

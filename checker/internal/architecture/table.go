@@ -82,8 +82,8 @@ func isThirdParty(path string) bool {
 	return strings.Contains(strings.Trim(first, "."), ".")
 }
 
-// allowed lists, for an error message, what a package may import. It lists the third-party imports
-// if the argument is true, and all others if it is false.
+// allowed lists, for an error message, what the package of this row may import. It lists only
+// third-party imports if thirdParty is true, and only the others if it is false.
 func (r Row) allowed(thirdParty bool) string {
 	names := slices.DeleteFunc(slices.Clone(r.Imports), func(name string) bool { return isThirdParty(name) != thirdParty })
 	return cmp.Or(strings.Join(names, ", "), "nothing")

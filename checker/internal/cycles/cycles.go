@@ -7,14 +7,14 @@ package cycles
 
 import "slices"
 
-// Components returns the number of each vertex's strongly connected component, counted from 1. The
-// graph is given by each vertex's outgoing edges, and by a function that returns the vertex to
-// which an edge leads.
+// Components returns the number of each vertex's strongly connected component, counted from 1.
+// outEdges[v] lists the edges that leave vertex v, and target returns the vertex to which an edge
+// leads.
 //
 // Two vertices have the same number if and only if each can reach the other, so every cycle lies
-// within one component. It uses Gabow's path-based algorithm (2000), without recursion.
-func Components[E any](out [][]E, target func(E) int) []int {
-	preorder, nextEdge, component := make([]int, len(out)), make([]int, len(out)), make([]int, len(out))
+// within one component. Components uses Gabow's path-based algorithm (2000), without recursion.
+func Components[E any](outEdges [][]E, target func(E) int) []int {
+	preorder, nextEdge, component := make([]int, len(outEdges)), make([]int, len(outEdges)), make([]int, len(outEdges))
 	count, found := 0, 0
 	// The path from the first vertex to the current one; the vertices not yet in a
 	// component; and those on the path that may be the root of one.
@@ -24,14 +24,14 @@ func Components[E any](out [][]E, target func(E) int) []int {
 		preorder[at] = count
 		path, unassigned, roots = append(path, at), append(unassigned, at), append(roots, at)
 	}
-	for start := range out {
+	for start := range outEdges {
 		if preorder[start] == 0 {
 			enter(start)
 		}
 		for len(path) > 0 {
 			at := path[len(path)-1]
-			if nextEdge[at] < len(out[at]) {
-				next := target(out[at][nextEdge[at]])
+			if nextEdge[at] < len(outEdges[at]) {
+				next := target(outEdges[at][nextEdge[at]])
 				nextEdge[at]++
 				if preorder[next] == 0 {
 					enter(next)
@@ -55,21 +55,20 @@ func Components[E any](out [][]E, target func(E) int) []int {
 	return component
 }
 
-// ShortestPath returns the edges of a shortest path that starts at the given vertex and ends with
-// an edge for which isLast is true. It returns nil if there is no such path. The path may be a
-// cycle. The graph is given by each vertex's outgoing edges, and by a function that returns the
-// vertex to which an edge leads.
-func ShortestPath[E any](out [][]E, target func(E) int, from int, isLast func(E) bool) []E {
+// ShortestPath returns the edges of a shortest path that begins at the vertex start and ends with
+// an edge for which isLast is true, or nil if there is none. The path may be a cycle. outEdges[v]
+// lists the edges that leave vertex v, and target returns the vertex to which an edge leads.
+func ShortestPath[E any](outEdges [][]E, target func(E) int, start int, isLast func(E) bool) []E {
 	type arrival struct {
 		from int
 		by   E
 	}
 	arrivals := map[int]arrival{}
-	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
-		for _, edge := range out[queue[0]] {
+	for queue := []int{start}; len(queue) > 0; queue = queue[1:] {
+		for _, edge := range outEdges[queue[0]] {
 			if isLast(edge) {
 				path := []E{edge}
-				for at := queue[0]; at != from; at = arrivals[at].from {
+				for at := queue[0]; at != start; at = arrivals[at].from {
 					path = append(path, arrivals[at].by)
 				}
 				slices.Reverse(path)

@@ -5,7 +5,7 @@ package fingerprint
 import "math/bits"
 
 // KeyA, KeyB and keyC are the multipliers of the hash functions: odd numbers without a regular bit
-// pattern. The first two are the leading digits of e and of the golden ratio.
+// pattern. KeyA has the leading digits of e, and KeyB those of the golden ratio.
 const (
 	KeyA = 0xadf85458a2bb4a9b
 	KeyB = 0x9e3779b97f4a7c15
