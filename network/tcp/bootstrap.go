@@ -3,15 +3,18 @@ package tcp
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
+	"quorumlab/protocols/codec"
 )
 
 // ErrRolledBack means that the node's disk is an older copy: a peer has seen a start or a write
@@ -127,4 +130,44 @@ func (d *Driver) saveLabelBeforeStop() {
 			return
 		}
 	}
+}
+
+// isBootstrapMessage reports whether message belongs to package bootstrap. Such messages are sent
+// only once on a connection, so the connection must deliver them in order, or break.
+func isBootstrapMessage(message protocols.Message) bool {
+	switch message.(type) {
+	case bootstrap.Hello, bootstrap.Progress:
+		return true
+	}
+	return false
+}
+
+// bootstrapCodec returns a codec that knows the messages of package bootstrap, but not those of any
+// consensus protocol.
+var bootstrapCodec = sync.OnceValue(func() *codec.Codec {
+	c, err := codec.NewCodec(bootstrap.Types())
+	if err != nil {
+		panic(err) // The list of types is a constant.
+	}
+	return c
+})
+
+// SplitPayload divides the payload of a frame between two peers into two payloads: one with the
+// messages of package bootstrap, and one with all other bytes. It is for a proxy that injects the
+// faults of a datagram link. The proxy may lose, duplicate and reorder only the second payload,
+// because the first relies on the guarantees of TCP.
+func SplitPayload(payload []byte) (bootstrapMessages, others []byte) {
+	for len(payload) >= lengthBytes {
+		end := lengthBytes + uint64(binary.BigEndian.Uint32(payload))
+		if end > uint64(len(payload)) {
+			break
+		}
+		if message, err := bootstrapCodec().DecodeCompatible(payload[lengthBytes:end]); err == nil && isBootstrapMessage(message) {
+			bootstrapMessages = append(bootstrapMessages, payload[:end]...)
+		} else {
+			others = append(others, payload[:end]...)
+		}
+		payload = payload[end:]
+	}
+	return bootstrapMessages, append(others, payload...)
 }

@@ -13,6 +13,7 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/codec"
 	"quorumlab/scenarios/cluster/proxy"
 )
@@ -160,7 +161,7 @@ func fastLimits() tcp.Limits {
 
 func newTestCluster(t testing.TB, nodes int, links protocols.LinkKind, change func(*tcp.Config)) *testCluster {
 	t.Helper()
-	codec, err := codec.NewCodec(codec.ByGoName(bigMessage{}))
+	codec, err := codec.NewCodec(codec.ByGoName(bigMessage{}), bootstrap.Types())
 	if err != nil {
 		t.Fatal(err)
 	}

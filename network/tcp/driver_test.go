@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/codec"
 )
 
@@ -74,6 +75,16 @@ func TestDatagramsAreLostSilently(t *testing.T) {
 	if got := l.nodes[1].recordedEvents(); len(got) > 0 {
 		t.Errorf("the sender heard %v", got)
 	}
+}
+
+// A message of package bootstrap is never skipped, even on a datagram link. If it cannot be sent,
+// the connection breaks, and both nodes start their exchange again.
+func TestUnsentBootstrapMessageBreaksADatagramLink(t *testing.T) {
+	l := newTestCluster(t, 2, protocols.Datagram, func(c *tcp.Config) { c.Limits.MaxFrameBytes = 1 << 12 })
+	l.send(1, 2, "a")
+	l.expectEvents(2, "1:a")
+	l.send(1, 2, bootstrap.Hello{Nodes: make([]protocols.NodeID, 1<<13)})
+	l.waitUntil("the connection broke", func() bool { return l.drivers[1].Stats().Peers[0].Breaks > 0 })
 }
 
 // The queue for a peer that reads nothing stays within its limit, and then the connection breaks.

@@ -100,7 +100,7 @@ func (p *peer) Send(message protocols.Message) bool {
 		if err != errOverflow { // The codec does not know the type, or the message exceeds a frame.
 			p.driver.log.Error("a message cannot be sent", "peer", p.id, "error", err)
 		}
-		p.onUnqueuedMessage(err)
+		p.onUnqueuedMessage(message, err)
 		return false
 	}
 	p.stats.Sent++
@@ -114,12 +114,12 @@ func (p *peer) Send(message protocols.Message) bool {
 }
 
 // onUnqueuedMessage handles a message that could not be queued for the given reason. A datagram is
-// simply lost. A stream must not skip a message, so its connection is broken. The caller holds
-// p.mu.
-func (p *peer) onUnqueuedMessage(reason error) {
+// simply lost. A stream must not skip a message, so its connection is broken. The messages of
+// package bootstrap need a stream even if the consensus protocol does not. The caller holds p.mu.
+func (p *peer) onUnqueuedMessage(message protocols.Message, reason error) {
 	p.stats.Lost++
 	switch {
-	case p.driver.config.Links == protocols.Datagram:
+	case p.driver.config.Links == protocols.Datagram && !isBootstrapMessage(message):
 	case p.state == stateConnected:
 		p.stream.fail(reason)
 	case p.state == stateAccepting:

@@ -12,10 +12,14 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// A datagram protocol does not rely on connections, although its real nodes use TCP. So
-// each frame counts as a packet here: the links' packet conditions, and cuts, affect the
-// frame and leave the connection alone. Its handshake (the first frame from either side)
-// and its keepalives (empty frames) always get through.
+// A datagram protocol does not rely on connections, although its real nodes use TCP. So each frame
+// counts as a packet here: the links' packet conditions, and cuts, affect the frame and leave the
+// connection alone. The connection's handshake (the first frame from either side) and its
+// keepalives (empty frames) always get through.
+//
+// The messages of package bootstrap share the connection and do rely on it: after a lost Hello two
+// nodes would never exchange a message again. They are taken out of their frame and forwarded in
+// order. During a cut they wait, as TCP would make them, and follow with the first frame after it.
 
 // maxDelayedPackets is how many packets may be delayed at once in one direction of a connection.
 // Further packets are lost, as from a full queue.
@@ -29,25 +33,33 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 	defer delayed.Wait()
 	slots := make(chan struct{}, maxDelayedPackets)
 	reader := bufio.NewReaderSize(from, 64<<10)
+	var waiting []byte // The frames of bootstrap messages that a cut holds back.
 	for first := true; ; first = false {
 		payload, err := network.ReadFrame(reader, nil, math.MaxUint32)
 		if err != nil {
 			return
 		}
+		isPacket := !first && len(payload) > 0
+		if isPacket {
+			var bootstrapMessages []byte
+			if bootstrapMessages, payload = tcp.SplitPayload(payload); len(bootstrapMessages) > 0 {
+				waiting = network.AppendFrame(waiting, bootstrapMessages)
+			}
+		}
+		isCut := m.currentCut(direction) != nil
+		if len(waiting) > 0 && !isCut {
+			to.Write(waiting) // If the receiver is gone, this frame and those below are discarded.
+			waiting = waiting[:0]
+		}
 		frame := network.AppendFrame(nil, payload)
-		if first || len(payload) == 0 {
-			to.Write(frame) // If the receiver is gone, the frame is discarded.
+		if !isPacket {
+			to.Write(frame)
 			continue
 		}
-		transit := m.drawTransit(direction, len(frame))
-		if transit.Lost || transit.Corrupted || m.currentCut(direction) != nil || m.exceedsMTU(direction, len(frame)) != nil {
+		if len(payload) == 0 || isCut {
 			continue
 		}
-		delays := []time.Duration{transit.Delay}
-		if transit.Duplicated {
-			delays = append(delays, transit.DuplicateDelay)
-		}
-		for _, delay := range delays {
+		for _, delay := range m.drawDelays(direction, len(frame)) {
 			if delay == 0 {
 				to.Write(frame)
 				continue
@@ -64,4 +76,17 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 			}
 		}
 	}
+}
+
+// drawDelays returns the delay of each copy in which a packet of the given size in bytes crosses a
+// one-way link: none if the packet is lost, and two if it is duplicated.
+func (m *Mesh) drawDelays(direction network.Pair, bytes int) []time.Duration {
+	transit := m.drawTransit(direction, bytes)
+	switch {
+	case transit.Lost || transit.Corrupted || m.exceedsMTU(direction, bytes) != nil:
+		return nil
+	case transit.Duplicated:
+		return []time.Duration{transit.Delay, transit.DuplicateDelay}
+	}
+	return []time.Duration{transit.Delay}
 }
