@@ -91,8 +91,8 @@ func (w *damagedCluster) step(p int, event protocols.Event) {
 	for _, effect := range w.out {
 		switch x := effect.(type) {
 		case protocols.Send:
-			if vow, ok := x.Message.(protocols.DurableClaim); ok {
-				if missing := vow.CheckDurable(w.disks[p].Durable); !missing.IsZero() {
+			if claim, ok := x.Message.(protocols.DurableClaim); ok {
+				if missing := claim.CheckDurable(w.disks[p].Durable); !missing.IsZero() {
 					w.t.Fatalf("seed %d: node %d says %T: %s", w.seed, n.Self, x.Message, missing)
 				}
 			}
@@ -348,7 +348,7 @@ func (w *damagedCluster) healAndCheck() {
 		}
 		if round == 3000 {
 			for _, n := range w.nodes {
-				w.t.Logf("node %d: chosen %d, unsure %d, settled %d, doubt %d, log from %d to %d, %v %v, life %v, disks %v", n.Self, n.Chosen, n.LostVotes, n.DurableChosen, n.LastDamagedSlot,
+				w.t.Logf("node %d: chosen %d, unsure %d, settled %d, doubt %d, log from %d to %d, %v %v, incarnation %v, disks %v", n.Self, n.Chosen, n.LostVotes, n.DurableChosen, n.LastDamagedSlot,
 					n.Log.First, n.Log.nextSlot(), n.Proposer.Stage, n.Proposer.Ballot, n.Incarnation, n.Disks)
 			}
 			w.t.Fatalf("seed %d: %d nodes do not get beyond slot %d", w.seed, behind, last)

@@ -21,7 +21,7 @@ func TestDivergedLog(t *testing.T) {
 					c.step(1, protocols.Requested{Client: 1, Request: uint64(request), Command: kv.Command{Op: kv.Put, Key: fmt.Sprint(request), Value: value}})
 					c.drain()
 				}
-				c.tick(1) // the last is told to be chosen
+				c.tick(1) // the last slot is announced as chosen
 				c.drain()
 			}
 			write(here, c.here, "here")

@@ -229,8 +229,8 @@ func (s *promiseCluster) step(id protocols.NodeID, event protocols.Event) {
 
 // checkSent checks a message that a node sends.
 func (s *promiseCluster) checkSent(id protocols.NodeID, message protocols.Message) {
-	if vow, ok := message.(protocols.DurableClaim); ok {
-		if missing := vow.CheckDurable(s.disks[id]); !missing.IsZero() {
+	if claim, ok := message.(protocols.DurableClaim); ok {
+		if missing := claim.CheckDurable(s.disks[id]); !missing.IsZero() {
 			s.t.Fatalf("node %d says %T: %s", id, message, missing)
 		}
 	}

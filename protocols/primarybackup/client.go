@@ -11,9 +11,9 @@ import (
 // node they ask, and no answer while it is unknown. Each has one request in flight; a newer
 // one replaces the older.
 
-// onRequested handles a client's request. It answers at once a retry of an executed write, and a
-// read if the node is configured to read from its own, possibly stale, state. It passes other
-// requests to the primary.
+// onRequested handles a client's request r. A retry of an executed write is answered at once. So is
+// a read, if the node is configured to read from its own, possibly stale, state. Other requests are
+// passed to the primary.
 func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 	result, answered, obsolete := n.Sessions.CachedResult(r.Client, r.Request)
 	switch {
@@ -82,12 +82,12 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	}
 }
 
-// serveOrDefer reports whether this node is the primary and can process a backup's request m now. A
-// new primary that has not yet applied the entries of earlier terms keeps the message for later,
-// and returns false.
-func (n *Node) serveOrDefer(from protocols.NodeID, m message) bool {
+// serveOrDefer reports whether this node is the primary and can now process the request m from the
+// backup sender. A new primary that has not yet applied the entries of earlier terms keeps m for
+// later, and returns false.
+func (n *Node) serveOrDefer(sender protocols.NodeID, m message) bool {
 	if n.Role == RoleRecovering {
-		n.Deferred = append(n.Deferred, protocols.Received{From: from, Message: m})
+		n.Deferred = append(n.Deferred, protocols.Received{From: sender, Message: m})
 	}
 	return n.Role == RolePrimary
 }
@@ -116,15 +116,15 @@ func (n *Node) handleDeferred(out *protocols.Effects) {
 	}
 }
 
-// dropDeferred discards the messages from one backup that this new primary had put aside until it
-// was ready to serve. It is called when the link to that backup breaks; the backup will send them
+// dropDeferred discards the messages from backup that this new primary had put aside until it was
+// ready to serve. It is called when the link to backup breaks; the backup will send the messages
 // again.
-func (n *Node) dropDeferred(from protocols.NodeID) {
-	n.Deferred = slices.DeleteFunc(n.Deferred, func(h protocols.Received) bool { return h.From == from })
+func (n *Node) dropDeferred(backup protocols.NodeID) {
+	n.Deferred = slices.DeleteFunc(n.Deferred, func(h protocols.Received) bool { return h.From == backup })
 }
 
-// propose appends a client's command to the primary's log and sends it to the backups, unless the
-// command is already in the log or was executed.
+// propose appends command to the primary's log and sends it to the backups, unless it is already in
+// the log or was executed. request is the client's sequence number for command.
 func (n *Node) propose(client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects) {
 	if _, answered, obsolete := n.Sessions.CachedResult(client, request); answered || obsolete {
 		return
@@ -144,9 +144,9 @@ func (n *Node) propose(client protocols.ClientID, request uint64, command protoc
 	n.shipEntries(out)
 }
 
-// replyToWrite sends the result of an applied entry to its client, if the client waits at this
-// node. The argument fresh is false if the entry repeats a request that was executed before. Such a
-// duplicate is answered only if its original result is still cached.
+// replyToWrite sends result to the client of the applied entry, if that client waits at this node.
+// fresh is false if entry repeats a request that was executed before. Such a duplicate is answered
+// only if its original result is still cached.
 func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
 	write, open := n.Writes[entry.Client]
 	if !open || write.Request > entry.Request {
@@ -159,15 +159,15 @@ func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, ou
 	delete(n.Writes, entry.Client)
 }
 
-// handle records the read index of a backup's pending read, and answers the read if that index is
-// applied.
-func (message ReadIndexReply) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
-	read, open := n.Reads[message.Client]
-	if !open || read.Request != message.Request || read.HasIndex || n.Role != RoleBackup {
+// handle stores m.Index as the log index that this backup must apply before it answers a client's
+// pending read. If that index is already applied, it answers the read.
+func (m ReadIndexReply) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+	read, open := n.Reads[m.Client]
+	if !open || read.Request != m.Request || read.HasIndex || n.Role != RoleBackup {
 		return
 	}
-	read.HasIndex, read.Index = true, message.Index
-	n.Reads[message.Client] = read
+	read.HasIndex, read.Index = true, m.Index
+	n.Reads[m.Client] = read
 	n.serveReads(out)
 }
 

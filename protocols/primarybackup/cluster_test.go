@@ -159,12 +159,12 @@ func (c *cluster) step(id protocols.NodeID, event protocols.Event) {
 	if node == nil {
 		return
 	}
-	twin := c.codec.Clone(node).(*Node)
+	clone := c.codec.Clone(node).(*Node)
 	var effects, again protocols.Effects
 	node.Step(0, event, &effects)
-	twin.Step(0, event, &again)
-	if !bytes.Equal(c.codec.Canonical(node), c.codec.Canonical(twin)) || !reflect.DeepEqual(effects, again) {
-		c.t.Fatalf("node %d and its clone part on %T: %v", id, event, codec.Diff(node, twin))
+	clone.Step(0, event, &again)
+	if !bytes.Equal(c.codec.Canonical(node), c.codec.Canonical(clone)) || !reflect.DeepEqual(effects, again) {
+		c.t.Fatalf("node %d and its clone differ on %T: %v", id, event, codec.Diff(node, clone))
 	}
 	if applied := max(node.Durable, node.Snapshot.Last.Index); node.Applied > min(node.Commit, applied) {
 		c.t.Fatalf("node %d applied %d, committed are %d, durable %d", id, node.Applied, node.Commit, applied)
@@ -198,8 +198,8 @@ func (c *cluster) performEffect(id protocols.NodeID, effect protocols.Effect) {
 }
 
 func (c *cluster) send(id protocols.NodeID, send protocols.Send) {
-	if vow, ok := send.Message.(protocols.DurableClaim); ok {
-		if why := vow.CheckDurable(c.disks[id].stable); !why.IsZero() {
+	if claim, ok := send.Message.(protocols.DurableClaim); ok {
+		if why := claim.CheckDurable(c.disks[id].stable); !why.IsZero() {
 			c.t.Fatalf("force order: node %d sent %#v, but %s", id, send.Message, why)
 		}
 	}

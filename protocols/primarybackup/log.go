@@ -15,9 +15,10 @@ import (
 // empty.
 func (n *Node) lastEntry() EntryID { return n.entryIDAt(n.Snapshot.Last.Index + uint64(len(n.Log))) }
 
-// hasEntry reports whether an entry is in the log or is the last entry of the snapshot.
-func (n *Node) hasEntry(end EntryID) bool {
-	return end.Index >= n.Snapshot.Last.Index && end.Index <= n.lastEntry().Index && n.entryIDAt(end.Index) == end
+// hasEntry reports whether the entry with the given id is in the log or is the last entry that the
+// snapshot covers.
+func (n *Node) hasEntry(id EntryID) bool {
+	return id.Index >= n.Snapshot.Last.Index && id.Index <= n.lastEntry().Index && n.entryIDAt(id.Index) == id
 }
 
 // entryIDAt returns the ID of the entry at index, which must be in the log or be the last index of
@@ -45,16 +46,16 @@ func (n *Node) recordIndexOf(index uint64) uint64 {
 	return n.DiskNext - (n.lastEntry().Index + 1 - index)
 }
 
-// persist starts a disk write, and remembers the last index and the term that are durable once it
-// completes.
+// persist starts writes as one batch. It records the current last log index and term, which count
+// as durable once the batch completes.
 func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
 	n.DiskWrites = append(n.DiskWrites, DiskWrite{Mark: n.Mark, Last: n.lastEntry().Index, Term: n.Term})
 	out.Persist(n.Mark, writes...)
 }
 
-// markDurable updates the log index and the term that are known to be on disk. The argument mark is
-// the sequence number of the last disk write that has completed.
+// markDurable updates the log index and the term that are known to be on disk, now that all disk
+// writes up to sequence number mark have completed.
 func (n *Node) markDurable(mark uint64) {
 	done := 0
 	for done < len(n.DiskWrites) && n.DiskWrites[done].Mark <= mark {
@@ -80,28 +81,28 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 	n.persist(out, writes...)
 }
 
-// truncate discards all log entries whose index is greater than the argument after, and rolls the
-// state machine back if it has applied any of them.
-func (n *Node) truncate(after uint64, out *protocols.Effects) {
-	if after == n.lastEntry().Index {
+// truncate discards all log entries after index lastKept, and rolls the state machine back if it
+// has applied any of them.
+func (n *Node) truncate(lastKept uint64, out *protocols.Effects) {
+	if lastKept == n.lastEntry().Index {
 		return
 	}
-	for _, entry := range n.Log[n.offsetOf(after+1):] {
+	for _, entry := range n.Log[n.offsetOf(lastKept+1):] {
 		text := "entry discarded"
 		if entry.Index <= n.Applied {
 			text = "applied entry discarded"
 		}
 		out.Note(protocols.Note{Kind: Discarded, Term: entry.Term, Slot: entry.Index, Value: entry, Text: text})
 	}
-	cut := n.recordIndexOf(after + 1)
+	cut := n.recordIndexOf(lastKept + 1)
 	// Clipped because messages share the array: the next append makes a new one.
-	n.Log = slices.Clip(n.Log[:n.offsetOf(after+1)])
+	n.Log = slices.Clip(n.Log[:n.offsetOf(lastKept+1)])
 	n.DiskNext = cut
-	n.lowerDurable(after)
+	n.lowerDurable(lastKept)
 	n.persist(out, protocols.Truncate{From: cut})
-	n.Commit = min(n.Commit, after)
-	if n.Applied > after {
-		n.rollBack(after, out)
+	n.Commit = min(n.Commit, lastKept)
+	if n.Applied > lastKept {
+		n.rollBack(lastKept, out)
 	}
 }
 
@@ -109,13 +110,12 @@ func (n *Node) truncate(after uint64, out *protocols.Effects) {
 // the primary of a later term does not have it.
 const Discarded protocols.NoteKind = "discarded"
 
-// lowerDurable keeps entries that were truncated from the log from counting as durable. The
-// argument after is the last index that the log keeps. Both the current durable index and the index
-// that each pending disk write will make durable are capped at it.
-func (n *Node) lowerDurable(after uint64) {
-	n.Durable = min(n.Durable, after)
+// lowerDurable caps n.Durable, and the index that each disk write in flight will make durable, at
+// lastKept. That keeps entries that were truncated from the log from counting as durable.
+func (n *Node) lowerDurable(lastKept uint64) {
+	n.Durable = min(n.Durable, lastKept)
 	for i := range n.DiskWrites {
-		n.DiskWrites[i].Last = min(n.DiskWrites[i].Last, after)
+		n.DiskWrites[i].Last = min(n.DiskWrites[i].Last, lastKept)
 	}
 }
 
@@ -131,10 +131,10 @@ func (n *Node) rollBack(index uint64, out *protocols.Effects) {
 }
 
 // noteRestored reports in the trace that the state machine was rebuilt as of the last applied
-// entry. The argument how says in what way, for example "rolled back".
-func (n *Node) noteRestored(how string, out *protocols.Effects) {
+// entry. cause is a short text such as "rolled back".
+func (n *Node) noteRestored(cause string, out *protocols.Effects) {
 	end := n.entryIDAt(n.Applied)
-	out.Note(protocols.Note{Kind: protocols.Restored, Term: end.Term, Slot: end.Index, Text: how})
+	out.Note(protocols.Note{Kind: protocols.Restored, Term: end.Term, Slot: end.Index, Text: cause})
 }
 
 // installSnapshot replaces the whole log and the state machine with a snapshot from the primary.
@@ -176,19 +176,18 @@ func (n *Node) termEnds() []EntryID {
 	return ends
 }
 
-// lastCommonEntry returns the last entry that this node's log shares with a backup's log. The
-// argument follow is the backup's request for replication, which describes its log. In their
-// highest common term, both logs hold the entries up to the lower of the two last indexes. The
-// result is false if either node has compacted that entry, or there is none.
-func (n *Node) lastCommonEntry(follow Follow) (EntryID, bool) {
+// lastCommonEntry returns the last entry that this node's log shares with the backup's log that
+// request describes. In the highest term that both logs contain, that is the lower of their two
+// last entries. It returns false if there is no common entry, or if either node has compacted it.
+func (n *Node) lastCommonEntry(request Follow) (EntryID, bool) {
 	own := n.termEnds()
 	for i := len(own) - 1; i >= 0; i-- {
-		for _, theirs := range follow.TermEnds {
+		for _, theirs := range request.TermEnds {
 			if theirs.Term != own[i].Term {
 				continue
 			}
 			common := EntryID{Index: min(theirs.Index, own[i].Index), Term: theirs.Term}
-			return common, common.Index >= follow.SnapshotIndex && n.hasEntry(common)
+			return common, common.Index >= request.SnapshotIndex && n.hasEntry(common)
 		}
 	}
 	return EntryID{}, false

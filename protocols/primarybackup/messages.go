@@ -29,7 +29,8 @@ type Follow struct {
 type Sync struct {
 	// Term is the primary's term.
 	Term uint64
-	// Match is the last entry that both logs have. The backup discards all later entries.
+	// Match is the last entry that the primary's and the backup's logs have in common. The backup
+	// discards all later entries.
 	Match EntryID
 	// Replace is true if the backup must replace its whole log with the primary's snapshot. The
 	// message is then sent in pieces, as a series of SnapshotPart messages.
@@ -178,8 +179,8 @@ func (m ReadIndexReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Index)
 }
 
-// checkTermDurable verifies that the disk holds the given term or a higher one. The result
-// describes the problem, and is empty if there is none.
+// checkTermDurable returns an error text if the term stored on disk is below term, and an empty
+// text otherwise.
 func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
 	if durable := metaOf(disk).Term; durable < term {
 		return i18n.New("primarybackup.not-durable.term", "Term", term, "Durable", durable)
@@ -187,8 +188,8 @@ func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkCommitDurable verifies that the disk holds the given term and the log up to the given commit
-// index. The result describes the problem, and is empty if there is none.
+// checkCommitDurable verifies that disk holds term, or a higher one, and the log up to index
+// commit. It returns a description of what is missing, or an empty text.
 func checkCommitDurable(disk protocols.Disk, term, commit uint64) i18n.Message {
 	last := snapshotOf(disk).Last.Index
 	if len(disk.Log) > 0 {
@@ -202,15 +203,16 @@ func checkCommitDurable(disk protocols.Disk, term, commit uint64) i18n.Message {
 	return i18n.New("primarybackup.not-durable.commit", "Commit", commit, "Last", last)
 }
 
-// diskHasEntry reports whether an entry is in the log on disk, or is covered by the snapshot.
-func diskHasEntry(disk protocols.Disk, end EntryID) bool {
-	if snapshot := snapshotOf(disk).Last; snapshot.Index >= end.Index {
-		return snapshot.Index > end.Index || snapshot == end
+// diskHasEntry reports whether the entry with the given id is in the log on disk, or is covered by
+// the snapshot.
+func diskHasEntry(disk protocols.Disk, id EntryID) bool {
+	if snapshot := snapshotOf(disk).Last; snapshot.Index >= id.Index {
+		return snapshot.Index > id.Index || snapshot == id
 	}
 	for i := len(disk.Log) - 1; i >= 0; i-- {
 		entry, readable := disk.Log[i].(Entry)
-		if readable && entry.Index <= end.Index {
-			return entry.Index == end.Index && entry.Term == end.Term
+		if readable && entry.Index <= id.Index {
+			return entry.Index == id.Index && entry.Term == id.Term
 		}
 	}
 	return false

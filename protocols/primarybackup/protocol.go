@@ -95,11 +95,10 @@ func milestones() []protocols.Milestone {
 	)
 }
 
-// latencies returns the lower limit for the takeover timeout, keyed by the name of that parameter.
-// The unit is one commit latency (a round trip plus two fsyncs). With a shorter timeout, even a
-// healthy cluster may fail to keep its primary. A term is written to the primary's disk before the
-// backups hear of it. The result is nil without replication, because the backups then follow
-// nobody.
+// latencies returns the minimum of the parameter takeover_after, as a multiple of the commit
+// latency (a round trip plus two fsyncs). With a shorter timeout, even a healthy cluster may lose
+// its primary, which must write its term to disk before it contacts the backups. The result is nil
+// if replication is off.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["replication"] == replicationNone {
 		return nil

@@ -82,9 +82,9 @@ func (n *Node) recoveredCommit() uint64 {
 	return max(n.Snapshot.Last.Index, n.Log[len(n.Log)-1].Commit)
 }
 
-// resumeRole gives a restarted node its role. The node that was the primary of the term on its disk
-// starts a new term, if its log is complete. Any other node becomes a backup, or halts if no other
-// node could ever lead.
+// resumeRole gives a restarted node its role. If the node was the primary of the term stored on its
+// disk, it starts a new term. If such a node has lost part of its log, it becomes a backup instead,
+// or halts if takeover is off. Any other node becomes a backup.
 func (n *Node) resumeRole(out *protocols.Effects) {
 	own := n.Settings.primaryOf(n.Term) == n.Settings.Self
 	switch {
@@ -128,7 +128,7 @@ const unknownIndex = math.MaxUint64
 // lead a term twice.
 const skippedTerms = 10_000
 
-// nextUnusedTerm returns a term after the given one that is assigned to this node and that it has
+// nextUnusedTerm returns a term higher than term that is assigned to this node and that it has
 // never led. Terms are assigned to the nodes in rotation.
 func (n *Node) nextUnusedTerm(term uint64) uint64 {
 	if n.TermsLost {

@@ -40,9 +40,9 @@ func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out
 	m.handle(n, from, out)
 }
 
-// onOutdated answers a message from an earlier term by telling its sender the current term. As an
-// exception, a primary still accepts a backup's request for its log, because the normal reply to
-// that carries the current term too.
+// onOutdated answers m, a message from an earlier term, by telling its sender the current term. As
+// an exception, a primary handles a backup's Follow request normally, because the reply to Follow
+// carries the current term too.
 func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effects) {
 	switch _, following := m.(Follow); {
 	case following && n.leads():
@@ -128,11 +128,11 @@ func (sync Sync) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 // handle appends the primary's entries to the backup's log, if that log is known to be a prefix of
 // the primary's. If earlier entries are missing, the backup asks the primary to synchronize it
 // again.
-func (message Append) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+func (m Append) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if !n.Synced || n.Role != RoleBackup {
 		return
 	}
-	entries := message.Entries
+	entries := m.Entries
 	for len(entries) > 0 && entries[0].Index <= n.lastEntry().Index {
 		entries = entries[1:] // a duplicate
 	}
@@ -143,29 +143,29 @@ func (message Append) handle(n *Node, _ protocols.NodeID, out *protocols.Effects
 		}
 		n.appendEntries(entries, out)
 	}
-	n.learnCommit(message.Commit, out)
+	n.learnCommit(m.Commit, out)
 }
 
-// learnCommit advances a backup's commit index to that of the primary, and applies the committed
-// entries. It applies only to a backup whose log is known to be a prefix of the primary's.
-func (n *Node) learnCommit(commit uint64, out *protocols.Effects) {
+// learnCommit advances a backup's commit index to primaryCommit, and applies the committed entries.
+// It does nothing unless the backup's log is known to be a prefix of the primary's.
+func (n *Node) learnCommit(primaryCommit uint64, out *protocols.Effects) {
 	if !n.Synced || n.Role != RoleBackup {
 		return
 	}
-	n.Commit = max(n.Commit, min(commit, n.lastEntry().Index))
+	n.Commit = max(n.Commit, min(primaryCommit, n.lastEntry().Index))
 	n.applyCommitted(out)
 }
 
 // handle advances the backup's commit index. If the primary is not shipping its log to this backup,
 // the backup asks it to.
-func (message Heartbeat) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+func (m Heartbeat) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
 	}
-	n.learnCommit(message.Commit, out)
+	n.learnCommit(m.Commit, out)
 	switch {
 	case n.AwaitingSync:
-	case !n.Following, !message.Shipping: // Only the primary may have noticed a broken link.
+	case !n.Following, !m.Shipping: // Only the primary may have noticed a broken link.
 		n.follow(out)
 	case n.Settings.waitsForAlive():
 		n.acknowledge(out) // shows that the backup is alive
@@ -184,8 +184,8 @@ func (n *Node) acknowledge(out *protocols.Effects) {
 
 // The primary's side.
 
-// handle starts shipping the log to a backup, from the last common entry or, if there is none, from
-// a snapshot.
+// handle starts shipping the primary's log to the backup that sent the request. It begins after the
+// last entry that both logs share or, if there is none, with a snapshot.
 func (follow Follow) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.Role == RoleClaiming {
 		n.Deferred = append(n.Deferred, protocols.Received{From: from, Message: follow})
@@ -288,9 +288,8 @@ func (n *Node) backup(node protocols.NodeID) *Backup {
 
 // Both sides.
 
-// onPersisted handles the completion of disk writes, which may let the node start its term as the
-// primary, commit entries or acknowledge them. The argument mark is the sequence number of the last
-// completed write.
+// onPersisted handles the completion of all disk writes up to sequence number mark. That may let
+// the node start its term as the primary, commit entries or acknowledge them.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	n.markDurable(mark)
 	switch {

@@ -24,8 +24,9 @@ type Node struct {
 	TermsLost bool
 	// Disk is the serial number of the disk (protocols.Disk.Serial).
 	Disk uint64
-	// IncompletePeers is used while this node's log is incomplete after a disk loss. It holds the
-	// last entry of each peer that has replied that its own log is incomplete too.
+	// IncompletePeers holds the last log entry of each peer that has reported losing part of its
+	// log. It is used only while this node's log is incomplete too, to pick a primary if no log is
+	// complete.
 	IncompletePeers map[protocols.NodeID]EntryID
 
 	// Snapshot holds the state after the entries that were compacted out of Log.
@@ -39,8 +40,8 @@ type Node struct {
 	// Sessions is the state machine with its client sessions.
 	kv.Sessions
 
-	// DiskNext is the index that the next record will have on disk. It differs from the next entry's
-	// index once the node has installed a snapshot.
+	// DiskNext is the record number that the next log entry will have on disk. Record numbers
+	// differ from log indexes once the node has installed a snapshot.
 	DiskNext uint64
 	// Mark is the sequence number of the latest disk write.
 	Mark uint64
@@ -58,7 +59,7 @@ type Node struct {
 	AwaitingSync bool
 	// Following is true while the primary ships its log to this backup.
 	Following bool
-	// Incoming collects the parts of the snapshot that is to replace the log.
+	// Incoming collects the parts of the primary's snapshot, which will replace this backup's log.
 	Incoming kv.Assembly
 
 	// ClaimMark is the sequence number of the disk write that records this node's new term as the
@@ -289,7 +290,7 @@ func (s Settings) primaryOf(term uint64) protocols.NodeID {
 	return s.Nodes[(term-1)%uint64(len(s.Nodes))]
 }
 
-// nextOwnTerm returns the first term after the given one that this node may lead.
+// nextOwnTerm returns the lowest term above term that this node may lead.
 func (s Settings) nextOwnTerm(term uint64) uint64 {
 	for term++; s.primaryOf(term) != s.Self; {
 		term++
@@ -297,10 +298,10 @@ func (s Settings) nextOwnTerm(term uint64) uint64 {
 	return term
 }
 
-// note reports an event of the given kind in the trace, with the node's current term. The argument
-// slot is the log index that the event concerns, or 0.
-func (n *Node) note(out *protocols.Effects, kind protocols.NoteKind, slot uint64, text string) {
-	out.Note(protocols.Note{Kind: kind, Term: n.Term, Slot: slot, Text: text})
+// note reports an event of the given kind in the trace, with the node's current term and the
+// description text. index is the log index that the event concerns, or 0.
+func (n *Node) note(out *protocols.Effects, kind protocols.NoteKind, index uint64, text string) {
+	out.Note(protocols.Note{Kind: kind, Term: n.Term, Slot: index, Text: text})
 }
 
 // setRole changes the node's role and reports the change in the trace.

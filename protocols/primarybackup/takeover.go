@@ -19,12 +19,12 @@ func (n *Node) watchPrimary(out *protocols.Effects) {
 	n.scheduleTakeover(n.Settings.nextOwnTerm(n.Term)-n.Term, out)
 }
 
-// scheduleTakeover sets the timer after which this backup takes over as the primary. The delay is a
-// multiple of the failure timeout, plus a random part; the argument times is the multiplier. It
-// does nothing if automatic takeover is turned off.
-func (n *Node) scheduleTakeover(times uint64, out *protocols.Effects) {
+// scheduleTakeover sets the timer after which this backup takes over as the primary. The delay is
+// multiplier times Settings.TakeoverAfter, plus a random part. It does nothing if automatic
+// takeover is turned off.
+func (n *Node) scheduleTakeover(multiplier uint64, out *protocols.Effects) {
 	if s := n.Settings; s.Takeover == takeoverTimeout {
-		delay := time.Duration(times) * s.TakeoverAfter
+		delay := time.Duration(multiplier) * s.TakeoverAfter
 		out.SetTimer(protocols.Timer{Name: timerTakeover}, delay, delay+s.TakeoverAfter/2)
 	}
 }
@@ -112,11 +112,11 @@ func (n *Node) watchBackup(node protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// markAlive records that a backup was heard, so that the primary waits for its acknowledgements
-// again.
-func (n *Node) markAlive(from protocols.NodeID, out *protocols.Effects) {
-	n.backup(from).Silent = false
-	n.watchBackup(from, out)
+// markAlive records that a message from backup has arrived, so that the primary waits for its
+// acknowledgements again if it had timed out.
+func (n *Node) markAlive(backup protocols.NodeID, out *protocols.Effects) {
+	n.backup(backup).Silent = false
+	n.watchBackup(backup, out)
 }
 
 // onBackupSilent makes the primary stop waiting for a backup that has timed out.

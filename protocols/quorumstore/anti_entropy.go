@@ -16,17 +16,24 @@ import (
 // These texts say in the trace how a node obtained missing versions: by a routine comparison with a
 // peer, or by completing the repair of a damaged disk.
 const (
-	textAntiEntropy  = "anti-entropy"
+	// textAntiEntropy says in the trace that a node got missing versions by comparing Merkle trees
+	// with a peer.
+	textAntiEntropy = "anti-entropy"
+	// textDataRestored says in the trace that a node has recovered the data lost from its disk.
 	textDataRestored = "lost data is restored"
 )
 
 // These constants give the shape of the Merkle tree that replicas compare. It has treeFan^treeDepth
 // leaves. The upper treeBits bits of a key's hash select the key's leaf.
 const (
-	treeFan    = 8             // Children of each inner node.
-	treeDepth  = 3             // Levels below the root.
-	treeBits   = 9             // Bits in the index of a leaf.
-	treeLeaves = 1 << treeBits // Number of leaves.
+	// treeFan is the number of children of each inner node of the Merkle tree.
+	treeFan = 8
+	// treeDepth is the number of levels below the root of the Merkle tree.
+	treeDepth = 3
+	// treeBits is the number of bits in the index of a leaf of the Merkle tree.
+	treeBits = 9
+	// treeLeaves is the number of leaves of the Merkle tree.
+	treeLeaves = 1 << treeBits
 )
 
 // merkleTree holds the hashes of the leaves of a Merkle tree. Inner nodes are computed on demand.
@@ -48,9 +55,8 @@ func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
 	return &t
 }
 
-// isSharedWith reports whether anti-entropy should compare a key with the given peer. It should if
-// that peer also replicates the key and the key is not an expired tombstone. The argument cell
-// holds this node's versions of the key.
+// isSharedWith reports whether anti-entropy should compare key with peer. It should if peer also
+// replicates key and cell, this node's copy of key, is not an expired tombstone.
 func (n *Node) isSharedWith(now time.Duration, peer protocols.NodeID, key string, cell Cell) bool {
 	return n.Settings.owns(peer, key) && !isExpired(cell.Versions, now, n.Settings.TombstoneAge)
 }
@@ -72,7 +78,8 @@ func hashVersions(hash uint64, versions []Version) uint64 {
 // levelWidth returns the number of nodes at a level of the Merkle tree. The root is at level 0.
 func levelWidth(level int) int { return 1 << (level * treeBits / treeDepth) }
 
-// rangeHash returns the hash of the tree node at the given level and index.
+// rangeHash returns the hash of the index-th node at the given level of the Merkle tree. The root
+// is at level 0.
 func (t *merkleTree) rangeHash(level, index int) uint64 {
 	span := treeLeaves / levelWidth(level)
 	hash := uint64(hashStart)
@@ -96,8 +103,8 @@ func (n *Node) scheduleAntiEntropy(out *protocols.Effects) {
 }
 
 // onAntiEntropyTimer starts a comparison of Merkle trees with the next peer in rotation. A node
-// that is recovering lost data instead compares with every peer, except those that have an intact
-// disk and have already reported an equal tree.
+// that is recovering lost data instead compares with all peers at once. It skips those whose disk
+// is intact and whose tree has already matched its own.
 func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 	n.scheduleAntiEntropy(out)
 	var peers []protocols.NodeID
@@ -181,9 +188,9 @@ func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, o
 // of the Merkle tree has more. The remaining leaves are shipped in later rounds.
 const maxShippedEntries = 128
 
-// newLeafContents returns an anti-entropy message with the keys and versions in the given leaves of
-// the Merkle tree. It includes only keys that the given peer also replicates, and up to
-// maxShippedEntries of them.
+// newLeafContents returns an anti-entropy message for peer with the keys and versions in the Merkle
+// tree leaves whose indexes are listed in leaves. It includes only keys that peer also replicates,
+// and stops adding leaves at maxShippedEntries keys.
 func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves []int) LeafContents {
 	found := make([][]Entry, treeLeaves)
 	for _, key := range sortedKeys(n.Cells) {
@@ -244,21 +251,21 @@ func (contents LeafContents) handle(n *Node, now time.Duration, from protocols.N
 // handle processes a peer's report that its Merkle tree equals the receiver's. A receiver that is
 // recovering data lost from its disk records that it has caught up with that peer, which may
 // complete the recovery.
-func (agreed TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
-	if !n.Damaged || agreed.Round != n.Round || agreed.Hash != n.buildTree(now, from).rangeHash(0, 0) {
+func (m TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	if !n.Damaged || m.Round != n.Round || m.Hash != n.buildTree(now, from).rangeHash(0, 0) {
 		return
 	}
 	if n.SyncedPeers == nil {
 		n.SyncedPeers = map[protocols.NodeID]bool{}
 	}
-	n.SyncedPeers[from] = n.SyncedPeers[from] || !agreed.Damaged
+	n.SyncedPeers[from] = n.SyncedPeers[from] || !m.Damaged
 	n.advanceRepair(out)
 }
 
-// advanceRepair moves the repair of a lost or damaged disk forward when enough peers have confirmed
-// that they hold the same data. The repair takes two passes of comparisons: the first tells all
-// peers about the loss, and the second picks up the writes that completed meanwhile. After the
-// second pass the node answers reads again.
+// advanceRepair moves the repair of a lost or damaged disk to its next step, if enough peers have
+// confirmed that they hold the same data as this node. The repair takes two passes of Merkle tree
+// comparisons. Pass one tells all peers about the loss; pass two picks up the writes that completed
+// meanwhile. After that the node answers reads again.
 func (n *Node) advanceRepair(out *protocols.Effects) {
 	if !n.DamageAnnounced {
 		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {

@@ -20,9 +20,12 @@ type Phase string
 // under last-writer-wins, and PhaseStore. After the reply an operation continues until all of the
 // key's replicas have responded or it times out.
 const (
-	PhaseFetch  Phase = "fetch"  // reads the versions of R replicas
-	PhaseStore  Phase = "store"  // writes Operation.Versions to W replicas
-	PhaseRepair Phase = "repair" // sends the result of a read to outdated replicas
+	// PhaseFetch is the phase in which the coordinator reads a key's versions from R replicas.
+	PhaseFetch Phase = "fetch"
+	// PhaseStore is the phase in which the coordinator writes Operation.Versions to W replicas.
+	PhaseStore Phase = "store"
+	// PhaseRepair is the phase in which the coordinator sends a read's result to outdated replicas.
+	PhaseRepair Phase = "repair"
 )
 
 // Operation is the coordinator's state for one client request in flight.
@@ -51,7 +54,7 @@ type Operation struct {
 	// Responses holds each replica's reply to the request for its versions of the key, at most one
 	// per node.
 	Responses []Response
-	// Versions are the versions to store, or the result of a read.
+	// Versions are the versions of the key that a write stores, or that a read returns.
 	Versions []Version
 	// Sent is true once the versions to store have been sent to all of the key's replicas that may
 	// lack them.
@@ -79,8 +82,8 @@ type Response struct {
 type HintLocation struct {
 	// Node is the fallback node.
 	Node protocols.NodeID
-	// Owner is the replica to which the fallback node will deliver the write. It is 0 if a read
-	// found the hint, and so does not know that replica.
+	// Owner is the replica to which the fallback node will deliver the write. It is 0 if the
+	// coordinator learned of the stored write from a read, whose replies do not name that replica.
 	Owner protocols.NodeID
 }
 
@@ -120,14 +123,14 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 	n.fetchAll(now, o, o.PreferenceList[:n.Settings.N], out)
 }
 
-// scheduleResend sets the timer at which a client's read or write retransmits its unanswered
-// messages to the replicas. The argument number identifies that operation.
+// scheduleResend sets the timer at which the client operation with the given number retransmits its
+// unanswered messages to the replicas.
 func (n *Node) scheduleResend(number uint64, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerResend, Key: number}, n.Settings.Tick, n.Settings.Tick*5/4)
 }
 
-// fetchAll asks each of the given nodes for its versions of the operation's key, unless it has
-// already replied. This node's own versions are read last, because that may end the operation.
+// fetchAll asks each of nodes for its versions of o's key, unless it has already replied. This
+// node's own versions are read last, because that may end the operation.
 func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeID, out *protocols.Effects) {
 	self := false
 	for _, node := range nodes {
@@ -180,11 +183,10 @@ func (n *Node) onFetchReply(
 	}
 }
 
-// continueRead continues a read with the merged versions of R replicas. Without write-back it
-// replies at once, which is not linearizable even if R+W > N: of two successive readers, only the
-// first may reach a replica that has an unfinished write. With write-back (Attiya, Bar-Noy, Dolev
-// 1995) a value is returned only when W replicas hold it, so every later reader sees that value or
-// a newer one.
+// continueRead continues the read o, given the merged versions of R replicas. If write-back is on,
+// it first stores merged on W replicas, so that every later reader sees that value or a newer one
+// (Attiya, Bar-Noy, Dolev 1995). Otherwise it replies at once. That is not linearizable even if R+W
+// > N: one reader may see an unfinished write that a later reader misses.
 func (n *Node) continueRead(o *Operation, merged []Version, out *protocols.Effects) {
 	o.Versions, o.Stored = merged, nil
 	for _, answer := range o.Responses {
@@ -213,9 +215,8 @@ func (n *Node) replyRead(o *Operation, out *protocols.Effects) {
 	n.readRepair(o, out)
 }
 
-// startWrite creates the new version for a put or delete, and sends it to the key's replicas. The
-// argument merged holds the versions that were read from R replicas. The new version supersedes
-// them.
+// startWrite creates the new version for the put or delete o, and sends it to the key's replicas.
+// The new version supersedes merged, the versions that were read from R replicas.
 func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out *protocols.Effects) {
 	o.Phase = PhaseStore
 	version := Version{
@@ -275,13 +276,13 @@ func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 	}
 }
 
-// sendStore asks a node, which may be this one, to store versions of a key for the operation with
-// the given number. The argument owner is normally 0. For hinted handoff it names the unreachable
-// replica to which that node must later deliver the versions.
+// sendStore asks node, which may be this one, to store versions of key for the operation with the
+// given number. hintFor is normally 0. For hinted handoff it is the unreachable replica to which
+// node must later deliver the versions.
 func (n *Node) sendStore(
-	node protocols.NodeID, number uint64, key string, versions []Version, owner protocols.NodeID, out *protocols.Effects,
+	node protocols.NodeID, number uint64, key string, versions []Version, hintFor protocols.NodeID, out *protocols.Effects,
 ) {
-	message := Store{Number: number, Key: key, Versions: versions, HintFor: owner}
+	message := Store{Number: number, Key: key, Versions: versions, HintFor: hintFor}
 	if node == n.Settings.Self {
 		n.onStore(node, message, out)
 	} else {
@@ -289,19 +290,19 @@ func (n *Node) sendStore(
 	}
 }
 
-// onStoreReply records that a node has stored the versions of the operation with the given number,
-// and replies to the client once W nodes have. The argument owner is normally 0. For hinted handoff
-// it names the unreachable replica on whose behalf the sender stored the versions.
-func (n *Node) onStoreReply(from protocols.NodeID, number uint64, owner protocols.NodeID, out *protocols.Effects) {
+// onStoreReply records that sender has stored the versions of the operation with the given number,
+// and replies to the client once W nodes have. hintFor is normally 0. For hinted handoff it is the
+// unreachable replica on whose behalf sender stored the versions.
+func (n *Node) onStoreReply(sender protocols.NodeID, number uint64, hintFor protocols.NodeID, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil || o.Phase == PhaseFetch {
 		return
 	}
-	hinted := HintLocation{Node: from, Owner: owner}
+	hinted := HintLocation{Node: sender, Owner: hintFor}
 	switch {
-	case owner == 0 && !slices.Contains(o.Stored, from):
-		o.Stored = append(o.Stored, from)
-	case owner != 0 && !slices.Contains(o.Hinted, hinted):
+	case hintFor == 0 && !slices.Contains(o.Stored, sender):
+		o.Stored = append(o.Stored, sender)
+	case hintFor != 0 && !slices.Contains(o.Hinted, hinted):
 		o.Hinted = append(o.Hinted, hinted)
 	}
 	if o.Phase == PhaseStore && !o.Replied && n.hasWriteQuorum(o) {

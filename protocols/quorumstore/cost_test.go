@@ -119,7 +119,7 @@ func TestCostOfASloppyQuorum(t *testing.T) {
 			forced += f.Count
 		}
 		if test.answered == 0 && c.Answered == 0 {
-			continue // what it costs to try in vain depends on the patience
+			continue // The cost of a failed attempt depends on the timeout.
 		}
 		if c.Answered != test.answered || c.MessageCount() != 3*test.messages || forced != 3*test.forces {
 			t.Errorf("%s: %d answered, %d messages %+v, fsyncs %+v", test.parameters, c.Answered, c.MessageCount(), c.Messages, c.Fsyncs)

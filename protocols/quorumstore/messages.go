@@ -111,7 +111,7 @@ type LeafContents struct {
 
 // Entry is a key with its versions, as shipped by anti-entropy.
 type Entry struct {
-	// Key is the name of the key.
+	// Key is the key that Versions belong to.
 	Key string
 	// Versions are the sender's versions of the key.
 	Versions []Version
@@ -130,24 +130,23 @@ func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// versionsOnDisk returns a key's versions from the log record with the given index, or from the
-// snapshot if that record was compacted. The argument owner is 0 for the node's own copy of the
-// key. Otherwise it names another replica, and selects the versions that are kept for delivery to
-// it (hinted handoff).
-func versionsOnDisk(disk protocols.Disk, index uint64, key string, owner protocols.NodeID) []Version {
+// versionsOnDisk returns the versions of key in the log record at index, or in the snapshot if that
+// record was compacted. If hintFor is 0, it looks for the node's own copy of key. Otherwise it
+// looks for the versions kept for delivery to the replica hintFor (hinted handoff).
+func versionsOnDisk(disk protocols.Disk, index uint64, key string, hintFor protocols.NodeID) []Version {
 	if index >= disk.First && index < disk.NextIndex() {
 		record, is := disk.Log[index-disk.First].(KeyRecord)
-		if !is || record.Key != key || record.HintFor != owner {
+		if !is || record.Key != key || record.HintFor != hintFor {
 			return nil
 		}
 		return record.Versions
 	}
 	snapshot, _ := disk.Snapshot.(Snapshot)
-	if owner == 0 {
+	if hintFor == 0 {
 		return snapshot.Cells[key]
 	}
 	for i := range snapshot.Hints {
-		if snapshot.Hints[i].Owner == owner && snapshot.Hints[i].Key == key {
+		if snapshot.Hints[i].Owner == hintFor && snapshot.Hints[i].Key == key {
 			return snapshot.Hints[i].Versions
 		}
 	}

@@ -11,9 +11,8 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// These are the allowed values of the quorum store's parameters. The first three belong to the
-// parameter "conflicts", which says how concurrent writes are resolved. The last two belong to the
-// on/off parameters.
+// These are the allowed values of the parameter "conflicts", which says how concurrent writes are
+// resolved, and of the on/off parameters.
 const (
 	conflictsLogical  = "logical"  // The higher logical timestamp wins.
 	conflictsLWW      = "lww"      // The later wall-clock time wins (last writer wins).
@@ -77,10 +76,9 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// latencies returns the lower limit for the operation timeout, keyed by the name of that parameter.
-// The unit is one commit latency (a round trip plus two fsyncs). With a shorter timeout, even a
-// healthy cluster may fail to complete every request. An operation has two phases, and the
-// coordinator may write to its own disk between them.
+// latencies returns the minimum of the parameter "timeout", as a multiple of the commit latency (a
+// round trip plus two fsyncs). With a shorter timeout, requests may fail even in a healthy cluster.
+// An operation has two phases, and the coordinator may write to its own disk between them.
 func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 3} }
 
 // parameters returns the parameters of the quorum store with their defaults and help texts.
@@ -156,8 +154,8 @@ func readSettings(r *protocols.ParameterReader, members []protocols.NodeID) Sett
 // quorum. With sloppy quorums, any healthy nodes count.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	number := func(name string) int {
-		value, _ := strconv.Atoi(parameters[name]) // readSettings has checked it
-		return value                               // readSettings has validated the number.
+		value, _ := strconv.Atoi(parameters[name]) // readSettings has validated the number.
+		return value
 	}
 	quorum := max(number("r"), number("w"))
 	if parameters["sloppy"] == on {

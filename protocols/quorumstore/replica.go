@@ -60,24 +60,24 @@ func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effect
 	}, out)
 }
 
-// storedVersions returns the durable versions of a key and the index of their log record. The
-// argument owner is 0 for the node's own copy of the key. Otherwise it names another replica, and
-// selects the versions that are kept for delivery to it (hinted handoff).
-func (n *Node) storedVersions(owner protocols.NodeID, key string) ([]Version, uint64) {
-	if owner == 0 {
+// storedVersions returns the durable versions of key and the index of their log record. If hintFor
+// is 0, it returns the node's own copy of key. Otherwise it returns the versions kept for delivery
+// to the replica hintFor (hinted handoff).
+func (n *Node) storedVersions(hintFor protocols.NodeID, key string) ([]Version, uint64) {
+	if hintFor == 0 {
 		cell := n.Cells[key]
 		return cell.Versions, cell.RecordIndex
 	}
 	for _, h := range n.Hints {
-		if h.Owner == owner && h.Key == key {
+		if h.Owner == hintFor && h.Key == key {
 			return h.Versions, h.RecordIndex
 		}
 	}
 	return nil, 0
 }
 
-// dropHint removes from memory a write of the given key that this node was keeping for another
-// replica (hinted handoff). The argument owner names that replica.
+// dropHint removes from memory the write of key that this node was keeping for the replica owner
+// (hinted handoff).
 func (n *Node) dropHint(owner protocols.NodeID, key string) {
 	n.Hints = slices.DeleteFunc(n.Hints, func(h Hint) bool { return h.Owner == owner && h.Key == key })
 }
@@ -95,24 +95,23 @@ func (n *Node) writeVersions(w DiskWrite, out *protocols.Effects) {
 	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.HintFor, Versions: w.Versions}})
 }
 
-// persist starts the given disk writes as one batch. The argument w describes the key versions to
-// make visible and acknowledge once the batch is durable. It is zero if the batch stores no
-// versions.
-func (n *Node) persist(w DiskWrite, out *protocols.Effects, writes ...protocols.Write) {
+// persist starts writes as one batch. onDone describes the versions of a key to make visible and
+// acknowledge once the batch is durable. It is zero if the batch stores no versions.
+func (n *Node) persist(onDone DiskWrite, out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
-	w.Mark = n.Mark
+	onDone.Mark = n.Mark
 	for _, write := range writes {
 		if _, appends := write.(protocols.Append); appends {
 			n.DiskNext++
 		}
 	}
-	n.DiskWrites = append(n.DiskWrites, w)
+	n.DiskWrites = append(n.DiskWrites, onDone)
 	out.Persist(n.Mark, writes...)
 }
 
-// onPersisted makes the key versions of completed disk writes visible, and acknowledges them. The
-// argument mark is the sequence number of the last completed write. The first write to complete
-// after startup also lets the node begin to serve clients.
+// onPersisted handles the completion of all disk writes up to sequence number mark. It makes the
+// written versions visible, and acknowledges them. The first write to complete after startup also
+// lets the node begin to serve clients.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	for len(n.DiskWrites) > 0 && n.DiskWrites[0].Mark <= mark {
 		w := n.DiskWrites[0]
@@ -143,22 +142,21 @@ func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
 	}
 }
 
-// acknowledge answers a request to store versions of a key, by confirming that they are on disk in
-// the log record with the given index. The argument to is the requesting node, which may be this
-// one.
-func (n *Node) acknowledge(to protocols.NodeID, store Store, index uint64, out *protocols.Effects) {
-	if to == n.Settings.Self {
-		n.onStoreReply(to, store.Number, store.HintFor, out)
+// acknowledge confirms to requester, which may be this node, that the versions in its request store
+// are on disk. index is the index of the log record that holds them.
+func (n *Node) acknowledge(requester protocols.NodeID, store Store, index uint64, out *protocols.Effects) {
+	if requester == n.Settings.Self {
+		n.onStoreReply(requester, store.Number, store.HintFor, out)
 		return
 	}
-	out.Send(to, StoreReply{Number: store.Number, Key: store.Key, Versions: store.Versions, HintFor: store.HintFor, RecordIndex: index})
+	out.Send(requester, StoreReply{Number: store.Number, Key: store.Key, Versions: store.Versions, HintFor: store.HintFor, RecordIndex: index})
 }
 
 // handle processes a replica's confirmation that it has stored a write. This completes the delivery
 // of a hint, or counts toward the write quorum of an operation.
-func (message StoreReply) handle(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
-	n.onHintDelivered(from, message, out)
-	n.onStoreReply(from, message.Number, message.HintFor, out)
+func (m StoreReply) handle(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	n.onHintDelivered(from, m, out)
+	n.onStoreReply(from, m.Number, m.HintFor, out)
 }
 
 // compact replaces the log records that are already reflected in memory with a snapshot, once there
@@ -175,16 +173,16 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	n.saveSnapshot(out, nil)
 }
 
-// saveSnapshot writes a snapshot of the node's keys and hints. The argument before holds any other
-// writes that must precede it in the same disk operation.
-func (n *Node) saveSnapshot(out *protocols.Effects, before []protocols.Write) {
+// saveSnapshot writes a snapshot of the node's keys and hints. precedingWrites, if any, go before
+// the snapshot in the same batch.
+func (n *Node) saveSnapshot(out *protocols.Effects, precedingWrites []protocols.Write) {
 	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints)}
 	for _, key := range sortedKeys(n.Cells) {
 		snapshot.Cells[key] = n.Cells[key].Versions
 	}
 	n.DiskFirst = n.DiskApplied
-	n.persist(DiskWrite{}, out, append(before,
-		protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskApplied, Redundant: before == nil})...)
+	n.persist(DiskWrite{}, out, append(precedingWrites,
+		protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskApplied, Redundant: precedingWrites == nil})...)
 }
 
 // sortedKeys returns the keys of m in increasing order, so that iteration is deterministic.
@@ -212,9 +210,9 @@ const (
 	SiblingsRead protocols.NoteKind = "siblings-read"
 )
 
-// sendHints asks fallback nodes to store a write on behalf of each replica that has not
-// acknowledged it (hinted handoff). The argument number identifies the operation. Different
-// fallback nodes are picked on each tick, so that an unavailable one is skipped.
+// sendHints asks fallback nodes to store the write of the operation with the given number, on
+// behalf of each replica that has not acknowledged it (hinted handoff). Different fallback nodes
+// are picked on each tick, so that an unavailable one is skipped.
 func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.PreferenceList) == n.Settings.N {
@@ -234,13 +232,13 @@ func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	}
 }
 
-// addHint records that this node has durably stored a write on behalf of an unreachable replica,
-// and schedules its delivery (hinted handoff). The argument owner names that replica, and record is
-// the index of the log record that holds the write.
-func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
+// addHint records that this node has durably stored versions of key on behalf of the unreachable
+// replica owner, and schedules their delivery (hinted handoff). recordIndex is the index of the log
+// record that holds them.
+func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, recordIndex uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: HintStored, Slot: uint64(owner), Text: "a write is stored for an unreachable owner"})
 	n.dropHint(owner, key) // An acknowledgement of the older hint no longer counts.
-	n.Hints = append(n.Hints, Hint{Number: n.nextNumber(), Owner: owner, Key: key, Versions: versions, RecordIndex: record})
+	n.Hints = append(n.Hints, Hint{Number: n.nextNumber(), Owner: owner, Key: key, Versions: versions, RecordIndex: recordIndex})
 	if len(n.Hints) == 1 {
 		n.scheduleHandoff(out)
 	}
@@ -272,11 +270,11 @@ func (n *Node) onHandoffTimer(out *protocols.Effects) {
 	n.scheduleHandoff(out)
 }
 
-// onHintDelivered deletes a hinted write once the replica for which it was kept has acknowledged
-// it. It does nothing if the given acknowledgement is for some other write.
-func (n *Node) onHintDelivered(from protocols.NodeID, message StoreReply, out *protocols.Effects) {
-	at := slices.IndexFunc(n.Hints, func(h Hint) bool { return h.Number == message.Number && h.Owner == from })
-	if at < 0 || message.HintFor != 0 {
+// onHintDelivered deletes a hinted write once the replica for which it was kept has acknowledged it
+// with reply. It does nothing if reply acknowledges some other write.
+func (n *Node) onHintDelivered(from protocols.NodeID, reply StoreReply, out *protocols.Effects) {
+	at := slices.IndexFunc(n.Hints, func(h Hint) bool { return h.Number == reply.Number && h.Owner == from })
+	if at < 0 || reply.HintFor != 0 {
 		return
 	}
 	hint := n.Hints[at]

@@ -24,7 +24,7 @@ type Node struct {
 
 	// DiskFirst is the index of the first record in the log on disk.
 	DiskFirst uint64
-	// DiskNext is the index that the next record will have.
+	// DiskNext is the index that the next record will have in the log on disk.
 	DiskNext uint64
 	// DiskApplied is the index of the first log record that the keys and hints in memory do not
 	// reflect yet.
@@ -99,7 +99,8 @@ type Settings struct {
 	HandoffAfter uint64
 	// Timeout is the number of ticks after which an operation fails.
 	Timeout uint64
-	// HandoffEvery is the interval between attempts to deliver hints.
+	// HandoffEvery is the interval between attempts to deliver the writes that the node keeps for
+	// unreachable replicas (hinted handoff).
 	HandoffEvery time.Duration
 	// SyncEvery is the interval between anti-entropy rounds; 0 turns them off.
 	SyncEvery time.Duration
@@ -193,7 +194,8 @@ type Meta struct {
 type Snapshot struct {
 	// Cells holds the versions of each key for which the node is a replica.
 	Cells map[string][]Version
-	// Hints holds the undelivered hints.
+	// Hints holds the undelivered writes that the node keeps for unreachable replicas (hinted
+	// handoff).
 	Hints []Hint
 }
 
@@ -247,9 +249,9 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 // lasts eleven days at a million operations per second.
 const numbersPerIncarnation = 1_000_000_000_000
 
-// nextNumber returns an ID for an operation, hint or anti-entropy round that the node has never
-// used, not even before a restart. The disk's serial number selects the range, so a new disk does
-// not repeat old numbers.
+// nextNumber returns an ID for an operation, hinted write or anti-entropy round. The node has never
+// used that ID before: it is derived from the disk's serial number, the restart count and a
+// counter.
 func (n *Node) nextNumber() uint64 {
 	n.NumbersIssued++
 	return mixBits(n.Disk)>>1 + n.Incarnation*numbersPerIncarnation + n.NumbersIssued

@@ -46,8 +46,9 @@ type Stamp struct {
 	Request uint64
 }
 
-// VectorEntry is one entry of a version vector. It covers all writes of one client to the key, up
-// to a request. A client writes sequentially, so each of its writes supersedes its earlier ones.
+// VectorEntry is one entry of a key's version vector. It covers all writes of Client to the key
+// whose sequence number is at most Request. A client writes sequentially, so each of its writes
+// supersedes its earlier ones.
 type VectorEntry struct {
 	// Client is the client whose writes the entry covers.
 	Client protocols.ClientID
@@ -67,16 +68,16 @@ func (s Stamp) compare(other Stamp) int {
 // isInitial reports whether s is the stamp of a key's initial value, which no client wrote.
 func (s Stamp) isInitial() bool { return s == Stamp{} }
 
-// vectorCovers reports whether a version vector covers the write with the given stamp.
-func vectorCovers(context []VectorEntry, stamp Stamp) bool {
-	at, found := slices.BinarySearchFunc(context, stamp.Client, func(s VectorEntry, client protocols.ClientID) int {
+// vectorCovers reports whether the version vector includes the write that stamp identifies.
+func vectorCovers(vector []VectorEntry, stamp Stamp) bool {
+	at, found := slices.BinarySearchFunc(vector, stamp.Client, func(s VectorEntry, client protocols.ClientID) int {
 		return cmp.Compare(s.Client, client)
 	})
-	return found && context[at].Request >= stamp.Request
+	return found && vector[at].Request >= stamp.Request
 }
 
-// supersedes reports whether v makes another version of the same key obsolete. The two must come
-// from different writes.
+// supersedes reports whether v makes other, a version of the same key, obsolete. v and other must
+// come from different writes.
 func (v *Version) supersedes(other *Version) bool {
 	switch {
 	case other.Stamp.isInitial():
@@ -87,9 +88,9 @@ func (v *Version) supersedes(other *Version) bool {
 	return vectorCovers(v.Context, other.Stamp)
 }
 
-// covers reports whether a set of versions, held, already accounts for the given version, so that
-// merging it would change nothing. That is so if the set contains or supersedes the version, and
-// also includes its version vector.
+// covers reports whether merging version into held would change nothing. That is so if held
+// contains or supersedes version, and each element that does so includes the version vector of
+// version.
 func covers(held []Version, version *Version) bool {
 	covered := false
 	for i := range held {
@@ -109,7 +110,7 @@ func vectorIncludes(a, b []VectorEntry) bool {
 	return !slices.ContainsFunc(b, func(s VectorEntry) bool { return !vectorCovers(a, Stamp{Client: s.Client, Request: s.Request}) })
 }
 
-// coversAll reports whether merging the second set of versions into the first would change nothing.
+// coversAll reports whether merging the versions in others into held would change nothing.
 func coversAll(held, others []Version) bool {
 	return !slices.ContainsFunc(others, func(v Version) bool { return !covers(held, &v) })
 }
@@ -143,17 +144,16 @@ func mergeVersions(a, b []Version) []Version {
 	return kept
 }
 
-// propagateContexts extends each version's vector with the vectors of the versions that it
-// supersedes. Otherwise an old version could reappear after its successor was itself superseded,
-// because a client's write supersedes its previous one even if the coordinator had not read that
-// one.
-func propagateContexts(all []Version) {
+// propagateContexts extends the version vector of each of versions with the vectors of those that
+// it supersedes. This makes superseding transitive. Without it, an old version could reappear once
+// its successor is superseded by a write whose coordinator never read the old version.
+func propagateContexts(versions []Version) {
 	for again := true; again; {
 		again = false
-		for i := range all {
-			for k := range all {
-				if all[i].Stamp != all[k].Stamp && all[i].supersedes(&all[k]) && !vectorIncludes(all[i].Context, all[k].Context) {
-					all[i].Context = joinVectors(all[i].Context, all[k].Context)
+		for i := range versions {
+			for k := range versions {
+				if versions[i].Stamp != versions[k].Stamp && versions[i].supersedes(&versions[k]) && !vectorIncludes(versions[i].Context, versions[k].Context) {
+					versions[i].Context = joinVectors(versions[i].Context, versions[k].Context)
 					again = true
 				}
 			}
@@ -171,11 +171,11 @@ func joinVectors(a, b []VectorEntry) []VectorEntry {
 }
 
 // contextOf returns the version vector that covers the given versions and all that they supersede.
-func contextOf(held []Version) []VectorEntry {
+func contextOf(versions []Version) []VectorEntry {
 	var all []VectorEntry
-	for i := range held {
-		all = joinVectors(all, held[i].Context)
-		if s := held[i].Stamp; !s.isInitial() {
+	for i := range versions {
+		all = joinVectors(all, versions[i].Context)
+		if s := versions[i].Stamp; !s.isInitial() {
 			all = joinVectors(all, []VectorEntry{{s.Client, s.Request}})
 		}
 	}
@@ -183,10 +183,10 @@ func contextOf(held []Version) []VectorEntry {
 }
 
 // maxTimestamp returns the greatest Stamp.Time of the versions, or 0 if there are none.
-func maxTimestamp(held []Version) int64 {
+func maxTimestamp(versions []Version) int64 {
 	top := int64(0)
-	for i := range held {
-		top = max(top, held[i].Stamp.Time)
+	for i := range versions {
+		top = max(top, versions[i].Stamp.Time)
 	}
 	return top
 }
@@ -194,17 +194,18 @@ func maxTimestamp(held []Version) int64 {
 // readResult returns the result of reading a key that has the given versions, and the number of
 // values in that result. Concurrent values are joined with kv.SiblingSeparator, because picking one
 // would hide that the others were accepted.
-func readResult(held []Version) (kv.Result, int) {
+func readResult(versions []Version) (kv.Result, int) {
 	var values []string
-	for i := range held {
-		if !held[i].Deleted {
-			values = append(values, held[i].Value)
+	for i := range versions {
+		if !versions[i].Deleted {
+			values = append(values, versions[i].Value)
 		}
 	}
 	return kv.Result{Value: strings.Join(values, kv.SiblingSeparator), Found: len(values) > 0}, len(values)
 }
 
-// isExpired reports whether all of a key's versions are tombstones that have reached the given age.
-func isExpired(held []Version, now, age time.Duration) bool {
-	return !slices.ContainsFunc(held, func(v Version) bool { return !v.Deleted || now-v.DeletedAt < age })
+// isExpired reports whether all of a key's versions are tombstones that are at least maxAge old at
+// time now.
+func isExpired(versions []Version, now, maxAge time.Duration) bool {
+	return !slices.ContainsFunc(versions, func(v Version) bool { return !v.Deleted || now-v.DeletedAt < maxAge })
 }

@@ -10,9 +10,9 @@ import (
 // and it must deliver committed transactions in that order everywhere. Links are FIFO and
 // ACKs cumulative, so a learner's last ACK is enough.
 
-// broadcast makes the leader log a client's command as the epoch's next transaction and propose it
-// to the followers. It does nothing and returns false if the leader is about to end its epoch and
-// name a successor.
+// broadcast makes the leader log command as the next transaction of its epoch and propose it to the
+// followers. request is the client's sequence number for command. broadcast does nothing and
+// returns false if the leader has stopped proposing in order to hand over to a successor.
 func (n *Node) broadcast(
 	client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects,
 ) bool {
@@ -86,8 +86,8 @@ func (n *Node) leaderOnDurable(out *protocols.Effects) {
 	n.advanceLeaderSync(out)
 }
 
-// handleAtLeader records a follower's ACK and commits the transactions that now have a quorum. The
-// argument position is the follower's index in n.Nodes.
+// handleAtLeader records the ACK of the follower n.Nodes[position], and commits the transactions
+// that now have a quorum.
 func (m Ack) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage != Serving || m.Zxid > n.History.Last() {
@@ -141,18 +141,17 @@ func (n *Node) lastCommittable() Zxid {
 	return zxid
 }
 
-// hasAckQuorum reports whether a quorum has the given transaction on disk. If the transaction is or
-// follows an uncommitted membership change, that takes a quorum of the old members and a quorum of
-// the new.
+// hasAckQuorum reports whether a quorum has transaction zxid on disk. From an uncommitted
+// membership change onward, both a quorum of the old members and a quorum of the new are required.
 func (n *Node) hasAckQuorum(zxid Zxid) bool {
 	supports := func(p int) bool { return n.Leading.Learners[p].Acked >= zxid }
 	return n.ActiveConfig.containsQuorum(n.Disks, supports) &&
 		(n.PendingConfig.Quorum == 0 || zxid < n.PendingConfig.Configuration.Version || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
 
-// announceCommit tells the followers and observers how far the leader has committed. Those that
+// announceCommit tells the followers and observers how far the leader has committed. Nodes that
 // already have the transactions get COMMIT; the other observers get the transactions themselves, by
-// INFORM. The argument activates is true if the last committed transaction changes the membership.
+// INFORM. changesMembers is true if the last committed transaction is a membership change.
 func (n *Node) announceCommit(changesMembers bool, out *protocols.Effects) {
 	leading := &n.Leading
 	var commit protocols.Message = Commit{Epoch: leading.Epoch, Zxid: leading.Committed}

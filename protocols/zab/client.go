@@ -101,10 +101,9 @@ func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// answerWrite sends the given result to the client of the delivered transaction t, if that client
-// waits at this node. Only the oldest waiting write can match, because a node's writes are
-// delivered in order of arrival. The argument fresh is false if t repeats a request that was
-// executed before.
+// answerWrite sends result to the client of the delivered transaction t, if that client waits at
+// this node. Only the oldest waiting write can match, because a node's writes are delivered in
+// order of arrival. fresh is false if t repeats a request that was executed before.
 func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, out *protocols.Effects) {
 	if len(n.Writes) == 0 || n.Writes[0].Client != t.Client || n.Writes[0].Request != t.Request {
 		return
@@ -134,7 +133,7 @@ func (n *Node) touchSession(client protocols.ClientID) {
 	}
 }
 
-// handleAtLeader keeps the sessions of the listed clients alive.
+// handleAtLeader postpones the expiry of the sessions of m.Clients.
 func (m Touch) handleAtLeader(n *Node, _ int, _ *protocols.Effects) {
 	for _, client := range m.Clients {
 		n.touchSession(client)

@@ -8,9 +8,9 @@ import "quorumlab/protocols"
 // history is at least as good as that of every node in the quorum, because it becomes the
 // epoch's initial history.
 
-// sendFollowerInfo begins an attempt to join the elected leader by sending it FOLLOWERINFO.
-// Attempts are numbered using the node's restart count. Nothing is sent until that count is on
-// disk, so that no number is reused after a crash.
+// sendFollowerInfo begins an attempt to join the elected leader by sending it FOLLOWERINFO. The
+// message carries an attempt number that includes the node's restart count. Nothing is sent until
+// that count is on disk, so that no attempt number is reused after a crash.
 func (n *Node) sendFollowerInfo(out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != PersistingIncarnation || n.Storage.Durable == 0 {
@@ -36,8 +36,9 @@ func (m ObserverInfo) handle(n *Node, position int, out *protocols.Effects) {
 	FollowerInfo(m).handle(n, position, out)
 }
 
-// handle processes a node's request to follow this one. A leader admits the sender. A node that may
-// still become the leader keeps the message for later, and any other node rejects it.
+// handle processes the request of n.Nodes[position] to follow this node. A leader admits the
+// sender. A node that may still become the leader keeps the request for later, and any other node
+// rejects it.
 func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 	switch n.Role {
 	case Looking:
@@ -91,8 +92,9 @@ func (n *Node) admitLearner(position int, m FollowerInfo) {
 	}
 }
 
-// chooseEpoch picks the prospective leader's new epoch once a quorum has reported its accepted
-// epochs: one above the highest of them. The leader then writes it to its own disk as accepted.
+// chooseEpoch picks the prospective leader's new epoch, once a quorum of nodes have reported their
+// acceptedEpoch values. The new epoch is the highest reported value plus one. The leader writes it
+// to disk as its own acceptedEpoch.
 func (n *Node) chooseEpoch(out *protocols.Effects) {
 	leading := &n.Leading
 	switch {
@@ -113,8 +115,9 @@ func (n *Node) chooseEpoch(out *protocols.Effects) {
 	leading.EpochWrite = n.Storage.MetaWrite
 }
 
-// proposeEpoch counts the leader's own acceptance of its epoch once that is on disk, and then sends
-// LEADERINFO to the connected followers and observers.
+// proposeEpoch sends the leader's new epoch (LEADERINFO) to the connected followers and observers,
+// and counts the leader's own acceptance toward the quorum. It does nothing until the epoch is on
+// the leader's disk.
 func (n *Node) proposeEpoch(out *protocols.Effects) {
 	leading := &n.Leading
 	if leading.AcceptedEpochDurable || leading.Epoch == 0 || n.Storage.Durable < leading.EpochWrite {

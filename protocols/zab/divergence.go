@@ -16,10 +16,10 @@ import "quorumlab/protocols"
 // was certain before the two met. (ZooKeeper has compared the replicas' digests since
 // version 3.6, and leaves the remedy to operators.)
 
-// checkCommonPrefix checks the part of the log that the leader has told this follower to keep,
-// which ends at kept.Zxid. It reports whether that part matches the leader's log and the follower
-// has delivered nothing beyond it. If not, the node records that its history conflicts with the
-// leader's and starts an election, so that it can rejoin and request a snapshot.
+// checkCommonPrefix reports whether this follower can keep its log up to kept.Zxid, as the leader's
+// DIFF or TRUNC demands. The log must hold the same transaction there as the leader's, and nothing
+// later may have been delivered. Otherwise the node sets n.Diverged and starts an election, so that
+// it can rejoin and request a snapshot.
 func (n *Node) checkCommonPrefix(kept Diff, out *protocols.Effects) bool {
 	nonce, found := n.History.findNonce(kept.Zxid)
 	same := nonce == kept.Nonce || nonce == 0 || kept.Nonce == 0 // The nonce of a damaged record is unknown (0).

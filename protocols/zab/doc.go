@@ -33,7 +33,6 @@
 //     if possible. That node begins with discovery at once.
 //
 //   - Reconfiguration (membership.go): a client's [protocols.Reconfigure] changes the
-//
 //     members. From that transaction on, commits need a quorum of the old members and a
 //     quorum of the new.
 //

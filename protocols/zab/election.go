@@ -28,7 +28,8 @@ type Election struct {
 	OutOfElection []Notification
 	// NotificationTimeout is how long the node currently waits before it resends its vote.
 	NotificationTimeout time.Duration
-	// Finalizing is true while a quorum supports Vote and the node waits for a better vote.
+	// Finalizing is true during the short wait between the moment when a quorum supports Vote and
+	// the end of the election. A better vote may still arrive in that time.
 	Finalizing bool
 }
 
@@ -42,8 +43,8 @@ func (v Vote) isBetterThan(w Vote) bool {
 	return cmp.Or(cmp.Compare(v.PeerEpoch, w.PeerEpoch), cmp.Compare(v.Zxid, w.Zxid), cmp.Compare(v.Leader, w.Leader)) > 0
 }
 
-// agreesWith reports whether two notifications support the same leader. If both senders have
-// finished the election, their rounds and zxids may differ.
+// agreesWith reports whether m and other support the same leader. The two votes must be identical,
+// unless both senders have finished the election; then only the leader and its epoch are compared.
 func (m Notification) agreesWith(other Notification) bool {
 	if m.State == 0 || other.State == 0 {
 		return false
@@ -88,8 +89,8 @@ func (n *Node) initialVote() Vote {
 	return vote
 }
 
-// canSupport reports whether this node, which is not a candidate itself, may adopt the given vote.
-// The vote must name another node that has every transaction this node may have acknowledged.
+// canSupport reports whether this node, which is not a candidate itself, may adopt vote. The vote
+// must name another node that has every transaction this node may have acknowledged.
 func (n *Node) canSupport(vote Vote) bool {
 	required := n.initialVote()
 	if n.isEligible() {
@@ -98,8 +99,8 @@ func (n *Node) canSupport(vote Vote) bool {
 	return vote.Leader != n.Self && vote.isBetterThan(required)
 }
 
-// updateVote makes the given vote this node's own in the current round of election, and sends it to
-// all members.
+// updateVote adopts vote as this node's own in the current election round, and sends it to all
+// members.
 func (n *Node) updateVote(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round
@@ -197,10 +198,10 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// onLookingVote handles the vote of another node that is also looking for a leader, and adopts it
-// if it is better than this node's. The argument position is the sender's index in n.Nodes. Even a
-// non-voting node takes part, since other nodes' logs may list it as a voter. It replies only when
-// its own vote changes, so that two nodes do not answer each other forever.
+// onLookingVote handles the vote of n.Nodes[position], which is also looking for a leader. This
+// node adopts the vote if it is better than its own. A node without voting rights takes part too,
+// since other nodes' logs may list it as a voter. Such a node replies only when its own vote
+// changes, so that two nodes do not answer each other forever.
 func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	switch {
@@ -261,8 +262,8 @@ func (n *Node) tallyVotes(out *protocols.Effects) {
 	}
 }
 
-// onFinalizeTimeout runs when the node has waited in vain for a better vote than the one that has a
-// quorum. It ends the election if that quorum still holds.
+// onFinalizeTimeout ends the short wait for a better vote that begins when a quorum supports this
+// node's vote. It finishes the election if that quorum still holds.
 func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 	e := &n.Election
 	if !e.Finalizing {
@@ -274,9 +275,10 @@ func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 	}
 }
 
-// onOutOfElectionVote handles the vote of a node that already follows or leads. This is how a node
-// joins a running ensemble. Only a quorum of the committed membership is required, because the
-// ensemble may have gone on without an uncommitted membership change in this node's log.
+// onOutOfElectionVote handles the vote of n.Nodes[position], which already follows or leads. This
+// node adopts the sender's leader once a quorum names that leader and the leader confirms it. Only
+// a quorum of the committed membership is required, because the ensemble may have abandoned an
+// uncommitted membership change that is still in this node's log.
 func (n *Node) onOutOfElectionVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	if m.Vote.Round == e.Round {
@@ -293,9 +295,9 @@ func (n *Node) onOutOfElectionVote(position int, m Notification, out *protocols.
 	}
 }
 
-// leaderConfirms reports whether the node that the given vote names as leader itself claims to lead
-// (ZooKeeper's checkLeader). The slice holds the latest vote of each node. Without this check,
-// nodes would keep electing a dead leader that others still follow.
+// leaderConfirms reports whether vote.Leader itself claims to lead (ZooKeeper's checkLeader). votes
+// holds the latest vote of each node, indexed like n.Nodes. Without this check, nodes would keep
+// electing a dead leader that others still follow.
 func (n *Node) leaderConfirms(vote Vote, votes []Notification) bool {
 	if vote.Leader == n.Self {
 		return vote.Round == n.Election.Round && n.isCandidate()
@@ -314,8 +316,8 @@ func (n *Node) voteHasQuorum() bool {
 	return n.hasQuorum(votesLike(n.Election.Votes, n.Election.Votes[n.Position]))
 }
 
-// finishElection ends the election with the given winning vote. The node starts to lead if the vote
-// names it, and otherwise follows the named leader.
+// finishElection ends the election, which vote has won. This node starts to lead if it is
+// vote.Leader, and otherwise follows vote.Leader.
 func (n *Node) finishElection(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round

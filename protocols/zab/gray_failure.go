@@ -15,11 +15,12 @@ import (
 //   - A node whose fsync takes too long (grayfailure.StallTimeout) gives up its role, and is silent
 //     until the fsync returns. It accepts no proposals, so its memory is bounded.
 //   - A leader that twice in a row loses its quorum while it waits to establish its epoch or to
-// commit backs off: for the first syncLimit of an election, or longer, it votes only for others.
+//     commit backs off: for the first syncLimit of an election, or longer, it votes only for
+//     others.
 //   - A leader also backs off if it commits nothing although it never lacks followers, because they
 //     disconnect and reconnect in turn.
 //   - If a learner reports lost writes or aborts a long synchronization, the fault may be the
-// learner's or the leader's. The leader pads its pings, and backs off if no quorum answers them.
+//     learner's or the leader's. The leader pads its pings, and backs off if no quorum answers.
 
 // syncTimeout returns how long a leader or follower waits without contact before it gives up:
 // SyncLimit ticks, as a duration.
@@ -43,9 +44,8 @@ func (n *Node) awaitsSnapshot() bool {
 	return false
 }
 
-// stepDownAndBackOff makes a leader that has failed to do its job start an election. For a while it
-// does not vote for itself, so that another node can win. The argument why gives the reason, for
-// the trace.
+// stepDownAndBackOff makes a leader that cannot make progress start an election, and records reason
+// in the trace. For a while the node does not vote for itself, so that another node can win.
 func (n *Node) stepDownAndBackOff(reason string, out *protocols.Effects) {
 	n.Candidacy.GiveWay(reason, n.Options.syncTimeout(), out)
 	n.startLooking(reason, out)
@@ -84,10 +84,10 @@ func (n *Node) receiveWhileStalled(from protocols.NodeID, message protocols.Mess
 // isCandidate reports whether the node votes for itself in elections.
 func (n *Node) isCandidate() bool { return n.isEligible() && !n.BackingOff }
 
-// stepDownWithoutQuorum makes a leader that has no quorum start an election. If the leader was
-// waiting to establish its epoch or to commit, this is recorded as its failure, and repeated
-// failures make it hold back in elections. An idle leader is not to blame when its followers go
-// away.
+// stepDownWithoutQuorum makes a leader that has no quorum start an election, and records reason in
+// the trace. If the leader was waiting to establish its epoch or to commit, the step-down counts as
+// a failure. After repeated failures, the node does not vote for itself for a while. An idle leader
+// is not to blame when its followers go away.
 func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	switch leading := &n.Leading; {
 	case leading.Probe.Round != 0:
@@ -116,10 +116,10 @@ func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 	}
 }
 
-// checkLeadership runs at every tick of an established leader, and reports whether the node still
-// leads. The leader steps down if it is testing its links with oversized pings and no quorum has
-// answered them in time. Its earlier failures as a leader are forgotten once it has led for long
-// enough.
+// checkLeadership reports whether an established leader still leads; tick is the number of ticks
+// since it was elected. The leader steps down if it is testing its links with oversized pings and
+// no quorum has answered in time. Once it has led for long enough, its earlier failures as a leader
+// are forgotten.
 func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	leading := &n.Leading
 	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSnapshot() {
@@ -150,10 +150,9 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Following.Leader, largest)
 }
 
-// starvedBytes returns a size in bytes such that writes at least that large, forwarded by this node
-// to the leader, seem to get lost. It returns 0 if none were lost. A lost write blocks the
-// connection, which then times out after about syncLimit ticks. A write counts as lost, rather than
-// in flight, after half of that time.
+// starvedBytes returns the size in bytes at or above which the writes that this node forwards to
+// the leader seem to get lost, or 0 if none were lost. A write counts as lost after SyncLimit/2
+// ticks without an answer, which is before the blocked connection times out.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Following.Leader, n.Options.SyncLimit/2)
 }
@@ -163,23 +162,25 @@ type Probe struct {
 	// Padding is the filler that makes each of the leader's pings large during the test. It is
 	// empty if no test is running.
 	Padding grayfailure.Padding
-	// Round is the first round of pings that was padded, or 0 if no padded ping has been sent yet.
+	// Round is the number of the first round of pings that carried Padding, or 0 if no padded ping
+	// has been sent yet.
 	Round uint64
 	// Deadline is the tick by which a quorum must have answered a padded ping.
 	Deadline uint64
 }
 
-// startProbe makes the leader test whether large messages reach a quorum, by padding its pings to
-// the given size. It does nothing if such a test is already running or the size is 0.
+// startProbe makes the leader test whether large messages reach a quorum, by adding filler of the
+// given number of bytes to its pings. It does nothing if such a test is already running or bytes is
+// 0.
 func (n *Node) startProbe(bytes int) {
 	if probe := &n.Leading.Probe; probe.Padding == "" {
 		probe.Padding = grayfailure.NewPadding(bytes)
 	}
 }
 
-// probeIfSyncAborted is called when the leader's connection to a follower or observer has ended. If
-// that node had been synchronizing for more than half of the syncLimit timeout, lost large messages
-// may be the cause. The leader then starts to test for that with oversized pings.
+// probeIfSyncAborted is called when the leader's connection to the follower or observer l has
+// ended. If l had been synchronizing for more than SyncLimit/2 ticks, the network may be losing
+// large messages. The leader then starts to test for that with oversized pings.
 func (n *Node) probeIfSyncAborted(l *Learner) {
 	if (l.Stage == SendingSnapshot || l.Stage == NewLeaderSent) && n.Phase == Broadcast && n.Leading.HalfTicks/2 > l.JoinTick+n.Options.SyncLimit/2 {
 		n.startProbe(grayfailure.MaxPadding)

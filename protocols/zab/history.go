@@ -52,15 +52,15 @@ type Meta struct {
 	ConfigVersion Zxid
 }
 
-// History is the tail of the log: the undelivered transactions and, for lagging nodes, the latest delivered
-// ones (ZooKeeper's ring of committed proposals). The disk has everything since the snapshot.
+// History is the part of the transaction log that is in memory. It holds the undelivered
+// transactions, and the latest delivered ones for followers that lag behind (ZooKeeper's
+// committedLog).
 type History struct {
 	// Base is the zxid of the transaction just before Entries[0], which is no longer in memory. It
 	// is 0 if there is none.
 	Base Zxid
-	// BaseNonce is the clock reading of the leader that began the epoch of the transaction at zxid
-	// Base. It tells apart two epochs that got the same number after a disk was restored from an
-	// older copy.
+	// BaseNonce is the Transaction.Nonce of the transaction at zxid Base. A nonce tells apart two
+	// epochs that got the same number after a disk was restored from an older copy.
 	BaseNonce protocols.Nonce
 	// First is the index of Entries[0] in the log on disk.
 	First uint64
@@ -69,11 +69,13 @@ type History struct {
 	// Applied is the index, in the log on disk, of the last delivered transaction. It is First-1 if
 	// no transaction in memory has been delivered.
 	Applied uint64
-	// SnapshotIndex is the disk index of the last transaction in the saved snapshot.
+	// SnapshotIndex is the index, in the log on disk, of the last transaction that the saved
+	// snapshot includes.
 	SnapshotIndex uint64
 	// Compaction decides when the next snapshot is due.
 	Compaction compaction.Trigger
-	// DeliveredBytes is the total size of the delivered commands in Entries.
+	// DeliveredBytes is the total size of the commands in Entries that have been applied to the
+	// state machine.
 	DeliveredBytes int
 }
 
@@ -94,9 +96,10 @@ type Storage struct {
 	MetaWrite uint64
 	// LogWrite is the sequence number of the last queued write to the log.
 	LogWrite uint64
-	// SubmittedIndex is the disk index of the last transaction that was passed to the disk.
+	// SubmittedIndex is the log index of the last transaction whose write has started. That write
+	// may not be fsynced yet.
 	SubmittedIndex uint64
-	// DurableIndex is the disk index of the last transaction that has been fsynced.
+	// DurableIndex is the log index of the last transaction that has been fsynced.
 	DurableIndex uint64
 	// FirstIndex is the index at which the log on disk begins.
 	FirstIndex uint64
@@ -113,7 +116,7 @@ func (h *History) Last() Zxid {
 // Committed returns the zxid of the last transaction that was applied.
 func (h *History) Committed() Zxid { return h.zxidAt(h.Applied) }
 
-// nextIndex returns the disk index that the next appended transaction will have.
+// nextIndex returns the index, in the log on disk, that the next appended transaction will have.
 func (h *History) nextIndex() uint64 { return h.First + uint64(len(h.Entries)) }
 
 // zxidAt returns the zxid of the transaction at the given index of the log on disk. It returns 0 if
@@ -128,9 +131,8 @@ func (h *History) zxidAt(index uint64) Zxid {
 	return 0
 }
 
-// findNonce returns the epoch nonce of transaction z, a number that tells apart two epochs with the
-// same epoch number. The result found is false unless z is in h.Entries or is h.Base, the last
-// transaction discarded from memory.
+// findNonce returns the Nonce of transaction z, which tells apart two epochs with the same number.
+// found is false unless z is in h.Entries or equals h.Base.
 func (h *History) findNonce(z Zxid) (nonce protocols.Nonce, found bool) {
 	if z == h.Base {
 		return h.BaseNonce, true
@@ -152,17 +154,17 @@ func (h *History) entriesBetween(after, to Zxid) []Entry {
 	return h.Entries[h.countUpTo(after):h.countUpTo(to)]
 }
 
-// appendLog adds a transaction to the log and queues its write. The argument record holds the same
-// transaction as an interface value, which saves an allocation.
+// appendLog adds transaction to the log in memory and queues its write to disk. record must be the
+// same transaction as an interface value; passing both saves an allocation.
 func (n *Node) appendLog(transaction *Transaction, record protocols.Record) {
 	n.History.Entries = append(n.History.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
 	n.trackConfiguration(transaction.Zxid, transaction)
 	n.Storage.LogWrite = n.Storage.Queue(protocols.Append{Record: record})
 }
 
-// truncateLog cuts off the end of the log, in memory and on disk. The argument count is the number
-// of entries in memory to keep. It panics if that would remove a delivered transaction, which no
-// correct leader requests.
+// truncateLog keeps the first count entries of n.History.Entries and removes the rest, in memory
+// and on disk. It panics if that would remove a delivered transaction, which no correct leader
+// requests.
 func (n *Node) truncateLog(count int) {
 	from := n.History.First + uint64(count)
 	if n.History.Applied >= from {
@@ -174,8 +176,7 @@ func (n *Node) truncateLog(count int) {
 	n.truncateDisk(from)
 }
 
-// truncateDisk queues a write that removes the log record with the given index, and all later ones,
-// from the disk.
+// truncateDisk queues a write that removes all records with an index >= start from the log on disk.
 func (n *Node) truncateDisk(start uint64) {
 	n.Storage.LogWrite = n.Storage.Queue(protocols.Truncate{From: start})
 	n.Storage.SubmittedIndex = min(n.Storage.SubmittedIndex, start-1)
@@ -198,8 +199,8 @@ func (n *Node) flush(out *protocols.Effects) {
 	}
 }
 
-// onPersisted records that a batch of writes is on disk, and continues the work that waited for it.
-// The argument mark is the batch's sequence number.
+// onPersisted records that the batch of writes with sequence number mark is on disk, and continues
+// the work that waited for it.
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	if !n.Storage.Done(mark) {
 		return
@@ -229,21 +230,21 @@ func (n *Node) lastDurableZxid() Zxid { return n.History.zxidAt(n.Storage.Durabl
 type Snapshot struct {
 	// Zxid is the last transaction that State includes.
 	Zxid Zxid
-	// Base is the zxid after which the log continues. It is at most Zxid; the transactions in
-	// between are kept for lagging nodes.
+	// Base is the zxid of the transaction just before the first one that stays in the log. It is at
+	// most Zxid; the transactions in between are kept for lagging nodes.
 	Base Zxid
-	// BaseNonce is the clock reading of the leader that began the epoch of the transaction at zxid
-	// Base. It tells apart two epochs that got the same number after a disk was restored from an
-	// older copy.
+	// BaseNonce is the Transaction.Nonce of the transaction at zxid Base. A nonce tells apart two
+	// epochs that got the same number after a disk was restored from an older copy.
 	BaseNonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
-	// State holds the sessions and the state machine.
+	// State is a copy of the replicated state: the clients' sessions and the state machine.
 	State protocols.Record
 }
 
-// compactLog discards old transactions from memory, and saves a snapshot if enough was delivered
-// since the last one. Both are postponed while a snapshot is being sent.
+// compactLog discards old transactions from memory, and saves a snapshot if enough transactions
+// were delivered since the last one. A leader postpones both steps, within limits, while it sends a
+// snapshot to a follower.
 func (n *Node) compactLog() {
 	h := &n.History
 	every := n.Options.SnapCount
@@ -277,11 +278,10 @@ func (n *Node) takeSnapshot() Snapshot {
 	}
 }
 
-// trimHistory discards old delivered transactions from memory; the disk still has them. It normally
-// keeps as many as the parameter commitLogCount says. A follower that needs a discarded transaction
-// must be sent a whole snapshot, so more are kept as long as together they are smaller than a
-// snapshot. What is kept never exceeds 4 MiB or an eighth of the state machine's size, whichever is
-// more.
+// trimHistory discards old delivered transactions from memory; the disk still has them. It keeps
+// the last Options.CommitLogCount for lagging followers. It keeps more if together they are smaller
+// than a snapshot, which such a follower would otherwise need. The kept commands take at most 4 MiB
+// or an eighth of the state machine's size, whichever is more.
 func (n *Node) trimHistory() {
 	h := &n.History
 	count, maxBytes := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
@@ -307,10 +307,10 @@ const (
 	// snapshotDelayFactor multiplies the interval between log compactions while a leader is sending
 	// a snapshot to a follower. The follower will need all of the log after that snapshot.
 	snapshotDelayFactor = 8
-	// minSnapshotDelay is the minimum number of transactions that a leader keeps in its log while
-	// it sends a snapshot. If snapshots are frequent, a busy leader would otherwise discard the
-	// transactions that follow the snapshot before the transfer ends, and the receiver would never
-	// catch up.
+	// minSnapshotDelay is the minimum number of transactions since the last saved snapshot for
+	// which a leader postpones log compaction while it sends a snapshot to a follower. Otherwise a
+	// busy leader could discard the transactions that the follower needs next, and the follower
+	// would never catch up.
 	minSnapshotDelay = 1000
 )
 

@@ -28,8 +28,8 @@ type Configuration struct {
 	Disks []uint64
 }
 
-// configurationOf returns the configuration that a membership change sets. The argument version is
-// the zxid of the transaction that carries the change.
+// configurationOf returns the configuration that command sets. version is the zxid of the
+// transaction that carries command.
 func configurationOf(version Zxid, command protocols.Reconfigure) Configuration {
 	return Configuration{Version: version, Members: command.Members, Disks: command.Disks}
 }
@@ -52,7 +52,8 @@ type DiskID uint64
 
 // These are the special disk IDs, which are not the serial number of any disk.
 const (
-	// noDisk marks a non-member in a table that gives the disk with which each node may vote.
+	// noDisk marks a non-member in QuorumVerifier.Voters, which lists the disk that each node must
+	// have for its vote to count.
 	noDisk DiskID = math.MaxUint64
 	// damagedDisk is the disk ID reported by a node whose log is damaged and of unknown former
 	// length. The vote of such a node never counts.
@@ -95,16 +96,16 @@ func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
 	return v
 }
 
-// isVoter reports whether a node is a member and still has the disk with which it was admitted; a
-// replaced disk has no vote. The argument position is the node's index in Node.Nodes. The argument
-// disks holds each node's current disk, in the same order.
+// isVoter reports whether Node.Nodes[position] is a member and still has the disk with which it was
+// admitted; a member whose disk was replaced has no vote. disks holds each node's current disk,
+// indexed like Node.Nodes.
 func (v *QuorumVerifier) isVoter(disks []DiskID, position int) bool {
 	return v.Voters[position] == disks[position]
 }
 
-// containsQuorum reports whether the given predicate is true for a majority of the members. The
-// predicate receives a member's index in Node.Nodes. The argument disks holds each node's current
-// disk; a member counts only if that is the disk with which it was admitted.
+// containsQuorum reports whether supports is true for a majority of the members. supports receives
+// a member's index in Node.Nodes. disks holds each node's current disk in that order; a member
+// whose disk was replaced does not count.
 func (v *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position int) bool) bool {
 	count := 0
 	for p := range v.Voters {
@@ -115,9 +116,9 @@ func (v *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position i
 	return count >= v.Quorum
 }
 
-// hasQuorum reports whether the given predicate is true for a quorum of the members. The predicate
-// receives a member's index in n.Nodes. While a membership change is uncommitted, that takes a
-// quorum of both the old and the new members.
+// hasQuorum reports whether supports is true for a quorum of the members. supports receives a
+// member's index in n.Nodes. While a membership change is uncommitted, both a quorum of the old
+// members and a quorum of the new are required.
 func (n *Node) hasQuorum(supports func(position int) bool) bool {
 	return n.ActiveConfig.containsQuorum(n.Disks, supports) && (n.PendingConfig.Quorum == 0 || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
@@ -213,8 +214,8 @@ func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction) {
 	n.PendingConfig = n.newQuorumVerifier(configurationOf(zxid, command))
 }
 
-// dropPendingAfter forgets the uncommitted membership change if a truncation of the log has removed
-// it. The argument after is the last zxid that the log keeps.
+// dropPendingAfter forgets the uncommitted membership change if its zxid is above lastKept, the
+// zxid at which a truncated log now ends.
 func (n *Node) dropPendingAfter(lastKept Zxid) {
 	if n.PendingConfig.Configuration.Version > lastKept {
 		n.PendingConfig = QuorumVerifier{}
@@ -243,8 +244,8 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 // they can go on at once. From then on, commits need a quorum of both the old and the new
 // members. The leader announces its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
 
-// reconfigure makes the leader propose the given membership change, which the client request w
-// asked for. It returns "" on success, and otherwise the reason for refusal to send to the client.
+// reconfigure makes the leader propose the membership change in command on behalf of the client
+// request w. It returns "" on success, and otherwise the reason for refusal to send to the client.
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	leading := &n.Leading
 	switch {
@@ -282,9 +283,9 @@ func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 	}
 }
 
-// votingDisks returns, for the given members of a new configuration, the serial number of the disk
-// that each must have for its vote to count. That is normally the member's current disk. An
-// existing member that has not synchronized with the leader keeps the number from the old
+// votingDisks returns, for each of members, the serial number of the disk that it must have for its
+// vote to count in a new configuration. That is normally the member's current disk. An existing
+// member that has not synchronized with the leader keeps the serial number from the old
 // configuration.
 func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))

@@ -48,16 +48,16 @@ type FollowerInfo struct {
 	// Disk identifies the sender's disk. A member whose disk was replaced does not count toward a
 	// quorum.
 	Disk DiskID
-	// Attempt is the sequence number of this attempt to join the leader. Later messages repeat it,
-	// so that those of earlier attempts can be dropped.
+	// Attempt is the sequence number of this attempt to join the leader. Later messages repeat the
+	// number, so that messages of earlier attempts can be dropped.
 	Attempt uint64
 	// AcceptedEpoch is the highest epoch that the sender has accepted.
 	AcceptedEpoch Epoch
 	// Version is the zxid of the last membership change that the sender knows to be committed, or
 	// 0.
 	Version Zxid
-	// HandoverEpoch is 0 if the receiver became the leader by an election. If the previous leader
-	// named the receiver as its successor instead, it is that previous leader's epoch.
+	// HandoverEpoch is the epoch of the previous leader if that leader named the receiver as its
+	// successor. It is 0 if the receiver was elected.
 	HandoverEpoch Epoch
 	// StarvedBytes tells the leader that client writes of at least this many bytes were lost when
 	// the sender forwarded them over earlier connections. It is 0 if none were lost.
@@ -84,16 +84,17 @@ type AckEpoch struct {
 	Attempt uint64
 	// Epoch is the epoch that the sender has accepted.
 	Epoch Epoch
-	// CountsForQuorum is false if the sender had accepted Epoch before, or cannot tell how long its
-	// damaged log was. The sender may still join. (ZooKeeper sends the current epoch -1 in that
-	// case.)
+	// CountsForQuorum is true if the leader may count this message toward a quorum. It is false if
+	// the sender had already accepted Epoch earlier (ZooKeeper then sends the current epoch -1), or
+	// cannot tell how long its damaged log was. Such a sender may still follow the leader.
 	CountsForQuorum bool
 	// CurrentEpoch is the epoch of the last leader whose history the sender adopted.
 	CurrentEpoch Epoch
 	// LastZxid is the end of the sender's log.
 	LastZxid Zxid
 	// LastZxidBeforeDamage is the last zxid that the sender's log may have held before it was
-	// damaged, or 0 if it is intact. The leader's history must reach that far too.
+	// damaged, or 0 if it is intact. A leader whose log ends earlier does not count the sender
+	// toward its quorum.
 	LastZxidBeforeDamage Zxid
 	// Diverged is true if the sender needs a snapshot because its log conflicts with the leader's.
 	Diverged bool
@@ -108,9 +109,9 @@ type Diff struct {
 	Epoch Epoch
 	// Zxid is the last transaction that the follower keeps.
 	Zxid Zxid
-	// Nonce is the clock reading with which the leader's log tags the epoch of the transaction at
-	// Zxid. If the follower's log has a different one there, it holds another transaction under the
-	// same zxid, and the follower asks for a snapshot (divergence.go).
+	// Nonce is the Transaction.Nonce of the leader's transaction at Zxid. If the follower's
+	// transaction at Zxid has a different one, two epochs got the same number and the logs
+	// conflict. The follower then asks for a snapshot (divergence.go).
 	Nonce protocols.Nonce
 }
 
@@ -127,9 +128,8 @@ type Snap struct {
 	Epoch Epoch
 	// Zxid is the last transaction that the snapshot includes.
 	Zxid Zxid
-	// Nonce is the clock reading of the leader that began the epoch of the snapshot's last
-	// transaction. It tells apart two epochs that got the same number after a disk was restored
-	// from an older copy.
+	// Nonce is the Transaction.Nonce of the transaction at Zxid. It tells apart two epochs that got
+	// the same number after a disk was restored from an older copy.
 	Nonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
@@ -158,7 +158,7 @@ type SnapNext struct {
 	Attempt uint64
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Received is the number of parts that have arrived.
+	// Received is the number of snapshot parts that the sender has received so far.
 	Received uint32
 }
 
@@ -257,8 +257,8 @@ type Ping struct {
 	Padding grayfailure.Padding
 }
 
-// Pong is the answer to PING. It confirms that the sender was still following the leader of the
-// given epoch when it received the given round of pings.
+// Pong is the answer to PING. It confirms that the sender was still following the leader of Epoch
+// when it received the ping of Round.
 type Pong Ping
 
 // Touch keeps alive the sessions of clients that have contacted the sender but not the leader. In
@@ -266,7 +266,7 @@ type Pong Ping
 type Touch struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Clients lists the clients that were active since the last ping.
+	// Clients lists the clients that have read at the sender since the leader's last ping.
 	Clients []protocols.ClientID
 }
 
@@ -290,8 +290,8 @@ type RequestRefused struct {
 	Client protocols.ClientID
 	// Request is the client's sequence number for the request.
 	Request uint64
-	// Refusal is the reason to give to the client. It is empty if the same request is already
-	// proposed.
+	// Refusal is the reason to give to the client. It is empty if the request is a retry of one
+	// that the leader has already proposed; the client then gets no refusal.
 	Refusal string
 }
 
@@ -320,54 +320,45 @@ type ReadIndexReply struct {
 // Close ends an attempt to follow a leader. Either side may send it, where ZooKeeper would close
 // the connection.
 type Close struct {
-	// Attempt is the sequence number of the follower's attempt to join the leader that this message
-	// ends.
+	// Attempt identifies the connection to close. It is the sequence number that the follower gave
+	// to its attempt to join the leader.
 	Attempt uint64
 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m Propose) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m Commit) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m Inform) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m CommitAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m InformAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m Ping) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m ReadIndexReply) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m HandOver) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns the values by which a receiver recognizes a stale message. The first is
-// the message's epoch. The second would be the number of a follower's attempt to join the leader,
-// but is always 0 for this type of message.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
+// because the message belongs to no particular attempt of a follower to join the leader.
 func (m RequestRefused) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
@@ -394,60 +385,55 @@ func (m NewLeader) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Ep
 // leader. A message is dropped as stale if either is out of date.
 func (m UpToDate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
-// of returns the values by which a receiver recognizes a stale message. The first is the message's
-// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
-// for this type of message.
+// senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
+// 0, because the message belongs to no particular attempt of the sender to join the leader.
 func (m Ack) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// of returns the values by which a receiver recognizes a stale message. The first is the message's
-// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
-// for this type of message.
+// senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
+// 0, because the message belongs to no particular attempt of the sender to join the leader.
 func (m Request) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// of returns the values by which a receiver recognizes a stale message. The first is the message's
-// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
-// for this type of message.
+// senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
+// 0, because the message belongs to no particular attempt of the sender to join the leader.
 func (m Pong) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// of returns the values by which a receiver recognizes a stale message. The first is the message's
-// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
-// for this type of message.
+// senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
+// 0, because the message belongs to no particular attempt of the sender to join the leader.
 func (m ReadIndex) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// of returns the values by which a receiver recognizes a stale message. The first is the message's
-// epoch. The second would be the number of a follower's attempt to join the leader, but is always 0
-// for this type of message.
+// senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
+// 0, because the message belongs to no particular attempt of the sender to join the leader.
 func (m Touch) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// of returns the message's epoch and the number of the sender's attempt to join the leader. A
-// message is dropped as stale if either is out of date.
+// senderEpochAndAttempt returns the message's epoch and the number of the sender's attempt to join
+// the leader. The leader drops the message if either is out of date.
 func (m AckEpoch) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
-// of returns the message's epoch and the number of the sender's attempt to join the leader. A
-// message is dropped as stale if either is out of date.
+// senderEpochAndAttempt returns the message's epoch and the number of the sender's attempt to join
+// the leader. The leader drops the message if either is out of date.
 func (m SnapNext) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
-// of returns the message's epoch and the number of the sender's attempt to join the leader. A
-// message is dropped as stale if either is out of date.
+// senderEpochAndAttempt returns the message's epoch and the number of the sender's attempt to join
+// the leader. The leader drops the message if either is out of date.
 func (m AckNewLeader) senderEpochAndAttempt() (epoch Epoch, attempt uint64) {
 	return m.Epoch, m.Attempt
 }
 
-// CheckDurable verifies that the leader had the new epoch on disk as acceptedEpoch before it sent
-// this message. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the leader's disk, holds an acceptedEpoch
+// of at least m.Epoch. It returns a description of what is missing, or an empty text.
 func (m LeaderInfo) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
-// CheckDurable verifies that the sender had the accepted epoch on disk before it sent this message.
-// The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds an acceptedEpoch
+// of at least m.Epoch. It returns a description of what is missing, or an empty text.
 func (m AckEpoch) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkAcceptedEpoch(durable, m.Epoch)
 }
 
-// CheckDurable verifies that the sender had the leader's history and the new currentEpoch on disk
-// before it sent this message. The result is a text that describes what is missing, and is empty if
-// nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the log up to
+// m.Zxid and a currentEpoch of at least m.Epoch. It returns a description of what is missing, or an
+// empty text.
 func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !hasHistoryUpTo(durable, m.Zxid):
@@ -458,8 +444,8 @@ func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable verifies that the sender had the acknowledged transaction on disk before it sent
-// this message. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the log up to
+// m.Zxid. It returns a description of what is missing, or an empty text.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !hasHistoryUpTo(durable, m.Zxid) {
 		return i18n.New("zab.not-durable.transaction", "Zxid", m.Zxid)
@@ -467,8 +453,8 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkAcceptedEpoch verifies that the accepted epoch on disk is at least the given epoch. The
-// result describes the problem, and is empty if there is none.
+// checkAcceptedEpoch returns an error text if the acceptedEpoch stored in durable is below epoch,
+// and an empty text otherwise.
 func checkAcceptedEpoch(durable protocols.Disk, epoch Epoch) i18n.Message {
 	if metaOf(durable).AcceptedEpoch < epoch {
 		return i18n.New("zab.not-durable.accepted-epoch", "Epoch", uint64(epoch))
@@ -522,8 +508,8 @@ func (z Zxid) String() string {
 		strconv.FormatUint(uint64(z.Counter()), 10)
 }
 
-// follows reports whether z may come directly after the given zxid in a log. That is so if z is the
-// next zxid of the same epoch, or the first of a later epoch.
+// follows reports whether z may come directly after last in a log. That is so if z is the next zxid
+// of the same epoch, or the first of a later epoch.
 func (z Zxid) follows(last Zxid) bool {
 	if z.Epoch() == last.Epoch() {
 		return z == last+1 && z.Counter() != 0

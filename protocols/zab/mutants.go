@@ -127,10 +127,8 @@ func ignoreRollback(_ *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// isFollowerAppend reports whether the node is a follower and the given writes only append to its
-// log. The planted bug that acknowledges before fsync treats such writes as durable at once. That
-// bug still waits for a write of metadata or of a snapshot, and for anything requested while such a
-// write is in flight.
+// isFollowerAppend reports whether m is a follower and writes consists only of appends to the log.
+// It selects the writes for which the planted bug zab-ack-before-durable does not wait for fsync.
 func isFollowerAppend(m *protocols.MutantNode, writes []protocols.Write) bool {
 	other := func(w protocols.Write) bool { return !mutant.IsAppend(w) }
 	return m.Following && len(writes) > 0 && !slices.ContainsFunc(writes, other)
@@ -180,8 +178,7 @@ func writeEpochBeforeHistory(n *Node, _ protocols.Event, effects *protocols.Effe
 	})
 }
 
-// currentEpochWrite returns a disk write of the node's metadata, with the current epoch replaced by
-// the given one.
+// currentEpochWrite returns a disk write of n's metadata that stores epoch as currentEpoch.
 func currentEpochWrite(n *Node, epoch Epoch) protocols.Write {
 	return protocols.SetMeta{Meta: Meta{
 		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: epoch, Incarnation: n.Incarnation,

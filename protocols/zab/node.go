@@ -31,8 +31,8 @@ const (
 )
 
 // Step handles one event, such as a message, a timer or a completed disk write, and appends the
-// node's reactions to out. Timeouts are counted in timer ticks. The current time is used only to
-// give each epoch a unique nonce and to detect a stalled disk or leader.
+// node's reactions to out. Timeouts are counted in timer ticks. now is used only to detect a
+// stalled disk or leader, and to tag each new epoch with a unique value.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -78,8 +78,9 @@ type (
 	}
 	// learnerMessage is a message that a learner (follower or observer) sends to its leader.
 	learnerMessage interface {
-		// of returns the message's epoch and the number of the sender's attempt to join the leader,
-		// or 0 if it names none. Messages with stale values are dropped.
+		// senderEpochAndAttempt returns the message's epoch and the number of the sender's attempt
+		// to join the leader, or 0 if the message carries no such number. Messages with stale
+		// values are dropped.
 		senderEpochAndAttempt() (epoch Epoch, attempt uint64)
 		// handleAtLeader processes the message at the leader n. The sender is n.Nodes[position].
 		handleAtLeader(n *Node, position int, out *protocols.Effects)
@@ -118,9 +119,8 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 	}
 }
 
-// checkFromLeader reports whether a message from the given node and epoch comes from this node's
-// current leader. If so, it restarts the timeout after which this node would give up on that
-// leader.
+// checkFromLeader reports whether sender is this node's current leader and epoch is that leader's
+// epoch. If so, it restarts the timeout after which this node would give up on the leader.
 func (n *Node) checkFromLeader(sender protocols.NodeID, epoch Epoch) bool {
 	f := &n.Following
 	if !n.isLearner() || sender != f.Leader || epoch != f.Epoch || epoch == 0 {
@@ -130,9 +130,9 @@ func (n *Node) checkFromLeader(sender protocols.NodeID, epoch Epoch) bool {
 	return true
 }
 
-// checkFromLearner is called for a message from the follower or observer n.Nodes[position]. It
-// returns the leader's record of that node, and postpones the node's timeout. It returns nil if the
-// node is not connected, or if this node is not the leader of the given epoch.
+// checkFromLearner is called for a message of epoch from the follower or observer
+// n.Nodes[position]. It postpones the sender's timeout and returns the leader's record of the
+// sender. It returns nil if the sender is not connected, or if this node does not lead epoch.
 func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 	if n.Role != LeadingFollowers || epoch != n.Leading.Epoch || epoch == 0 {
 		return nil

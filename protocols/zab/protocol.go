@@ -91,10 +91,9 @@ func stableTypes() protocols.Types {
 }
 
 // milestones returns the events that a batch of simulations with random faults should reach at
-// least once, as a measure of coverage: each role, each synchronization mode and each reason to
-// start an election. Two reasons are left out because no simulation has reached them yet: a
-// follower accepted a higher epoch than its leader's, or the leader's epoch is behind the accepted
-// one. This package's tests cover both.
+// least once, as a measure of coverage: each role, each synchronization mode and the reasons to
+// start an election. It omits elections caused by a follower whose acceptedEpoch is above the
+// leader's epoch. No simulation has reached those yet; this package's tests cover them.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(Elected, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Halted, protocols.VotesLost),
@@ -127,10 +126,10 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies returns the lower limit for each timeout parameter. The unit is one commit latency (a
-// round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may fail to keep its
-// leader and its sessions. A proposal must be on a follower's disk within syncLimit. Discovery and
-// synchronization write to the disks three times in a row within initLimit.
+// latencies returns the minimum of each timeout parameter, by name, as a multiple of the commit
+// latency (a round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may lose
+// its leader or its sessions. A proposal must be on a follower's disk within syncLimit. Discovery
+// and synchronization write to the disks three times in a row within initLimit.
 func latencies(parameters map[string]string) map[string]int {
 	all := map[string]int{"syncLimit": 1, "initLimit": 3}
 	if parameters["sessionTimeout"] != "0" {

@@ -43,7 +43,7 @@ type UnconfirmedRead struct {
 	Round uint64
 }
 
-// onRead handles a client's read. The argument result is the answer according to the node's current
+// onRead handles a client's read e. localResult is the answer according to the node's current
 // state; it is sent at once if the node is configured for local (possibly stale) reads. Otherwise
 // the node asks the leader for a read index.
 func (n *Node) onRead(e protocols.Requested, localResult protocols.Result, out *protocols.Effects) {
@@ -64,8 +64,8 @@ func (n *Node) onRead(e protocols.Requested, localResult protocols.Result, out *
 	}
 }
 
-// requestReadIndex asks the leader, which may be this node, up to which zxid transactions must be
-// applied before the given read and all earlier ones are answered.
+// requestReadIndex asks the leader, which may be this node, for a read index: the zxid up to which
+// this node must apply transactions before it answers read and all earlier reads.
 func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
 		n.touchSession(read.Client)
@@ -77,8 +77,8 @@ func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	})
 }
 
-// handleAtLeader holds a read from a follower or observer until the next round of pings has
-// confirmed that this node still leads. The argument position is the sender's index in n.Nodes.
+// handleAtLeader holds the read of the follower or observer n.Nodes[position] until the next round
+// of pings has confirmed that this node still leads.
 func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	if n.Phase == Broadcast && n.Leading.Learners[position].Stage == Serving {
 		n.touchSession(m.Client)
@@ -87,8 +87,8 @@ func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects)
 }
 
 // queueRead makes the leader hold a read until a quorum has answered the next round of pings, and
-// starts that round unless one is in flight. The read arrived at n.Nodes[position], and has the
-// given sequence number there.
+// starts that round unless one is in flight. n.Nodes[position] received the read from its client,
+// and gave it the sequence number readNumber.
 func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Reads = append(leading.Reads, UnconfirmedRead{
@@ -173,8 +173,9 @@ func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 	}
 }
 
-// handleAtLearner answers the reads up to m.Number. The leader sent every commit up to the read
-// index earlier on the same stream, so the follower or observer has applied them.
+// handleAtLearner answers the waiting reads whose sequence number is at most m.Number. The leader
+// sent every commit up to m.Zxid earlier on the same connection, so this node has already applied
+// those transactions.
 func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Phase != Broadcast || m.Zxid > n.Following.Committed {
 		n.startLooking("unexpected read index", out)
@@ -183,7 +184,8 @@ func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.answerReads(m.Number, out)
 }
 
-// answerReads answers all waiting reads up to the given sequence number from the current state.
+// answerReads answers, from the node's current state, all waiting reads whose sequence number is at
+// most upTo.
 func (n *Node) answerReads(upTo uint64, out *protocols.Effects) {
 	for len(n.Reads) > 0 && n.Reads[0].Number <= upTo {
 		read := n.Reads[0]

@@ -65,13 +65,12 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	return why
 }
 
-// readableRecords returns the intact log records on disk that follow the saved snapshot. The result
-// cutHead is normally 0. If a crash after writing a snapshot left obsolete records behind, it is
-// the index before which the caller must remove them. The result ok is false if a record belongs to
-// another protocol.
+// readableRecords returns the intact log records on disk that follow the saved snapshot. If a crash
+// after writing a snapshot left obsolete records behind, the caller must remove those before index
+// keepFrom; otherwise keepFrom is 0. ok is false if a record belongs to another protocol.
 //
-// Everything from a damaged record on is set aside in n.DamagedTail, unless the snapshot covers the
-// damaged records. Going on with a hole would mean voting, and perhaps leading, without
+// Everything from the first damaged record on is set aside in n.DamagedTail, unless the snapshot
+// covers the damaged records. Going on with a hole would mean voting, and perhaps leading, without
 // acknowledged transactions.
 func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, keepFrom uint64, ok bool) {
 	if disk.SnapshotDamaged { // Without the snapshot, no record can be applied.
@@ -115,8 +114,8 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 	return records[:hole], keepFrom, true
 }
 
-// loadLog builds the log in memory from the given disk records, and restores the snapshot's state.
-// The argument first is the index on disk of records[0]. It returns the reason why the log is
+// loadLog builds the log in memory from records, and restores the state machine from the saved
+// snapshot. first is the index on disk of records[0]. loadLog returns the reason why the log is
 // inconsistent, or "" on success.
 func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.Effects) string {
 	h := &n.History

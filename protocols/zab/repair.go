@@ -56,8 +56,8 @@ type RepairReply struct {
 }
 
 // firstGap locates the first run of damaged records in the log, as n.DamagedTail.Records[from:to].
-// The range is empty if no record is damaged. The result before is the zxid that directly follows
-// the run, or would follow if the log went on. It is 0 if that zxid is unknown.
+// The range is empty if no record is damaged. next is the zxid that directly follows the run, or
+// would follow if the log went on. It is 0 if that zxid is unknown.
 func (n *Node) firstGap() (from, to int, next Zxid) {
 	records := n.DamagedTail.Records
 	for from < len(records) && records[from] != nil {
@@ -93,8 +93,8 @@ func (m RepairRequest) handle(n *Node, position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], RepairReply{Before: m.Before, Transactions: n.transactionsBefore(m.Before, m.Count)})
 }
 
-// transactionsBefore returns the given number of transactions that directly precede the given zxid.
-// It returns nil if the node is not sure that it has them all, or if they are too large for one
+// transactionsBefore returns the count transactions that directly precede zxid next in the log. It
+// returns nil if the node is not sure that it has them all, or if they are too large for one
 // message.
 func (n *Node) transactionsBefore(next Zxid, count int) []protocols.Record {
 	var log []protocols.Record
@@ -125,9 +125,9 @@ func zxidOfRecord(record protocols.Record) Zxid {
 	return transaction.Zxid
 }
 
-// requestLogTail asks the peer n.Nodes[position] for the transactions beyond the end of this node's
-// log. It is meant for a peer whose log is damaged, and does so only if that peer's vote shows a
-// longer log in the same epoch. Such a peer cannot lead, but with its transactions this node can.
+// requestLogTail asks n.Nodes[position], a peer with a damaged log, for the transactions beyond the
+// end of this node's log. It does so only if the peer's vote shows a longer log in the same epoch.
+// The peer cannot lead, but this node can once it has those transactions.
 func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
 	last := n.History.Last()
 	if vote.PeerEpoch != n.CurrentEpoch || vote.Zxid.Epoch() != n.CurrentEpoch || vote.Zxid <= last {

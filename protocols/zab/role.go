@@ -6,8 +6,8 @@ import "quorumlab/protocols"
 // learn that it is over, and clients are told only about requests that certainly had no
 // effect.
 
-// startLooking abandons the node's role, closes its connections and begins an election. The
-// argument why gives the reason, for the trace.
+// startLooking abandons the node's role, closes its connections and begins an election. It records
+// reason in the trace.
 func (n *Node) startLooking(reason string, out *protocols.Effects) {
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
@@ -36,8 +36,8 @@ func (n *Node) startLooking(reason string, out *protocols.Effects) {
 	n.startElectionRound(out)
 }
 
-// follow makes the node a follower or observer of the given leader. If that is the node itself, the
-// node starts to lead.
+// follow makes the node a follower or observer of leader. If leader is the node itself, the node
+// starts to lead.
 func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	if leader == n.Self {
 		n.lead(out)
@@ -97,10 +97,9 @@ func (m Close) handle(n *Node, position int, out *protocols.Effects) {
 	n.closeConnection(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
 }
 
-// closeConnection ends this node's leader-follower connection with n.Nodes[position], if the connection
-// is outdated. The given predicate decides that, from the number of the follower's attempt to join
-// that opened the connection. A node that loses its leader starts an election. The argument why
-// gives the reason, for the trace.
+// closeConnection ends this node's leader-follower connection with n.Nodes[position], if matches is
+// true for the connection's attempt number (see FollowerState.Attempt). A leader drops the
+// follower. A follower starts an election, and records reason in the trace.
 func (n *Node) closeConnection(position int, matches func(attempt uint64) bool, reason string, out *protocols.Effects) {
 	if matches(n.EarlyFollowers[position].Attempt) {
 		n.EarlyFollowers[position] = FollowerInfo{}
@@ -196,8 +195,9 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 }
 
 // learnerTimedOut reports whether the follower or observer n.Nodes[position] has taken too long to
-// send any message, to join, or to acknowledge its oldest proposal. It sets the next deadline for
-// an ACK if that node has met the last one.
+// send any message, to join, or to acknowledge its oldest proposal. tick is the current time, in
+// ticks since the leader was elected. If the follower has met its last deadline for an ACK, the
+// next deadline is set.
 func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
 	switch {
@@ -284,8 +284,8 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 	n.joinSuccessor(epoch, successor, out)
 }
 
-// onTransferRequested handles an operator's request e to transfer leadership, and answers it. The
-// argument to names the new leader; if it is 0, the most up-to-date follower is chosen.
+// onTransferRequested handles and answers an operator's request e to transfer leadership to
+// successor. If successor is 0, the most up-to-date follower is chosen.
 func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.NodeID, out *protocols.Effects) {
 	if successor == 0 {
 		successor = n.bestSuccessor()
@@ -328,7 +328,8 @@ func (n *Node) bestSuccessor() protocols.NodeID {
 	return n.Nodes[best]
 }
 
-// handleAtLearner leaves the epoch and joins the named successor without an election.
+// handleAtLearner leaves the current epoch and joins the designated next leader, m.Leader, without
+// an election.
 func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
 	if _, ok := n.positionOf(m.Leader); !ok || n.Phase != Broadcast {
 		n.startLooking("unexpected handover", out)
@@ -337,9 +338,8 @@ func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.joinSuccessor(m.Epoch, m.Leader, out)
 }
 
-// joinSuccessor ends the given epoch after its leader has named a successor, and begins discovery
-// with that successor, which may be this node. Waiting writes and reads are kept for the next
-// epoch.
+// joinSuccessor leaves epoch, whose leader has handed over to successor, and begins discovery with
+// successor, which may be this node. Waiting writes and reads are kept for the next epoch.
 func (n *Node) joinSuccessor(epoch Epoch, successor protocols.NodeID, out *protocols.Effects) {
 	n.HandoverEpoch = epoch
 	n.TouchedClients = nil

@@ -60,11 +60,11 @@ type Node struct {
 	// Phase is the phase of Zab that the node is in. It is 0 while the node is looking.
 	Phase Phase
 
-	// AcceptedEpoch is the highest epoch that this node has accepted (f.p in the paper). The node
-	// takes part in no lower epoch. Storage tells whether the value is on disk yet.
+	// AcceptedEpoch is the highest epoch that this node has accepted (f.p in the Zab paper). The
+	// node takes part in no lower epoch. The value may not be on disk yet.
 	AcceptedEpoch Epoch
-	// CurrentEpoch is the epoch of the last leader whose history this node adopted (f.a in the
-	// paper). Storage tells whether the value is on disk yet.
+	// CurrentEpoch is the epoch of the last leader whose history this node adopted (f.a in the Zab
+	// paper). The value may not be on disk yet.
 	CurrentEpoch Epoch
 	// Incarnation counts how often the node has started with this disk.
 	Incarnation uint32
@@ -73,7 +73,8 @@ type Node struct {
 
 	// History is the part of the transaction log that is in memory.
 	History History
-	// SavedSnapshot describes the last snapshot that was written to disk. Its State is nil.
+	// SavedSnapshot describes the last snapshot that was written to disk. Its State field is nil,
+	// to save memory.
 	SavedSnapshot Snapshot
 	// Storage tracks which writes have reached the disk.
 	Storage Storage
@@ -84,8 +85,8 @@ type Node struct {
 	Following FollowerState
 	// Leading holds the state that only a leader needs. It is the zero value on other nodes.
 	Leading LeaderState
-	// HandoverEpoch is nonzero during a planned change of leader. It is the epoch whose leader has
-	// named a successor and stepped down, and is reset once the next epoch is established.
+	// HandoverEpoch is the epoch of a leader that has stepped down in favor of a named successor.
+	// It is reset to 0 once the next epoch is established or an election begins.
 	HandoverEpoch Epoch
 	// EarlyFollowers holds, for each node in Nodes, any request to follow (FOLLOWERINFO) that
 	// arrived before this node knew whether it would lead. An entry whose Attempt is 0 is empty.
@@ -100,8 +101,9 @@ type Node struct {
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
 	ReadCount uint64
-	// TouchedClients lists the clients that have read locally since the last ping. The leader must
-	// be told of them, or it would expire their sessions.
+	// TouchedClients lists the clients whose reads this node has answered without the leader since
+	// the leader's last ping. The node reports them to the leader, which would otherwise expire
+	// their sessions.
 	TouchedClients []protocols.ClientID
 
 	// DiskHealth detects a stalled disk (gray_failure.go).
@@ -229,7 +231,8 @@ type FollowerState struct {
 	// Attempt is the sequence number of this attempt to join the leader. The node never reuses a
 	// number, not even after a restart.
 	Attempt uint64
-	// Stage is the step of discovery or synchronization that the attempt has reached.
+	// Stage is the step of discovery or synchronization that this node has reached in joining
+	// Leader.
 	Stage FollowerStage
 	// Epoch is the leader's epoch. It is 0 until LEADERINFO arrives.
 	Epoch Epoch
@@ -242,7 +245,7 @@ type FollowerState struct {
 	AwaitedWrite uint64
 	// SyncMode is how the leader synchronized the log: DIFF, TRUNC, TRUNC+DIFF or SNAP.
 	SyncMode string
-	// Snap is the SNAP message whose snapshot is being received.
+	// Snap is the leader's SNAP message, which announced the snapshot that is being received.
 	Snap Snap
 	// Parts collects the parts of the snapshot that is being received from the leader.
 	Parts kv.Assembly
@@ -293,8 +296,8 @@ type LeaderState struct {
 	// to tell apart two epochs that got the same number after a disk was restored from an older
 	// copy (divergence.go).
 	Nonce protocols.Nonce
-	// EpochWrite is the number of the disk write that stores Epoch: first as acceptedEpoch, and
-	// later as currentEpoch.
+	// EpochWrite is the sequence number of the latest disk write that stores Epoch. The leader
+	// makes two: one as acceptedEpoch, and later one as currentEpoch.
 	EpochWrite uint64
 	// HistoryWrite is the sequence number of the disk write after which the leader's whole log from
 	// earlier epochs is on disk.
@@ -308,13 +311,15 @@ type LeaderState struct {
 	CurrentEpochDurable bool
 	// Learners holds the leader's view of each node in Node.Nodes, including the leader itself.
 	Learners []Learner
-	// Counter is the counter in the zxid of the last proposal.
+	// Counter is the low 32 bits of the zxid of the leader's last proposal: the number of proposals
+	// in this epoch.
 	Counter uint32
 	// Committed is the last committed zxid.
 	Committed Zxid
 	// Progress measures how long the leader has waited to establish its epoch or to commit.
 	Progress grayfailure.Watchdog
-	// Probe is the running test of whether large messages get through, or the zero value.
+	// Probe is the leader's running test of whether large messages reach a quorum. It is the zero
+	// value if no test is running.
 	Probe Probe
 	// Successor is the node that an operator has asked to become the next leader, or 0.
 	Successor protocols.NodeID
@@ -330,8 +335,8 @@ type LeaderState struct {
 	ConfirmedRound uint64
 	// Reads lists, in order of arrival, the reads that wait for a round of pings.
 	Reads []UnconfirmedRead
-	// Activity records when clients were last heard. It is reset in each epoch, so that a
-	// new leader gives every session its full timeout.
+	// Activity records when each client was last heard from, so that idle sessions can expire. It
+	// is reset in each epoch, so that a new leader gives every session its full timeout.
 	Activity kv.IdleTracker
 }
 
@@ -363,8 +368,8 @@ type Learner struct {
 	LastSent Zxid
 	// AnsweredRound is the latest round of pings that the follower or observer has answered.
 	AnsweredRound uint64
-	// JoinTick is the tick at which the follower or observer connected or last made progress on a
-	// snapshot.
+	// JoinTick is the leader's tick from which the time limit for joining is counted. It is set
+	// when the follower or observer connects, and moved forward as that node receives a snapshot.
 	JoinTick uint64
 	// Deadline is the tick by which the next message from the follower or observer must arrive.
 	Deadline uint64

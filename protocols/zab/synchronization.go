@@ -34,7 +34,7 @@ import (
 const (
 	syncDiff      = "DIFF"       // Adds the transactions that the follower lacks.
 	syncTrunc     = "TRUNC"      // Removes the transactions that the leader does not have.
-	syncTruncDiff = "TRUNC+DIFF" // Removes those, and then adds the missing ones.
+	syncTruncDiff = "TRUNC+DIFF" // Does TRUNC, then DIFF.
 	syncSnap      = "SNAP"       // Replaces the follower's state and log with a snapshot.
 )
 
@@ -63,9 +63,9 @@ func (n *Node) synchronize(position int, out *protocols.Effects) {
 	n.sendHistory(position, common, out)
 }
 
-// sendHistory sends the leader's remaining transactions and then NEWLEADER to the follower or
-// observer n.Nodes[position]. The argument common is the last zxid that the receiver already shares
-// with the leader.
+// sendHistory sends the leader's transactions after lastShared, and then NEWLEADER, to the follower
+// or observer n.Nodes[position]. lastShared is the last zxid that the receiver already has in
+// common with the leader.
 func (n *Node) sendHistory(position int, lastShared Zxid, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -83,8 +83,8 @@ func (n *Node) sendHistory(position int, lastShared Zxid, out *protocols.Effects
 // sends. With parts of 64 KiB, 2 MiB are in flight.
 const defaultSnapWindow = 32
 
-// sendSnapshot takes a snapshot of the delivered state, and sends SNAP and the first window of
-// parts to the follower or observer n.Nodes[position].
+// sendSnapshot takes a snapshot of the leader's state and starts to send it to the follower or
+// observer n.Nodes[position]: SNAP, and then the first Options.SnapWindow parts.
 func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	s := n.takeSnapshot()
@@ -97,9 +97,9 @@ func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	n.sendParts(position, n.Options.SnapWindow, out)
 }
 
-// sendParts sends more parts of a snapshot to the follower or observer n.Nodes[position]. The
-// argument upTo is the total number of parts that may have been sent when it returns. After the
-// last part it sends the transactions that follow the snapshot.
+// sendParts sends the unsent parts of a snapshot, up to part number upTo, to the follower or
+// observer n.Nodes[position]. After the snapshot's last part it sends the transactions that follow
+// the snapshot.
 func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	for len(l.Chunks) > 0 && l.Chunks[0].Position <= upTo {
@@ -116,8 +116,9 @@ func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 // to its disk. With parts of 64 KiB and ticks of 100 ms, that is 10 MB per second.
 const minPartsPerTick = 16
 
-// handleAtLeader sends more parts of the snapshot. It also extends the receiver's time limit for
-// joining by the time needed to write the parts received, because a quorum may depend on that node.
+// handleAtLeader sends more parts of a snapshot to the follower or observer n.Nodes[position]. It
+// also extends that node's time limit for joining by the time needed to write the parts received,
+// because a quorum may depend on that node.
 func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -211,14 +212,15 @@ func (n *Node) requestMoreParts(out *protocols.Effects) {
 }
 
 // beginHistory makes the follower or observer expect the transactions that it lacks, followed by
-// NEWLEADER. It records the given synchronization mode: DIFF, TRUNC or SNAP.
+// NEWLEADER. mode is how the synchronization began: DIFF, TRUNC or SNAP.
 func (n *Node) beginHistory(mode string) {
 	n.Phase = Synchronization
 	n.Following.Stage = ReceivingHistory
 	n.Following.SyncMode = mode
 }
 
-// handleAtLearner starts to adopt the leader's history, which is now complete.
+// handleAtLearner handles NEWLEADER, which marks the end of the leader's history. The node
+// acknowledges it once that history and the new currentEpoch are on disk.
 func (m NewLeader) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != ReceivingHistory || m.Zxid != n.History.Last() {
@@ -249,8 +251,8 @@ func (n *Node) advanceFollowerSync(out *protocols.Effects) {
 	}
 }
 
-// setCurrentEpoch writes the given epoch to disk as currentEpoch, and stops treating the log as
-// damaged if it was. The history with which that epoch's leader began must already be on disk.
+// setCurrentEpoch writes epoch to disk as currentEpoch, and stops treating the log as damaged if it
+// was. The history with which the leader began epoch must already be on disk.
 func (n *Node) setCurrentEpoch(epoch Epoch) {
 	if n.CurrentEpoch < epoch || n.LastZxidBeforeDamage != 0 {
 		n.CurrentEpoch, n.LastZxidBeforeDamage = epoch, 0
@@ -278,8 +280,8 @@ func (n *Node) advanceLeaderSync(out *protocols.Effects) {
 	}
 }
 
-// handleAtLeader counts the follower or observer as synchronized. That may establish the epoch or
-// commit proposals.
+// handleAtLeader records that the follower or observer n.Nodes[position] has the leader's history
+// on disk. That may complete a quorum, and so establish the epoch or commit proposals.
 func (m AckNewLeader) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage != NewLeaderSent {
@@ -302,8 +304,8 @@ func (m AckNewLeader) handleAtLeader(n *Node, position int, out *protocols.Effec
 }
 
 // establishEpochIfQuorum begins the broadcast phase once a quorum that includes the leader has
-// adopted the epoch. The initial history is delivered before anything is broadcast (primary
-// integrity).
+// adopted the new epoch. The leader delivers its whole log from earlier epochs before it broadcasts
+// anything (Zab's primary integrity).
 func (n *Node) establishEpochIfQuorum(out *protocols.Effects) {
 	leading := &n.Leading
 	if !leading.CurrentEpochDurable || !n.hasQuorum(func(p int) bool { return leading.Learners[p].AckedNewLeader }) {

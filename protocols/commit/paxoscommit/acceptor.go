@@ -27,8 +27,9 @@ type Forgotten struct {
 	Transaction resource.ID
 }
 
-// acceptorFor returns the node's acceptor state for a transaction, and creates it if necessary. It
-// returns nil if the node is not one of the transaction's acceptors.
+// acceptorFor returns the node's acceptor state for transaction id, and creates it if necessary.
+// managers lists the participants that write in the transaction. It returns nil if the node is not
+// one of the transaction's acceptors.
 func (n *Node) acceptorFor(id resource.ID, managers []protocols.NodeID, out *protocols.Effects) *Acceptor {
 	if !slices.Contains(n.Settings.acceptors(id), n.Self) {
 		return nil
@@ -140,8 +141,9 @@ func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effect
 	n.sendPhase2b(a, out)
 }
 
-// forceAcceptorRecord starts to write and fsync an acceptor's promise or acceptance, and remembers
-// to report it in the trace when it is durable. The argument reason says which of the two it is.
+// forceAcceptorRecord starts to write and fsync record, a promise or an acceptance of acceptor a,
+// and remembers to report it in the trace when it is durable. reason is reasonPromised or
+// reasonAccepted, accordingly.
 func (n *Node) forceAcceptorRecord(a *Acceptor, record protocols.Record, reason string, out *protocols.Effects) {
 	n.Force(&a.Outbox, a.Transaction, record, reason, out)
 	u := AcceptorWrite{Ballot: a.Promised, Mark: a.Mark}
@@ -161,9 +163,9 @@ func (n *Node) onAcceptorRecordForced(a *Acceptor, out *protocols.Effects) {
 	n.FlushOutbox(&a.Outbox, out)
 }
 
-// emitNotes reports an acceptor's action to the trace and the checkers: that it has accepted the
-// given values in the given ballot or, if there are none, has promised that ballot. It reports once
-// for each participant that writes, because each has its own instance of Paxos.
+// emitNotes reports to the trace and the checkers that a has accepted values in ballot or, if
+// values is nil, has promised ballot. It reports once for each participant that writes, because
+// each has its own instance of Paxos.
 func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
 		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
@@ -185,9 +187,9 @@ func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 	}
 }
 
-// forgetBelow makes the acceptor forget a range of one coordinator's transactions, which have
-// finished at all participants that write. The range covers the sequence numbers s with firstSeq <=
-// s < watermark.
+// forgetBelow makes the acceptor discard its state for the transactions of coordinator whose
+// sequence number s satisfies firstSeq <= s < watermark. Those transactions must have finished at
+// all participants that write.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uint64, out *protocols.Effects) {
 	from, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
 	to, _ := n.Acceptors.Search(resource.NewID(coordinator, max(watermark, 1)))
@@ -199,9 +201,9 @@ func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uin
 	}
 }
 
-// forget logs that the acceptor discards its state for a finished transaction, and cancels the
-// transaction's timer. Only an upper bound on the promised ballot is kept. The caller removes the
-// state from Node.Acceptors.
+// forget logs that the acceptor discards a, its state for a finished transaction, and cancels the
+// transaction's timer. Only an upper bound on the promised ballot is kept, in n.Floors. The caller
+// removes a from n.Acceptors.
 func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	if a.Promised > 0 || a.Values != nil {
 		n.Journal.Append(Forgotten{Transaction: a.Transaction})
@@ -210,9 +212,9 @@ func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	out.CancelTimer(txnmanager.TimerOf(timerForget, a.Transaction))
 }
 
-// raiseFloor is called when an acceptor forgets a transaction. It folds the promised ballot into
-// the upper bound that is kept for all forgotten transactions of the same coordinator. An old
-// leader's message may still be in flight, and must not get a promise for a lower ballot.
+// raiseFloor is called before the acceptor discards a, its state for one transaction. It raises the
+// entry in n.Floors for the transaction's coordinator to at least the ballot that a has promised. A
+// late message from an old leader then cannot get a promise for a lower ballot.
 func (n *Node) raiseFloor(a *Acceptor) {
 	if a.minBallot() == 0 {
 		return
@@ -227,8 +229,9 @@ func (n *Node) raiseFloor(a *Acceptor) {
 	f.MaxSeq, f.Ballot = max(f.MaxSeq, a.Transaction.Seq()), max(f.Ballot, a.minBallot())
 }
 
-// floorBallot returns an upper bound on the ballots that this acceptor may have promised in the
-// given transaction before it discarded its state for it, or 0.
+// floorBallot returns an upper bound on the ballots that this acceptor may have promised in
+// transaction id before it discarded its state for that transaction. It returns 0 if no discarded
+// promise can concern id.
 func (n *Node) floorBallot(id resource.ID) Ballot {
 	for _, f := range n.Floors {
 		if f.Coordinator == id.Coordinator() && id.Seq() <= f.MaxSeq {

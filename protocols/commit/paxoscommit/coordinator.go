@@ -40,8 +40,8 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	}
 }
 
-// enterPhase moves the node that leads a transaction to the given phase of the protocol. It sends
-// that phase's request to the given nodes, whose answers it then awaits.
+// enterPhase moves l, this node's state as the leader of a transaction, to phase. It sends that
+// phase's request to the nodes in awaited, and then waits for their answers.
 func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	l.Responders = nil
@@ -85,9 +85,10 @@ func (l *Leader) readOnlyParticipants() []protocols.NodeID {
 	})
 }
 
-// onRetryTimer repeats the unanswered requests of the node that leads a transaction. If the current
-// phase has timed out, the leader stops retrying. It aborts if no participant has been asked to
-// prepare yet, and otherwise starts or abandons a Paxos ballot.
+// onRetryTimer repeats this node's unanswered requests as the leader of transaction id, unless the
+// current phase has timed out. After a timeout, the node aborts if no participant has been asked to
+// prepare yet. Otherwise it starts a higher Paxos ballot, or abandons its ballot if it is not the
+// coordinator.
 func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil {
@@ -187,9 +188,10 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 	}
 }
 
-// abortWithoutBallot aborts a transaction without running Paxos, because it can never commit: a
+// abortWithoutBallot aborts l's transaction without running Paxos, because it can never commit: a
 // participant has refused, or none was asked to prepare. Any later ballot would abort too, so the
-// abort needs no acknowledgement. It is sent to all participants except the one that refused.
+// abort needs no acknowledgement. It is sent to all participants except refuser, which is 0 if none
+// has refused.
 func (n *Node) abortWithoutBallot(l *Leader, refuser protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = resource.Abort

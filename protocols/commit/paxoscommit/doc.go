@@ -4,10 +4,9 @@
 //
 // Each resource manager (RM) of a transaction, that is each participant that writes, has its own
 // instance of Paxos, which chooses "prepared" or "aborted". The transaction commits if all
-// instances
-// choose "prepared". The acceptors are the first 2F+1 nodes, of which F may fail. With F=0 the
-// coordinator is the only acceptor, and the protocol sends the same messages and forces the same
-// writes as two-phase commit.
+// instances choose "prepared". The acceptors are the first 2F+1 nodes, of which F may fail. With
+// F=0 the coordinator is the only acceptor, and the protocol sends the same messages and forces the
+// same writes as two-phase commit.
 //
 //	coordinator            resource managers       acceptors
 //	Prepare  ────────────▶ execute, lock,
@@ -36,8 +35,7 @@
 // finish in this way any transaction that it forgets in a crash.
 //
 // With variant=faster the acceptors send Phase2b to the RMs too (Faster Paxos Commit), which saves
-// a
-// message delay and costs F+1 messages per RM.
+// a message delay and costs F+1 messages per RM.
 //
 // # Forgetting transactions
 //
@@ -59,7 +57,6 @@
 // # Lost disks
 //
 // Keys are not replicated, so a node halts if its disk was lost or replaced by an older copy,
-// rather
-// than contradict a vote or a decision (see package txnmanager). Its keys are unavailable from then
-// on. The other nodes finish its transactions as long as F+1 acceptors have their disks.
+// rather than contradict a vote or a decision (see package txnmanager). Its keys are unavailable
+// from then on. The other nodes finish its transactions as long as F+1 acceptors have their disks.
 package paxoscommit

@@ -76,7 +76,8 @@ type Phase1b struct {
 	Ballot Ballot
 	// Accepted is the ballot in which the acceptor accepted Values.
 	Accepted Ballot
-	// Values holds the values that the acceptor accepted last, or nil if it has accepted none.
+	// Values holds the vote, prepared or aborted, that the acceptor last accepted for each
+	// participant that writes. It is nil if the acceptor has accepted none.
 	Values []Value
 }
 
@@ -115,9 +116,9 @@ type Nack struct {
 	Transaction resource.ID
 	// Ballot is the lowest ballot that the acceptor would take part in.
 	Ballot Ballot
-	// IsFloor is true if Ballot is not a real promise but the acceptor's upper bound on its
-	// promises in transactions that it has forgotten. No node is leading that ballot, so the leader
-	// can retry at once.
+	// IsFloor is true if Ballot is not a real promise. It is then the acceptor's upper bound on the
+	// ballots that it promised in transactions that it has forgotten. No node is leading that
+	// ballot, so the rejected leader can retry at once.
 	IsFloor bool
 }
 
@@ -174,9 +175,9 @@ func (m ProposePrepared) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
-// CheckDurable verifies that a participant in doubt had the ballot that it leads on disk before it
-// sent this message. Otherwise it could lead the same ballot again after a restart. The result is a
-// text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that a sender that is a participant in doubt had m.Ballot on disk before it
+// sent this message. Otherwise it could lead the same ballot again after a restart. It returns a
+// description of what is missing, or an empty text.
 func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
 	inDoubt := resource.IsPrepared(durable, id) &&

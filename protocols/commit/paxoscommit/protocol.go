@@ -10,10 +10,13 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// These are the values of the parameter "variant". Participants learn the decision from the leader
-// (plain), or one message delay sooner from the acceptors (faster).
+// These are the values of the parameter "variant".
 const (
-	variantPlain  = "plain"
+	// variantPlain is the value of the parameter "variant" with which participants learn the
+	// decision from the leader.
+	variantPlain = "plain"
+	// variantFaster is the value of the parameter "variant" with which participants learn the
+	// decision directly from the acceptors, one message delay sooner (Faster Paxos Commit).
 	variantFaster = "faster"
 )
 

@@ -97,10 +97,9 @@ func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// onNack makes a leader yield to the higher ballot that an acceptor has named in a rejection. That
-// ballot may not be a real promise, but only the acceptor's upper bound on its promises in
-// transactions that it has forgotten. No node leads it then, so the leader starts a still higher
-// one at once.
+// onNack handles an acceptor's rejection of this leader's ballot. Normally the leader yields to the
+// higher ballot m.Ballot. If m.IsFloor says that no node leads that ballot, the leader instead
+// starts a still higher one at once.
 func (n *Node) onNack(m Nack, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
@@ -184,9 +183,9 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 	}
 }
 
-// learnChosen returns the decision that follows from the values in m, which a quorum has accepted:
-// Commit if all are Prepared, and Abort otherwise. It also reports each resource manager's chosen
-// value in the trace.
+// learnChosen returns the decision on transaction id that follows from m.Values, which a quorum has
+// accepted: Commit if all are Prepared, and Abort otherwise. It also reports the chosen value of
+// each of managers, the participants that write, in the trace.
 func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{

@@ -29,8 +29,8 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 }
 
 // RepeatVote answers a repeated request to prepare. If this participant is durably prepared, it
-// sends its YES vote to all acceptors, because some of the minimal quorum that it tried first may
-// have failed. It implements txnmanager.Voter.
+// sends its YES vote to all acceptors. The first time it sent the vote only to a quorum of them,
+// and some of those may have failed. It implements txnmanager.Voter.
 func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == StatePrepared && p.Mark <= n.DurableMark {
 		n.proposePrepared(p, n.Settings.acceptors(p.Transaction), out)
@@ -63,10 +63,10 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 
 // Refuse aborts the transaction at this node and answers NO. Unless the coordinator is the only
 // acceptor, a NO vote is sent only after the abort is on disk. It implements txnmanager.Voter.
-func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
+func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	first, votes := n.Processes.Find(id) != nil, task == txnmanager.TaskVote
 	if votes && n.Settings.Faults > 0 {
-		no := Vote{Transaction: id, Vote: resource.No, Answer: why, Forced: true}
+		no := Vote{Transaction: id, Vote: resource.No, Answer: answer, Forced: true}
 		n.participant().AbortDurably(id, id.Coordinator(), no, out).VotingNo = first // The vote is noted when it is durable.
 		return
 	}
@@ -76,7 +76,7 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 	if votes && first {
 		txnmanager.NoteVote(id, resource.No, out)
 	}
-	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}, out)
+	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // onPreparedForced sends this participant's YES vote to the given acceptors, now that its prepared
@@ -160,8 +160,9 @@ func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects)
 	}
 }
 
-// onDecideWithoutProcess acknowledges a decision on a transaction that has finished at this node or
-// never began here. It writes an abort to disk before it acknowledges it.
+// onDecideWithoutProcess handles the decision m on a transaction that has finished at this node or
+// never began here. If m asks for an acknowledgement, it replies with done. An abort is written to
+// disk first.
 func (n *Node) onDecideWithoutProcess(from protocols.NodeID, m Decide, done Done, out *protocols.Effects) {
 	known, finished := n.Store.IsFinished(m.Transaction)
 	switch {

@@ -38,12 +38,13 @@ type Node struct {
 // coordinator that it has since forgotten. The acceptor rejects lower ballots in those
 // transactions.
 type Floor struct {
-	// Coordinator is the node that began the transactions.
+	// Coordinator is the node that began the forgotten transactions.
 	Coordinator protocols.NodeID
 	// MaxSeq is the highest sequence number among the forgotten transactions. The bound applies to
 	// all of the coordinator's transactions up to it.
 	MaxSeq uint64
-	// Ballot is the highest ballot that was promised in any of the transactions.
+	// Ballot is the highest ballot that the acceptor promised in any of Coordinator's transactions
+	// that it has forgotten.
 	Ballot Ballot
 }
 
@@ -95,8 +96,11 @@ type Value string
 // These are the votes that a participant's instance of Paxos can choose. A transaction commits if
 // Prepared is chosen for all participants that write.
 const (
+	// Prepared is the Paxos value that stands for a participant's YES vote.
 	Prepared Value = "prepared"
-	Aborted  Value = "aborted"
+	// Aborted is the Paxos value that a leader proposes for a participant if no YES vote can have
+	// been chosen.
+	Aborted Value = "aborted"
 )
 
 // instanceSlot returns the number that identifies, in the trace, the instance of Paxos that chooses
@@ -153,7 +157,8 @@ type Acceptor struct {
 	// is nil if nothing has been accepted.
 	Values []Value
 	// Floor is an upper bound on the ballots that the acceptor may have promised in this
-	// transaction earlier, before it discarded its state for it. Lower ballots are rejected.
+	// transaction and then forgotten. That can happen if a late message recreates the state of a
+	// finished transaction. Lower ballots are rejected.
 	Floor Ballot
 	// Proposals holds the resource managers' proposals for ballot 0. The acceptor accepts and logs
 	// them only when it has one from every resource manager.
@@ -192,7 +197,7 @@ type Proposal struct {
 }
 
 // These are the phases of the node that drives a transaction to its decision. Only the original
-// coordinator goes through the first four; a node that takes over skips them.
+// coordinator goes through Performing, Executing, Releasing and Preparing.
 const (
 	// Performing means that the only participant has been asked to execute and commit in one phase.
 	Performing = txnmanager.Performing
@@ -241,9 +246,14 @@ const timerForget = "forget"
 // These tags accompany the log records that are written with an fsync. The node gets the tag back
 // when the record is durable, and so knows how to continue the transaction.
 const (
+	// reasonPrepared tags the disk write of a participant's prepared record, so that its completion
+	// can be recognized.
 	reasonPrepared = "prepared"
-	reasonBallot   = "ballot"
+	// reasonBallot tags the disk write of a ballot that this node is about to lead.
+	reasonBallot = "ballot"
+	// reasonPromised tags the disk write of an acceptor's promise.
 	reasonPromised = "promised"
+	// reasonAccepted tags the disk write of an acceptor's accepted values.
 	reasonAccepted = "accepted"
 )
 
@@ -278,8 +288,8 @@ func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// OnForced continues a transaction after one of its log records has been fsynced. The argument
-// reason is a tag that says which kind of record it was. It implements txnmanager.Protocol.
+// OnForced continues transaction id after one of its log records has been fsynced. reason is a tag
+// that says which kind of record it was. It implements txnmanager.Protocol.
 func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 	if reason == reasonPromised || reason == reasonAccepted {
 		if a := n.Acceptors.Find(id); a != nil {

@@ -38,9 +38,9 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	}
 }
 
-// enterPhase moves a transaction's coordinator or backup coordinator to the given phase of the
-// protocol. It sends that phase's request to the given nodes, whose answers it then awaits. For the
-// phase Idle it only cancels the retry timer.
+// enterPhase moves l, this node's state as a transaction's coordinator or backup coordinator, to
+// phase. It sends that phase's request to the nodes in awaited, and then waits for their answers.
+// For the phase Idle it only cancels the retry timer.
 func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	if phase == Idle {
@@ -172,9 +172,9 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	n.decideIfReady(l, out)
 }
 
-// decideIfReady decides the transaction once enough participants have precommitted, or preaborted,
-// as the coordinator asked. Under Skeen's original termination protocol that means all that were
-// asked. Under the quorum-based ones a quorum suffices.
+// decideIfReady commits l's transaction once enough participants have precommitted, or aborts it
+// once enough have preaborted. Under Skeen's original termination protocol, all that were asked
+// must have done so. Under the quorum-based protocols a quorum suffices.
 func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 	switch {
 	case n.Settings.Termination == terminationSimple && len(l.Unanswered) > 0:

@@ -18,9 +18,8 @@
 // of a transaction, called its cohort, are the participants that write and the coordinator, which
 // also votes. A transaction with a single participant commits in one phase (Perform). If a
 // participant is read-only, all execute first (Execute); the read-only participant then releases
-// its
-// locks when it votes, and never learns the decision. A read-only coordinator releases its locks
-// too, but votes YES and stays in the cohort.
+// its locks when it votes, and never learns the decision. A read-only coordinator releases its
+// locks too, but votes YES and stays in the cohort.
 //
 // # Termination
 //
@@ -37,10 +36,8 @@
 //     process changes sides, so the decision is consistent. It blocks without a quorum, and also if
 //     some processes are unreachable and the others are divided between the two sides.
 //   - e3pc (Keidar and Dolev, "Increasing the resilience of distributed and replicated database
-//
-// systems", 1998) numbers the attempts on disk, and a majority adopts the latest attempt that it
-//
-//	knows. Any connected majority of the cohort can decide.
+//     systems", 1998) numbers the attempts on disk, and a majority adopts the latest attempt that
+//     it knows. Any connected majority of the cohort can decide.
 //
 // # Recovery
 //

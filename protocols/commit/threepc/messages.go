@@ -106,9 +106,9 @@ type Report struct {
 	Up []protocols.NodeID
 	// Recovered is true if the sender has restarted since it voted.
 	Recovered bool
-	// Forgotten is true if the transaction has finished at the sender and its decision is no longer
-	// known there. State is then Aborted: if a participant is still in doubt, none can have
-	// committed.
+	// Forgotten is true if the transaction has finished at the sender, which no longer knows the
+	// decision. State is then Aborted. That is safe because a commit is forgotten only after all
+	// participants have acknowledged it.
 	Forgotten bool
 }
 
@@ -186,27 +186,27 @@ func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Me
 	return i18n.New("commit.missing.preabort", "Transaction", id)
 }
 
-// readDurableState reads a participant's progress in a transaction from its disk. It reports
-// whether the participant has voted YES, and whether it has reached the given state. It also
-// returns the highest ballot that the participant has durably agreed to take part in.
-func readDurableState(disk protocols.Disk, id resource.ID, state State) (yes, reached bool, elected Ballot) {
-	yes = resource.IsPrepared(disk, id)
+// readDurableState reads a participant's progress in transaction id from disk. votedYes is true if
+// the participant has voted YES, and reached is true if it has reached state. lastElected is the
+// highest ballot that it has durably agreed to take part in.
+func readDurableState(disk protocols.Disk, id resource.ID, state State) (votedYes, reached bool, lastElected Ballot) {
+	votedYes = resource.IsPrepared(disk, id)
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
 	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)
 	for i := range checkpoint.Processes {
 		if p := &checkpoint.Processes[i]; p.Transaction == id {
-			yes, reached, elected = true, p.State == state, p.LastElected
+			votedYes, reached, lastElected = true, p.State == state, p.LastElected
 		}
 	}
 	for _, record := range disk.Log {
 		switch r := record.(type) {
 		case Joined:
-			yes = yes || r.Transaction == id && r.NoWrites
+			votedYes = votedYes || r.Transaction == id && r.NoWrites
 		case StateChange:
 			if r.Transaction == id {
-				reached, elected = reached || r.State == state, max(elected, r.LastElected)
+				reached, lastElected = reached || r.State == state, max(lastElected, r.LastElected)
 			}
 		}
 	}
-	return yes, reached, elected
+	return votedYes, reached, lastElected
 }

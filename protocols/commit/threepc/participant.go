@@ -61,7 +61,7 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 
 // Refuse aborts the transaction at this node, without a log record, and answers NO. It implements
 // txnmanager.Voter.
-func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
+func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	if n.Processes.Find(id) != nil {
 		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 		if task == txnmanager.TaskVote {
@@ -69,12 +69,11 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, why txnmanager.Answe
 		}
 		n.participant().Resume(n.Store.Resolve(id, resource.Abort), out)
 	}
-	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: why}, out)
+	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // voteYes writes this node's YES vote on p's transaction to disk, and sends it once it is durable.
-// The argument noWrites is true for a coordinator that changes no keys itself, and so has no data
-// to prepare.
+// noWrites is true for a coordinator that changes no keys itself, and so has no data to prepare.
 func (n *Node) voteYes(p *Process, noWrites bool, out *protocols.Effects) {
 	id := p.Transaction
 	p.State, p.NoWrites, p.LastElected, p.Up = Waiting, noWrites, firstBallot(id), p.Cohort
@@ -109,11 +108,10 @@ func (n *Node) onPreAbort(from protocols.NodeID, m PreAbort, out *protocols.Effe
 	n.predecide(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
-// predecide handles a coordinator's request to precommit or preabort, and acknowledges it once the
-// new state is durable. The argument target says which of the two is requested. The argument up
-// lists the participants that the coordinator has not seen fail. The request is ignored if this
-// node has since taken part in a higher ballot, because the states that the sender relied on may
-// have changed.
+// predecide handles a coordinator's request to move transaction id to target, which is Precommitted
+// or Preaborted. It acknowledges the request once the new state is durable. up lists the
+// participants that the coordinator has not seen fail. The request is ignored if this node has
+// since joined a ballot higher than ballot.
 func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
@@ -146,11 +144,10 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	}
 }
 
-// shouldPredecide reports whether a request to precommit or preabort changes this participant's
-// durable state. The argument target says which of the two is requested. Enhanced three-phase
-// commit (E3PC) lets a participant switch between them; otherwise it moves only from Waiting. The
-// argument up lists the nodes not known to have failed. Under Skeen's original termination
-// protocol, a change in that list must be logged too.
+// shouldPredecide reports whether a request in ballot to move to target (Precommitted or
+// Preaborted) changes p's durable state. Enhanced three-phase commit (E3PC) lets a participant
+// switch between those two states; the other protocols move it only from Waiting. Under Skeen's
+// original protocol it is also true if up, the nodes not known to have failed, differs from p.Up.
 func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
 	switch n.Settings.Termination {
 	case terminationE3PC:

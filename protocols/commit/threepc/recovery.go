@@ -94,9 +94,9 @@ func (n *Node) restoreProcess(p Process) {
 	n.restoreCoordinator(p.Transaction, p.Cohort)
 }
 
-// restoreCoordinator runs during recovery. If this node is the transaction's coordinator, it
-// recreates the state that it needs to announce the decision to the given nodes, unless that state
-// exists already.
+// restoreCoordinator runs during recovery. If this node is the coordinator of transaction id, it
+// recreates the state that it needs to announce the decision to the nodes in cohort, unless that
+// state exists already.
 func (n *Node) restoreCoordinator(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leaders.Find(id) == nil {
 		n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Phase: Idle}, Cohort: cohort})
@@ -167,14 +167,14 @@ func (n *Node) resumeTransactions(out *protocols.Effects) {
 	}
 }
 
-// terminateAfterRecovery tries to decide a transaction from the states that the others have
-// reported to a restarted participant. If some participant has not crashed since it voted, the
-// decision is left to that one. After a total failure, the state of the last one to fail determines
-// the decision.
+// terminateAfterRecovery tries to decide a transaction from the states that the other participants
+// have reported to this restarted one. If some participant has not crashed since it voted, the
+// decision is left to that participant. If all have crashed, the state of the last to fail
+// determines the decision.
 //
 // Each participant logs whom it has not seen fail (its UP set), and the last to fail is in all
 // these sets. So every node in their intersection must have answered (Skeen, "Determining the last
-// process to fail", 1985). The quorum protocols do not need this rule.
+// process to fail", 1985). With quorum-based termination this function decides nothing.
 func (n *Node) terminateAfterRecovery(l *Leader, out *protocols.Effects) {
 	if n.Settings.Termination != terminationSimple {
 		n.stopLeading(l, out)

@@ -91,7 +91,7 @@ type Process struct {
 }
 
 // These are the phases of a transaction's coordinator or backup coordinator. Only the original
-// coordinator goes through the first three.
+// coordinator goes through Performing, Executing and Voting.
 const (
 	// Performing means that the only participant has been asked to execute and commit in one phase.
 	Performing = txnmanager.Performing
@@ -122,11 +122,11 @@ type Leader struct {
 	Reports []ReceivedReport
 	// Target is the state to which the leader moves the participants: Precommitted or Preaborted.
 	Target State
-	// Group lists the participants that the coordinator has asked to precommit, or to preabort, in
-	// this ballot.
+	// Group lists the participants that this coordinator has asked to move to Target (Precommitted
+	// or Preaborted) in the current ballot.
 	Group []protocols.NodeID
-	// InTarget lists the participants that are known to have precommitted, or preaborted, as the
-	// coordinator asked.
+	// InTarget lists the participants that are known to be in the state Target (Precommitted or
+	// Preaborted).
 	InTarget []protocols.NodeID
 }
 
@@ -142,10 +142,15 @@ type ReceivedReport struct {
 // These tags accompany the log records that are written with an fsync. The node gets the tag back
 // when the record is durable, and so knows how to continue the transaction.
 const (
-	reasonVote      = "vote"
+	// reasonVote tags the disk write of a participant's YES vote, so that its completion can be
+	// recognized.
+	reasonVote = "vote"
+	// reasonPrecommit tags the disk write of a participant's move to Precommitted.
 	reasonPrecommit = "precommit"
-	reasonPreabort  = "preabort"
-	reasonElected   = "elected"
+	// reasonPreabort tags the disk write of a participant's move to Preaborted.
+	reasonPreabort = "preabort"
+	// reasonElected tags the disk write that records that a participant has joined a higher ballot.
+	reasonElected = "elected"
 )
 
 // These are the kinds of note (an event that a node reports for traces and checkers) that are
@@ -195,8 +200,8 @@ func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// OnForced continues a transaction after one of its log records has been fsynced. The argument
-// reason is a tag that says which kind of record it was. It implements txnmanager.Protocol.
+// OnForced continues transaction id after one of its log records has been fsynced. reason is a tag
+// that says which kind of record it was. It implements txnmanager.Protocol.
 func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 	if reason == txnmanager.ReasonResolved {
 		n.onResolvedForced(id, out)
@@ -256,11 +261,11 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 	}
 }
 
-// noteSplit reports in the trace that another node's decision on a transaction contradicts this
-// node's. The argument theirs is the other node's decision.
-func noteSplit(id resource.ID, theirs resource.Decision, out *protocols.Effects) {
+// noteSplit reports in the trace that peerDecision, another node's decision on transaction id,
+// contradicts this node's.
+func noteSplit(id resource.ID, peerDecision resource.Decision, out *protocols.Effects) {
 	text := "another process aborted"
-	if theirs == resource.Commit {
+	if peerDecision == resource.Commit {
 		text = "another process committed"
 	}
 	txnmanager.Note(Split, id, text, out)

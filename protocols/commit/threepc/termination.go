@@ -82,9 +82,9 @@ func (n *Node) onPoll(from protocols.NodeID, m Poll, out *protocols.Effects) {
 	n.SendWhenDurable(&p.Outbox, from, report, out)
 }
 
-// joinBallot makes this participant ignore all ballots below the given one in p's transaction, and
-// stops any lower ballot that this node leads. Enhanced three-phase commit (E3PC) also writes the
-// new ballot to disk.
+// joinBallot makes this participant join ballot, which leader runs for p's transaction. From then
+// on it ignores lower ballots, and it stops any that this node leads. Enhanced three-phase commit
+// (E3PC) also writes ballot to disk.
 func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, out *protocols.Effects) {
 	p.LastElected = ballot
 	n.ResetTimeout(p, out)
@@ -98,9 +98,10 @@ func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, ou
 	n.stopLeading(l, out)
 }
 
-// reportWithoutProcess answers a request for this node's state in a transaction that has finished
-// here, or that this node never voted on. In the second case it first writes an abort to disk, so
-// that a late request to vote cannot make the node vote YES.
+// reportWithoutProcess answers a request m for this node's state in a transaction that has finished
+// here, or that this node never voted on. Unless the transaction committed or its decision is
+// forgotten, the node first writes an abort to disk. A late request to vote then cannot make it
+// vote YES.
 func (n *Node) reportWithoutProcess(to protocols.NodeID, m Poll, out *protocols.Effects) {
 	id := m.Transaction
 	report := Report{Transaction: id, Ballot: m.Ballot, State: Aborted}
@@ -150,8 +151,8 @@ func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 }
 
 // terminate lets a backup coordinator try to decide a transaction, by applying the configured
-// termination rule to the states that the participants have reported. None of those is a decision,
-// because a reported decision is adopted at once.
+// termination rule to the states that the participants have reported. None of those states is
+// Committed or Aborted, because a reported decision is adopted at once.
 func (n *Node) terminate(l *Leader, out *protocols.Effects) {
 	if p := n.Processes.Find(l.Transaction); p == nil || p.State.IsDecided() {
 		n.enterPhase(l, Idle, nil, out) // The decision is already being forced.
@@ -214,11 +215,11 @@ func (n *Node) terminateByQuorum(l *Leader, out *protocols.Effects) {
 	n.startPredeciding(l, waiting, out)
 }
 
-// terminateE3PC applies the termination rule of enhanced three-phase commit. It moves a majority of
-// the participants to Precommitted or Preaborted, whichever any of them entered in the highest
-// ballot, or to Preaborted if none has entered either. Participants may switch between the two
-// states, because a later ballot overrides all earlier ones (Keidar and Dolev, "Increasing the
-// resilience of distributed and replicated database systems", 1998).
+// terminateE3PC applies the termination rule of enhanced three-phase commit, if a majority of the
+// participants has reported its state. It finds the highest ballot in which any of them
+// precommitted or preaborted, and moves them all to that state. If none has done either, it moves
+// them to Preaborted. A participant may switch between the two states, because a later ballot
+// overrides earlier ones (Keidar and Dolev, 1998).
 func (n *Node) terminateE3PC(l *Leader, out *protocols.Effects) {
 	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
 		n.abandonBallot(l, noQuorum, out)
@@ -246,18 +247,18 @@ func (n *Node) startPredeciding(l *Leader, nodes []protocols.NodeID, out *protoc
 	n.decideIfReady(l, out)
 }
 
-// quorum returns how many of a transaction's participants must have precommitted or preaborted, as
-// given by target, before the leader may decide. The argument size is the number of nodes that must
+// quorum returns how many participants must be in the state target (Precommitted or Preaborted)
+// before the leader may commit or abort, respectively. cohortSize is the number of nodes that must
 // agree on the decision.
-func (s *Settings) quorum(target State, size int) int {
-	commit := size/2 + 1
+func (s *Settings) quorum(target State, cohortSize int) int {
+	commit := cohortSize/2 + 1
 	if s.CommitQuorum > 0 && s.Termination == terminationQuorum {
-		commit = min(s.CommitQuorum, size)
+		commit = min(s.CommitQuorum, cohortSize)
 	}
 	if target == Precommitted || s.Termination == terminationE3PC {
 		return commit
 	}
-	return size + 1 - commit
+	return cohortSize + 1 - commit
 }
 
 // onPredecideTimeout handles a timeout on the acknowledgements of PreCommit or PreAbort, and
@@ -282,8 +283,8 @@ func (n *Node) onPredecideTimeout(l *Leader, out *protocols.Effects) bool {
 
 // abandonBallot gives up this node's attempt to decide a transaction, and reports the given reason
 // in the trace. The node starts a new ballot at its next timeout.
-func (n *Node) abandonBallot(l *Leader, why string, out *protocols.Effects) {
-	out.Note(protocols.Note{Kind: Stuck, Term: uint64(l.Ballot), Slot: uint64(l.Transaction), Text: why})
+func (n *Node) abandonBallot(l *Leader, reason string, out *protocols.Effects) {
+	out.Note(protocols.Note{Kind: Stuck, Term: uint64(l.Ballot), Slot: uint64(l.Transaction), Text: reason})
 	if p := n.Processes.Find(l.Transaction); p != nil {
 		p.Backoff.RecordTimeout(l.Ballot)
 	}

@@ -14,9 +14,9 @@ import (
 // unless it is a presumed abort. It must not forget a decision while a participant could still
 // inquire and get a different answer from the presumption.
 
-// HandleDuplicate reports whether a client's request is in progress or already committed, and
-// repeats the reply in the second case. A newer request makes the coordinator forget the client's
-// pending one-phase transaction. A transaction with several participants continues, because they
+// HandleDuplicate reports whether the client's request r is in progress or already committed. If r
+// is committed, it repeats the reply. If r is new, the coordinator forgets any pending one-phase
+// transaction of the same client; a transaction with several participants continues, because they
 // need a decision. It implements txnmanager.Protocol.
 //
 // A retry must get the same answer even after a restart. The participants cannot guarantee that,
@@ -106,14 +106,14 @@ func (n *Node) watermark() uint64 {
 	return n.Transactions[0].ID.Seq()
 }
 
-// setTimer sets the named timer of a transaction to fire after a random delay of one to two times
-// the given duration.
-func (n *Node) setTimer(name string, id resource.ID, span time.Duration, out *protocols.Effects) {
-	out.SetTimer(txnmanager.TimerOf(name, id), span, 2*span)
+// setTimer sets the timer called name for transaction id. It fires after a random delay between
+// minDelay and twice that.
+func (n *Node) setTimer(name string, id resource.ID, minDelay time.Duration, out *protocols.Effects) {
+	out.SetTimer(txnmanager.TimerOf(name, id), minDelay, 2*minDelay)
 }
 
-// findParticipant returns a transaction that this node coordinates and the status of one of its
-// participants. It returns two nils if either is unknown.
+// findParticipant returns this coordinator's state for transaction id, and the status of node as
+// one of its participants. It returns two nils if either is unknown.
 func (n *Node) findParticipant(id resource.ID, node protocols.NodeID) (*Transaction, *ParticipantStatus) {
 	t := n.Transactions.Find(id)
 	for i := 0; t != nil && i < len(t.Participants); i++ {
@@ -189,9 +189,9 @@ func (n *Node) countVotes(t *Transaction, out *protocols.Effects) {
 }
 
 // abortOnRefusal records a participant's NO and its reason, and aborts the transaction.
-func (n *Node) abortOnRefusal(t *Transaction, p *ParticipantStatus, why txnmanager.Answer, out *protocols.Effects) {
+func (n *Node) abortOnRefusal(t *Transaction, p *ParticipantStatus, answer txnmanager.Answer, out *protocols.Effects) {
 	p.Vote = resource.No
-	t.ClientRequest.RecordAnswer(p.Node, why)
+	t.ClientRequest.RecordAnswer(p.Node, answer)
 	n.decide(t, resource.Abort, out)
 }
 
@@ -215,10 +215,10 @@ func (s *Settings) mustLog(decision resource.Decision) bool {
 	return true
 }
 
-// decide makes the coordinator's decision on t and writes it to disk; it is announced when the
-// record is durable. An abort is announced without a record under presumed abort, or if no
-// participant needs it. A commit must be written even under presumed commit, because recovery would
-// otherwise find only the list of participants and abort.
+// decide makes decision the outcome of t and writes it to disk; it is announced when the record is
+// durable. An abort is announced without a record under presumed abort, or if no participant needs
+// it. A commit must be written even under presumed commit, because recovery would otherwise find
+// only the list of participants and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
 	var recipients []protocols.NodeID
@@ -330,7 +330,8 @@ func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// forget removes a transaction from the coordinator's table and cancels its timers.
+// forget removes transaction id from n.Transactions, the transactions that this node coordinates,
+// and cancels its timers.
 func (n *Node) forget(id resource.ID, out *protocols.Effects) {
 	n.Transactions.Remove(id)
 	out.CancelTimer(txnmanager.TimerOf(timerRetry, id))

@@ -19,8 +19,7 @@
 //
 // If a participant is read-only, all participants execute first (Execute, Executed), because a
 // read-only participant releases its locks when it votes: see package resource. A transaction with
-// a
-// single participant commits in one phase (Perform, Performed).
+// a single participant commits in one phase (Perform, Performed).
 //
 // # Parameters
 //
@@ -37,21 +36,18 @@
 //	           participant and the coordinator report heuristic damage.
 //
 // A client that retries a request gets the same answer. The same coordinator finds the answer in
-// its
-// decision record (see Node.HandleDuplicate). Another coordinator gets it from the participants, if
-// they all still have it in the client's session.
+// its decision record (see Node.HandleDuplicate). Another coordinator gets it from the
+// participants, if they all still have it in the client's session.
 //
 // # Costs
 //
 // Tests assert these costs for remote participants. With presumed abort, a commit takes 4 messages
 // and 2 forced writes per participant, and 1 forced write at the coordinator; an abort takes no
 // forced write at the coordinator. With presumed commit, a commit takes 3 messages and 1 forced
-// write
-// per participant, and 2 forced writes at the coordinator. A read-only participant takes 2
-// messages,
-// besides Execute and Executed, and no forced write. Because links may duplicate messages, presumed
-// commit also needs participants that voted NO to acknowledge the abort. Otherwise a late copy of
-// Prepare could make one vote YES, inquire, and be told to commit.
+// write per participant, and 2 forced writes at the coordinator. A read-only participant takes 2
+// messages, besides Execute and Executed, and no forced write. Because links may duplicate
+// messages, presumed commit also needs participants that voted NO to acknowledge the abort.
+// Otherwise a late copy of Prepare could make one vote YES, inquire, and be told to commit.
 //
 // # Guarantees
 //

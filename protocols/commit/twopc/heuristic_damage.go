@@ -62,35 +62,35 @@ type Report struct {
 	Step uint64
 }
 
-// add inserts a report, unless the set has one with the same node and decision.
-func (all *ReportSet) add(s Report) {
-	at, known := slices.BinarySearchFunc(*all, s, func(a, p Report) int {
+// add inserts report, unless the set has one with the same node and decision.
+func (set *ReportSet) add(report Report) {
+	at, known := slices.BinarySearchFunc(*set, report, func(a, p Report) int {
 		return cmp.Or(cmp.Compare(a.Node, p.Node), cmp.Compare(a.Decision, p.Decision))
 	})
 	if !known {
-		*all = slices.Insert(*all, at, s)
+		*set = slices.Insert(*set, at, report)
 	}
 }
 
 // globalDecision returns the transaction's real outcome, as opposed to a participant's unilateral
-// (heuristic) decision. It takes it from a node that decided regularly, or from a report that a
-// unilateral decision was wrong. It returns "" if there is neither.
-func (f *TransactionReports) globalDecision() string {
-	for _, s := range f.Decisions {
-		if !slices.Contains(f.Heuristics, s) { // A heuristic decision also emits Decided, in the same step.
+// (heuristic) decision. The outcome is taken from a node that decided regularly, or from a report
+// that a unilateral decision was wrong. It returns "" if there is neither.
+func (t *TransactionReports) globalDecision() string {
+	for _, s := range t.Decisions {
+		if !slices.Contains(t.Heuristics, s) { // A heuristic decision also emits Decided, in the same step.
 			return s.Decision
 		}
 	}
-	if len(f.Damage) > 0 {
-		return f.Damage[0].Decision
+	if len(t.Damage) > 0 {
+		return t.Damage[0].Decision
 	}
 	return ""
 }
 
-// Observe records an event that a node reported about a transaction. It returns a violation if the
-// event falsely claims heuristic damage, that is, a unilateral decision that contradicts the
-// coordinator's. The result tested says whether the event put the invariant to the test: it claims
-// damage, or shows that a unilateral decision was right.
+// Observe records note, an event that a node reported about a transaction. It returns a violation
+// if note falsely claims heuristic damage: a unilateral decision that contradicts the
+// coordinator's. tested is true if note exercised the invariant, by claiming damage or by showing
+// that a unilateral decision was right.
 func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	f, known := d.Transactions[note.Slot]
 	if !known {
@@ -112,16 +112,16 @@ func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violatio
 	return slices.ContainsFunc(f.Heuristics, func(s Report) bool { return s.Decision == global }), i18n.Message{}
 }
 
-// checkDamageReport checks s, a node's report that a heuristic decision on transaction id was
-// wrong. It returns a violation if s misstates the real decision, or if no heuristic decision
-// contradicts that decision. Otherwise it returns the zero Message.
-func (f *TransactionReports) checkDamageReport(id uint64, s Report) i18n.Message {
-	if global := f.globalDecision(); global != "" && global != s.Decision {
-		return i18n.New("commit.damage.wrong-decision", "Node", s.Node, "Transaction", resource.ID(id),
-			"Reported", decisionName(s.Decision), "Decision", decisionName(global))
+// checkDamageReport checks report, in which a node says that a heuristic (unilateral) decision on
+// transaction id was wrong. It returns a violation if report misstates the real decision, or if no
+// heuristic decision contradicts that decision. Otherwise it returns the zero Message.
+func (t *TransactionReports) checkDamageReport(id uint64, report Report) i18n.Message {
+	if global := t.globalDecision(); global != "" && global != report.Decision {
+		return i18n.New("commit.damage.wrong-decision", "Node", report.Node, "Transaction", resource.ID(id),
+			"Reported", decisionName(report.Decision), "Decision", decisionName(global))
 	}
-	if !slices.ContainsFunc(f.Heuristics, func(o Report) bool { return o.Decision != s.Decision }) {
-		return i18n.New("commit.damage.no-heuristic", "Node", s.Node, "Transaction", resource.ID(id), "Decision", decisionName(s.Decision))
+	if !slices.ContainsFunc(t.Heuristics, func(o Report) bool { return o.Decision != report.Decision }) {
+		return i18n.New("commit.damage.no-heuristic", "Node", report.Node, "Transaction", resource.ID(id), "Decision", decisionName(report.Decision))
 	}
 	return i18n.Message{}
 }

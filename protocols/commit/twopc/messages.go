@@ -66,8 +66,9 @@ type Ack struct {
 	Transaction resource.ID
 	// Decision is the decision that the participant applied.
 	Decision resource.Decision
-	// Global is the coordinator's decision if the participant decided heuristically, and Undecided
-	// otherwise. If it differs from Decision, the Ack reports heuristic damage.
+	// Global is the coordinator's decision if the participant decided unilaterally (heuristically),
+	// and Undecided otherwise. If Global is set and differs from Decision, the unilateral decision
+	// was wrong (heuristic damage).
 	Global resource.Decision
 }
 

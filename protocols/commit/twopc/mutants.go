@@ -98,8 +98,8 @@ check: {from: 3s, clients: 2, idle: 0}
 }
 
 // skipForceOf returns a planted bug that makes a node treat some disk writes as durable without
-// waiting for the fsync. It affects the writes with a log record of type R that satisfies the given
-// predicate.
+// waiting for the fsync. It affects each write with a log record of type R for which matches is
+// true.
 func skipForceOf[R any](matches func(R) bool) protocols.MutantRule {
 	return mutant.SkipFsync(func(_ *protocols.MutantNode, writes []protocols.Write) bool {
 		return slices.ContainsFunc(writes, func(w protocols.Write) bool {

@@ -29,19 +29,20 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 	return outcome
 }
 
-// resume queues the messages of requests whose locks have been released, so that they are handled
-// again right after the current event.
-func (n *Node) resume(free []resource.Request) {
-	for i := range free {
-		if waiter, waits := n.LockWaiters[free[i].Transaction]; waits {
+// resume is called when the locks that requests waited for have been released. It queues the
+// messages that carried those requests, so that they are handled again right after the current
+// event.
+func (n *Node) resume(requests []resource.Request) {
+	for i := range requests {
+		if waiter, waits := n.LockWaiters[requests[i].Transaction]; waits {
 			n.Inbox = append(n.Inbox, waiter)
 		}
 	}
 }
 
-// advanceWatermark discards this participant's state for a coordinator's transactions below the
-// given sequence number, which the coordinator has forgotten. A unilateral (heuristic) decision is
-// kept until the real decision is durable.
+// advanceWatermark discards this participant's state for the transactions of coordinator with a
+// sequence number below watermark, which the coordinator has forgotten. A unilateral (heuristic)
+// decision is kept until the real decision is durable.
 func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	n.Store.AdvanceWatermark(coordinator, watermark)
 	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Seq() < watermark }
@@ -126,10 +127,10 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 }
 
 // voteNo sends a NO vote. It logs nothing, because a different vote after a restart does no harm.
-func (n *Node) voteNo(to protocols.NodeID, id resource.ID, why txnmanager.Answer, out *protocols.Effects) {
+func (n *Node) voteNo(to protocols.NodeID, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	n.Rejected[id] = true
 	txnmanager.NoteVote(id, resource.No, out)
-	n.Send(to, Vote{Transaction: id, Vote: resource.No, Answer: why}, out)
+	n.Send(to, Vote{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // onPreparedForced votes YES now that the prepared record is durable. The participant is in doubt
@@ -204,8 +205,8 @@ func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocol
 	n.resume(n.Store.Resolve(id, decision))
 }
 
-// isForcing reports whether a log record about the transaction is still waiting for its fsync. The
-// argument reason is the tag that selects the kind of record.
+// isForcing reports whether a log record about transaction id is still waiting for its fsync.
+// reason is the tag with which that kind of record is written, such as reasonPrepared.
 func (n *Node) isForcing(id resource.ID, reason string) bool {
 	return slices.ContainsFunc(n.Journal.Forcing, func(a resource.PendingForce) bool {
 		return a.Transaction == id && a.Reason == reason

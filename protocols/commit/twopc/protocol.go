@@ -12,17 +12,25 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// These are the values of three parameters. "presume" selects basic two-phase commit, presumed
-// abort or presumed commit. "inquiry" says whom a participant in doubt asks for the decision.
-// "heuristic" says whether it may decide unilaterally.
+// These are the values of the parameters "presume", "inquiry" and "heuristic".
 const (
+	// presumeNothing selects basic two-phase commit, in which both commits and aborts are logged
+	// and acknowledged.
 	presumeNothing = "nothing"
-	presumeAbort   = "abort"
-	presumeCommit  = "commit"
+	// presumeAbort selects presumed abort: a coordinator answers "abort" about a transaction that
+	// it does not know.
+	presumeAbort = "abort"
+	// presumeCommit selects presumed commit: a coordinator answers "commit" about a transaction
+	// that it does not know.
+	presumeCommit = "commit"
 
+	// inquiryCoordinator makes a participant in doubt ask only the coordinator for the decision.
 	inquiryCoordinator = "coordinator"
+	// inquiryCooperative makes a participant in doubt ask the other participants too (cooperative
+	// termination).
 	inquiryCooperative = "cooperative"
 
+	// heuristicOff keeps a participant in doubt from ever deciding unilaterally.
 	heuristicOff = "off"
 )
 

@@ -64,9 +64,9 @@ func (n *Node) recoverCoordinator(found resource.Recovered, out *protocols.Effec
 	}
 }
 
-// restoreTransaction recreates, during recovery, the coordinator's entry for a transaction, with
-// only the decision and the participants that must be told. No entry is needed for an abort under
-// presumed abort or a commit under presumed commit.
+// restoreTransaction recreates, during recovery, the coordinator's state for transaction id. That
+// state holds only decision and recipients, the participants that must receive it. No state is
+// needed for an abort under presumed abort or a commit under presumed commit.
 func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, recipients []protocols.NodeID) {
 	n.Transactions.Remove(id)
 	if decision == resource.Undecided || n.Settings.mustLog(decision) {
@@ -233,9 +233,9 @@ func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
 }
 
-// learnGlobalDecision force-writes (fsyncs) the coordinator's decision on a transaction that the
-// participant decided heuristically. If that decision is already durable, it repeats the
-// acknowledgement.
+// learnGlobalDecision starts to write and fsync decision, the coordinator's decision on a
+// transaction that this participant had decided unilaterally as h records. If decision is already
+// durable, it repeats the acknowledgement instead.
 func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out *protocols.Effects) {
 	id := h.Transaction
 	if h.Global != resource.Undecided {

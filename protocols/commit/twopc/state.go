@@ -38,7 +38,7 @@ type Node struct {
 	// OnePhase holds the records of one-phase transactions while they are being written to disk.
 	OnePhase map[resource.ID]resource.OnePhase
 	// Inquirers holds, for each transaction, the other participants that have asked this node for
-	// the decision. They are told of its abort once that is durable.
+	// the decision. This node sends them its abort once that is durable.
 	Inquirers map[resource.ID][]protocols.NodeID
 }
 
@@ -197,17 +197,28 @@ func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
 // These tags accompany the log records that are written with an fsync. The node gets the tag back
 // when the record is durable, and so knows how to continue the transaction.
 const (
-	reasonCollecting        = "collecting"
-	reasonDecision          = "decision"
-	reasonPrepared          = "prepared"
-	reasonResolved          = "resolved"
-	reasonHeuristic         = "heuristic"
+	// reasonCollecting tags the disk write of a coordinator's list of participants (presumed
+	// commit), so that its completion can be recognized.
+	reasonCollecting = "collecting"
+	// reasonDecision tags the disk write of a coordinator's decision.
+	reasonDecision = "decision"
+	// reasonPrepared tags the disk write of a participant's prepared record.
+	reasonPrepared = "prepared"
+	// reasonResolved tags the disk write of a participant's commit or abort record.
+	reasonResolved = "resolved"
+	// reasonHeuristic tags the disk write of a decision that a participant in doubt makes
+	// unilaterally.
+	reasonHeuristic = "heuristic"
+	// reasonHeuristicResolved tags the disk write of the coordinator's decision at a participant
+	// that had decided unilaterally.
 	reasonHeuristicResolved = "heuristic-resolved"
-	reasonOnePhase          = "one-phase"
+	// reasonOnePhase tags the disk write that commits or aborts a transaction with a single
+	// participant.
+	reasonOnePhase = "one-phase"
 )
 
-// OnForced continues a transaction after one of its log records has been fsynced. The argument
-// reason is a tag that says which kind of record it was. It implements txnmanager.Protocol.
+// OnForced continues transaction id after one of its log records has been fsynced. reason is a tag
+// that says which kind of record it was. It implements txnmanager.Protocol.
 func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 	switch reason {
 	case reasonCollecting:

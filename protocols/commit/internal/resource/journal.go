@@ -34,8 +34,8 @@ type PendingForce struct {
 	Index uint64
 	// Transaction is the transaction that the record is about, or 0.
 	Transaction ID
-	// Reason is a tag chosen by the code that wrote the record, such as "prepared". It tells that
-	// code how to continue once the record is durable.
+	// Reason is a tag, such as "prepared", that the caller of Journal.Force chose for the record.
+	// It tells the caller how to continue once the record is durable.
 	Reason string
 }
 
@@ -51,9 +51,9 @@ func (j *Journal) Append(record protocols.Record) {
 	j.Next++
 }
 
-// Force appends a record and starts to write and fsync it, together with all buffered records. The
-// argument reason is a tag of the caller's choice. It is handed back with the transaction's ID when
-// the write completes, so that the caller knows how to continue.
+// Force appends record and starts to write and fsync it, together with all buffered records. When
+// the write completes, Persisted returns transaction and reason, a tag of the caller's choice, so
+// that the caller knows how to continue.
 func (j *Journal) Force(record protocols.Record, transaction ID, reason string, out *protocols.Effects) {
 	index := j.Next
 	j.Append(record)
@@ -61,20 +61,20 @@ func (j *Journal) Force(record protocols.Record, transaction ID, reason string, 
 	j.Forcing = append(j.Forcing, PendingForce{Mark: j.Mark, Index: index, Transaction: transaction, Reason: reason})
 }
 
-// flush starts one disk write with all buffered log records, followed by any further writes given.
-func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
-	writes := make([]protocols.Write, 0, len(j.Unforced)+len(more))
+// flush starts one disk write with all buffered log records, followed by extraWrites.
+func (j *Journal) flush(out *protocols.Effects, extraWrites ...protocols.Write) {
+	writes := make([]protocols.Write, 0, len(j.Unforced)+len(extraWrites))
 	for _, record := range j.Unforced {
 		writes = append(writes, protocols.Append{Record: record})
 	}
 	j.Mark++
-	out.Persist(j.Mark, append(writes, more...)...)
+	out.Persist(j.Mark, append(writes, extraWrites...)...)
 	j.Unforced = nil
 }
 
-// Persisted is called when a disk write has completed; the argument mark is its sequence number. It
-// returns the records that were waiting for an fsync and are now durable, oldest first, and stops
-// tracking them.
+// Persisted is called when the disk write with sequence number mark has completed. It returns the
+// records that were waiting for an fsync and are now durable, oldest first, and stops tracking
+// them.
 func (j *Journal) Persisted(mark uint64) []PendingForce {
 	done := 0
 	for done < len(j.Forcing) && j.Forcing[done].Mark <= mark {
@@ -86,15 +86,14 @@ func (j *Journal) Persisted(mark uint64) []PendingForce {
 }
 
 // SnapshotDue returns the last log index that a snapshot could replace now, and whether a snapshot
-// is due. The argument every is the number of records between snapshots, or 0 for never. A record
-// whose fsync is still pending has not taken effect in memory, so it and all later records stay in
-// the log.
-func (j *Journal) SnapshotDue(every uint64) (through uint64, due bool) {
+// is due. interval is the number of records between snapshots, or 0 for never. A record whose fsync
+// is still pending has not taken effect in memory, so it and all later records stay in the log.
+func (j *Journal) SnapshotDue(interval uint64) (through uint64, due bool) {
 	through = j.Next - 1
 	if len(j.Forcing) > 0 {
 		through = j.Forcing[0].Index - 1
 	}
-	return through, every > 0 && through+1 >= j.FirstIndex+every
+	return through, interval > 0 && through+1 >= j.FirstIndex+interval
 }
 
 // Compact replaces the log up to snapshot.Through with the snapshot. It must be called after an
@@ -122,35 +121,35 @@ type IDAllocator struct {
 	Requested uint64
 }
 
-// Init resets the allocator after a restart. The argument reserved is the limit found on disk: any
-// lower sequence number may have been issued before.
-func (n *IDAllocator) Init(reserved uint64) {
-	n.Next = max(reserved, 1)
-	n.Reserved, n.Requested = n.Next, n.Next
+// Init resets the allocator after a restart. reserved is the first sequence number that the disk
+// does not show as reserved; any lower one may have been issued before.
+func (a *IDAllocator) Init(reserved uint64) {
+	a.Next = max(reserved, 1)
+	a.Reserved, a.Requested = a.Next, a.Next
 }
 
-// Allocate returns a new transaction ID for the given coordinator. It returns false if the sequence
+// Allocate returns a new ID for a transaction of coordinator. It returns false if the sequence
 // numbers reserved on disk are used up. The coordinator must then wait until the next reservation
 // is durable.
-func (n *IDAllocator) Allocate(self protocols.NodeID) (ID, bool) {
-	if n.Next >= n.Reserved {
+func (a *IDAllocator) Allocate(coordinator protocols.NodeID) (ID, bool) {
+	if a.Next >= a.Reserved {
 		return 0, false
 	}
-	n.Next++
-	return NewID(self, n.Next-1), true
+	a.Next++
+	return NewID(coordinator, a.Next-1), true
 }
 
 // Reserve returns a log record that reserves the next block of transaction IDs, which the caller
 // must write to disk. It returns false if none is needed, because more than half a block is left or
 // a reservation is already being written.
-func (n *IDAllocator) Reserve() (Reservation, bool) {
-	if n.Requested > n.Reserved || n.Reserved-n.Next > reservationSize/2 {
+func (a *IDAllocator) Reserve() (Reservation, bool) {
+	if a.Requested > a.Reserved || a.Reserved-a.Next > reservationSize/2 {
 		return Reservation{}, false
 	}
-	n.Requested = n.Next + reservationSize
-	return Reservation{UpTo: n.Requested}, true
+	a.Requested = a.Next + reservationSize
+	return Reservation{UpTo: a.Requested}, true
 }
 
 // ConfirmReservation records that the log record reserving the next block of transaction IDs is on
 // disk, so that those IDs may be issued.
-func (n *IDAllocator) ConfirmReservation() { n.Reserved = n.Requested }
+func (a *IDAllocator) ConfirmReservation() { a.Reserved = a.Requested }

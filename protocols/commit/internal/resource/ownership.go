@@ -14,8 +14,8 @@ import (
 type Ownership struct {
 	// Nodes lists all nodes in increasing order.
 	Nodes []protocols.NodeID
-	// Bounds splits the key space into one range per node. It holds, in increasing order, the key
-	// at which each range after the first begins. If it is nil, keys are assigned by their hash.
+	// Bounds splits the key space into one range per node: Bounds[i] is the lowest key that
+	// Nodes[i+1] owns. If Bounds is nil, keys are assigned by their hash.
 	Bounds []string
 }
 
@@ -81,7 +81,7 @@ type Part struct {
 func (p *Part) IsReadOnly() bool { return isReadOnly(p.Commands) }
 
 // Split divides a client's command into one part for each node that owns some of its keys, in
-// increasing order of node. The result conditional is true for a kv.Transaction, which aborts as a
+// increasing order of node. conditional is true if command is a kv.Transaction, which aborts as a
 // whole if one of its conditions fails. Split returns an error for an empty transaction or an
 // unknown type of command.
 func (o Ownership) Split(command protocols.Command) (parts []Part, conditional bool, err error) {
@@ -132,10 +132,10 @@ func Writers(parts []Part) []protocols.NodeID {
 }
 
 // Join combines the participants' results into the result for the client; results[i] belongs to
-// parts[i]. The argument conditional is true if the client sent a transaction, and false if it sent
-// a single command.
-func Join(parts []Part, conditional bool, results [][]kv.Result) protocols.Result {
-	if !conditional {
+// parts[i]. isTransaction is true if the client sent a kv.Transaction, and false if it sent a
+// single command.
+func Join(parts []Part, isTransaction bool, results [][]kv.Result) protocols.Result {
+	if !isTransaction {
 		return results[0][0]
 	}
 	count := 0

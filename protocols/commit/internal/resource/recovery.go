@@ -16,7 +16,8 @@ type Recovered struct {
 	Reserved uint64
 	// Checkpoint is the commit protocol's own part of the snapshot, or nil if there is no snapshot.
 	Checkpoint protocols.Record
-	// Heuristics holds the log records of heuristic decisions, oldest first.
+	// Heuristics holds the log records of heuristic decisions, oldest first. Those are decisions
+	// that the node made unilaterally while it was in doubt.
 	Heuristics []Resolved
 	// Records holds the commit protocol's own log records, oldest first. The snapshot may already
 	// reflect some of them.
@@ -60,29 +61,29 @@ func (s *Store) restore(snapshot Snapshot) {
 	}
 }
 
-// replay applies one log record to the store during recovery. A record that the commit protocol has
-// to handle is added to the given Recovered instead.
-func (s *Store) replay(record protocols.Record, found *Recovered) {
+// replay applies one log record to the store during recovery. Data that the commit protocol has to
+// handle is collected in recovered.
+func (s *Store) replay(record protocols.Record, recovered *Recovered) {
 	switch r := record.(type) {
 	case Prepared:
 		s.Branches[r.Branch.Transaction] = r.Branch
 	case Resolved:
 		s.Resolve(r.Transaction, r.Decision)
 		if r.Heuristic {
-			found.Heuristics = append(found.Heuristics, r)
+			recovered.Heuristics = append(recovered.Heuristics, r)
 		}
 	case OnePhase:
 		s.ApplyOnePhase(r)
 	case Reservation:
-		found.Reserved = max(found.Reserved, r.UpTo)
+		recovered.Reserved = max(recovered.Reserved, r.UpTo)
 	default:
-		found.Records = append(found.Records, record)
+		recovered.Records = append(recovered.Records, record)
 	}
 }
 
-// Snapshot returns a snapshot of the store, which also holds the last two arguments. The argument
-// through is the last log index that the snapshot replaces. The argument reserved is the first
-// transaction sequence number not yet reserved, and checkpoint is the commit protocol's own state.
+// Snapshot returns a snapshot of the store that replaces the log up to index through. The snapshot
+// also holds reserved, the first transaction sequence number not yet reserved, and checkpoint, the
+// commit protocol's own state.
 func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) Snapshot {
 	return Snapshot{
 		Through: through, Values: maps.Clone(s.Committed.Values), Sessions: maps.Clone(s.Sessions),
@@ -101,9 +102,9 @@ func IsPrepared(disk protocols.Disk, id ID) bool {
 		IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
 }
 
-// IsResolved reports whether the disk shows that the transaction has the given decision. A
-// transaction that finished so long ago that the snapshot has dropped its decision matches either
-// one.
+// IsResolved reports whether disk shows that transaction id ended with decision. It is true for
+// both Commit and Abort if the transaction finished so long ago that the snapshot has dropped its
+// decision.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	return saved && (snapshot.Finished[id] == decision || id.Seq() < snapshot.Watermarks[id.Coordinator()]) ||
@@ -111,8 +112,8 @@ func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 		LogContains(disk, func(r OnePhase) bool { return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit) })
 }
 
-// LogContains reports whether the disk's log has a record of type R that satisfies the given
-// predicate. It searches from the end.
+// LogContains reports whether the log on disk has a record of type R for which matches is true. It
+// searches from the end.
 func LogContains[R any](disk protocols.Disk, matches func(R) bool) bool {
 	for _, record := range slices.Backward(disk.Log) {
 		if r, ok := record.(R); ok && matches(r) {

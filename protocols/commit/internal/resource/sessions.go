@@ -14,8 +14,8 @@ import (
 // keeps the request number of an expired session, so that it can refuse a retry with
 // protocols.SessionExpired instead of executing the request again.
 
-// checkDuplicate reports whether the client's session shows that a request must not be executed,
-// and if so returns the answer. Read-only requests are always executed again.
+// checkDuplicate returns the answer to r and true if r must not be executed, because the client's
+// session shows that r is a retry or is out of date. Read-only requests are always executed again.
 func (s *Store) checkDuplicate(r *Request) (ExecResult, bool) {
 	if r.Client == 0 || r.IsReadOnly() {
 		return ExecResult{}, false
@@ -32,9 +32,9 @@ func (s *Store) checkDuplicate(r *Request) (ExecResult, bool) {
 	return ExecResult{Vote: No, Duplicate: true, Results: session.Results, Refusal: session.Refusal}, true
 }
 
-// checkExpired reports whether a request from a client without an open session must not be
-// executed, and if so returns the answer. That is the case if the request may have been executed in
-// a session that has expired.
+// checkExpired handles a request r whose client has no open session. It returns a NO vote and true
+// if r may have been executed in a session that has since expired, and so must not be executed
+// again.
 func (s *Store) checkExpired(r *Request) (ExecResult, bool) {
 	at, known := kv.FindEnded(s.ExpiredSessions, r.Client)
 	switch {
@@ -46,10 +46,9 @@ func (s *Store) checkExpired(r *Request) (ExecResult, bool) {
 	return ExecResult{}, false
 }
 
-// updateSession stores the outcome of a transaction in its client's session, so that a retry gets
-// the same answer. The argument branch is this node's part of the transaction, with its results.
-// The argument refusal is the reason for an abort, or "" for a commit. Nothing is stored if the
-// client has made a later request.
+// updateSession stores the outcome of branch, this node's part of a transaction, in its client's
+// session, so that a retry gets the same answer. refusal is the reason for an abort, or "" for a
+// commit. Nothing is stored if the client has made a later request.
 func (s *Store) updateSession(branch *Branch, refusal string) {
 	session, open := s.Sessions[branch.Client]
 	if branch.Client == 0 || branch.RequestNumber < session.RequestNumber {
@@ -71,9 +70,9 @@ func (s *Store) updateSession(branch *Branch, refusal string) {
 	}
 }
 
-// expireOldestSessions expires the oldest eighth of the sessions. If the list of expired sessions
-// then is too long, the function drops the lowest client IDs, which were assigned first and are
-// least likely to return.
+// expireOldestSessions expires the oldest eighth of the client sessions. If s.ExpiredSessions is
+// then too long, it forgets the lowest client IDs, which were assigned first and are least likely
+// to return.
 func (s *Store) expireOldestSessions() {
 	clients := slices.SortedFunc(maps.Keys(s.Sessions), func(x, y protocols.ClientID) int {
 		return cmp.Or(cmp.Compare(s.Sessions[x].StartTime, s.Sessions[y].StartTime), cmp.Compare(x, y))

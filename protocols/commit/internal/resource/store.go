@@ -84,7 +84,8 @@ type ExecResult struct {
 	// Superseded is true if a later request of the same client has been executed, so that the client
 	// no longer waits for this one.
 	Superseded bool
-	// Blocker is a prepared transaction that holds a conflicting lock, or 0 if there is none.
+	// Blocker is a prepared transaction that holds a lock which the request needs, or 0 if there is
+	// none.
 	Blocker ID
 }
 
@@ -132,10 +133,9 @@ func (s *Store) voteOf(b *Branch) Vote {
 	return Yes
 }
 
-// applyTentatively applies the request's commands to a copy of their keys. The argument branch is
-// the record of this node's part of the transaction; it receives the results, and the old and new
-// values of the changed keys. It returns false if a command's condition, such as an expected value,
-// fails and so aborts the transaction.
+// applyTentatively applies the commands of r to a copy of their keys. It stores the results, and
+// the old and new values of the changed keys, in branch. It returns false if a command's condition,
+// such as an expected value, fails and so aborts the transaction.
 func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 	scratch := kv.KV{Values: map[string]string{}}
 	for _, c := range r.Commands {
@@ -183,9 +183,9 @@ func (s *Store) PrepareOnePhase(id ID) OnePhase {
 	return OnePhase{Branch: s.Prepare(id).Branch}
 }
 
-// RefuseOnePhase returns the record that aborts a transaction with a single participant. The record
-// must be force-written (fsynced) before the client is refused, so that a retry gets the same
-// answer.
+// RefuseOnePhase returns the log record that aborts r, a transaction with a single participant, for
+// the reason refusal. The record must be fsynced before the client is refused, so that a retry gets
+// the same answer.
 func RefuseOnePhase(r *Request, refusal string) OnePhase {
 	return OnePhase{Refusal: refusal, Branch: Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber, Participants: r.Participants, Prepared: true,
@@ -278,9 +278,9 @@ func (s *Store) IsFinished(id ID) (Decision, bool) {
 	return decision, known || id.Seq() < s.Watermarks[id.Coordinator()]
 }
 
-// AdvanceWatermark records that all of a coordinator's transactions below the given sequence number
-// have finished, and forgets their decisions. Transactions that are still in progress here are not
-// affected.
+// AdvanceWatermark records that all transactions of coordinator with a sequence number below
+// watermark have finished, and forgets their decisions. Transactions that are still in progress
+// here are not affected.
 func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	if watermark <= s.Watermarks[coordinator] {
 		return
@@ -365,10 +365,9 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 	return shared, exclusive
 }
 
-// findConflicts checks a request that needs the given shared and exclusive locks against the locks
-// of other transactions. The result blocked is true if there is a conflict, and mayWait is true if
-// the wait-die rule lets the request wait. The result blocker is one conflicting transaction that
-// is prepared, or 0.
+// findConflicts checks whether r can lock the keys in shared for reading and the keys in exclusive
+// for writing. blocked is true if another transaction holds a conflicting lock. mayWait is true if
+// the wait-die rule lets r wait. blocker is one conflicting transaction that is prepared, or 0.
 func (s *Store) findConflicts(r *Request, shared, exclusive []string) (mayWait, blocked bool, blocker ID) {
 	mayWait = true
 	addHolder := func(holder ID) {

@@ -40,11 +40,13 @@ func (id ID) String() string { return fmt.Sprintf("%d.%d", id.Coordinator(), id.
 // Vote is a participant's vote on a transaction.
 type Vote string
 
-// The possible votes. A participant that votes ReadOnly has changed nothing, so it needs to hear no
-// more about the transaction.
+// These are the possible votes.
 const (
-	Yes      Vote = notes.VoteYes
-	No       Vote = notes.VoteNo
+	// Yes is the vote of a participant that is prepared to commit.
+	Yes Vote = notes.VoteYes
+	// No is the vote of a participant that cannot commit, which aborts the transaction.
+	No Vote = notes.VoteNo
+	// ReadOnly is the vote of a participant that has changed nothing, and so needs no decision.
 	ReadOnly Vote = notes.VoteReadOnly
 )
 
@@ -123,10 +125,10 @@ type Branch struct {
 	Prepared bool
 }
 
-// isOlder reports whether transaction x, whose start time is a, is older than transaction y, whose
-// start time is b. The IDs break ties.
-func isOlder(a time.Duration, x ID, b time.Duration, y ID) bool {
-	return cmp.Or(cmp.Compare(a, b), cmp.Compare(x.Seq(), y.Seq()), cmp.Compare(x, y)) < 0
+// isOlder reports whether transaction a, which began at startA, is older than transaction b, which
+// began at startB. The IDs break ties.
+func isOlder(startA time.Duration, a ID, startB time.Duration, b ID) bool {
+	return cmp.Or(cmp.Compare(startA, startB), cmp.Compare(a.Seq(), b.Seq()), cmp.Compare(a, b)) < 0
 }
 
 // Image records how a transaction changes one key.

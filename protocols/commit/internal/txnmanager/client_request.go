@@ -11,7 +11,7 @@ import (
 )
 
 // ClientRequest is a coordinator's record of a client's request and of the participants' answers.
-// It determines what the client can safely be told.
+// The reply to the client is built from it.
 type ClientRequest struct {
 	// Client is the client that waits for the reply. It is 0 for a transaction that was recovered
 	// from the disk.
@@ -63,8 +63,8 @@ func (c *ClientRequest) PartIndex(node protocols.NodeID) int {
 	return slices.IndexFunc(c.Parts, func(p resource.Part) bool { return p.Node == node })
 }
 
-// RequestFor returns the request that asks the given node to execute its share of the transaction's
-// commands. It has no commands if the node owns no key of the transaction.
+// RequestFor returns the request that asks node to execute its share of the commands of transaction
+// id. The request has no commands if node owns no key of the transaction.
 func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resource.Request {
 	r := resource.Request{
 		Transaction: id, StartTime: c.StartTime, Client: c.Client, RequestNumber: c.Request,

@@ -6,9 +6,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// CheckPrepared verifies that the disk shows the transaction as prepared. The result is a text that
-// names the missing record, and is empty if none is missing. Messages use it to check that their
-// sender wrote to disk before sending them.
+// CheckPrepared verifies that disk shows transaction id as prepared. It returns a text that names
+// the missing record, or an empty text if none is missing. The CheckDurable methods of messages
+// call it.
 func CheckPrepared(disk protocols.Disk, id resource.ID) i18n.Message {
 	if resource.IsPrepared(disk, id) {
 		return i18n.Message{}
@@ -16,9 +16,9 @@ func CheckPrepared(disk protocols.Disk, id resource.ID) i18n.Message {
 	return i18n.New("commit.missing.prepared", "Transaction", id)
 }
 
-// CheckResolved verifies that the disk shows the given decision on the transaction. The result is a
-// text that names the missing record, and is empty if none is missing. Messages use it to check
-// that their sender wrote to disk before sending them.
+// CheckResolved verifies that disk shows that transaction id ended with decision. It returns a text
+// that names the missing record, or an empty text if none is missing. The CheckDurable methods of
+// messages call it.
 func CheckResolved(disk protocols.Disk, id resource.ID, decision resource.Decision) i18n.Message {
 	switch {
 	case resource.IsResolved(disk, id, decision):

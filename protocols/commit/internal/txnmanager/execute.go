@@ -16,8 +16,8 @@ import (
 type Perform ExecuteRequest
 
 // Execute asks a participant to execute its part of a transaction and keep the locks, without
-// voting yet. It is sent only if one of several participants is read-only: that one releases its
-// locks when it votes, so all locks must be taken first.
+// voting yet. It is sent only if one of several participants is read-only. A read-only participant
+// releases its locks when it votes, so all participants must take their locks first.
 type Execute ExecuteRequest
 
 // Executed tells the coordinator that a participant has executed its part of a transaction and
@@ -86,11 +86,11 @@ func (l *LeaderState) ExecutePhase() (Phase, bool) {
 	return "", false
 }
 
-// ExecuteMessage returns the message that asks a participant to execute its commands: Perform for a
-// one-phase commit, and Execute otherwise. The argument watermark is the sequence number below
-// which all of this coordinator's transactions have finished.
-func (l *LeaderState) ExecuteMessage(to protocols.NodeID, watermark uint64) protocols.Message {
-	m := ExecuteRequest{Request: l.ClientRequest.RequestFor(l.Transaction, to), Watermark: watermark}
+// ExecuteMessage returns the message that asks participant to execute its commands: Perform for a
+// one-phase commit, and Execute otherwise. watermark is the sequence number below which all of this
+// coordinator's transactions have finished.
+func (l *LeaderState) ExecuteMessage(participant protocols.NodeID, watermark uint64) protocols.Message {
+	m := ExecuteRequest{Request: l.ClientRequest.RequestFor(l.Transaction, participant), Watermark: watermark}
 	if l.Phase == Performing {
 		return Perform(m)
 	}

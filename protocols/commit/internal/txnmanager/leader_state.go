@@ -36,8 +36,8 @@ type LeaderState struct {
 	Unanswered []protocols.NodeID
 	// Retries counts how often the retry timer has fired in this phase.
 	Retries int
-	// Backoff lengthens the timeout if answers to earlier attempts arrived only after the node had
-	// given up on them.
+	// Backoff lengthens the timeout if answers to earlier ballots arrived only after this node had
+	// given up on those ballots.
 	Backoff Backoff
 	// Decision is the decision on the transaction, once the leader knows it.
 	Decision resource.Decision
@@ -111,29 +111,28 @@ type Backoff struct {
 // maxDoublings limits how often a Backoff doubles the timeout.
 const maxDoublings = 6
 
-// RecordTimeout records that the leader has abandoned ballot b because too few nodes answered in
+// RecordTimeout records that the leader has abandoned ballot because too few nodes answered in
 // time.
-func (l *Backoff) RecordTimeout(b protocols.Ballot) { l.TimedOut = b }
+func (b *Backoff) RecordTimeout(ballot protocols.Ballot) { b.TimedOut = ballot }
 
-// RecordLateAnswer records an answer to ballot b, which the node no longer leads. If b timed out,
-// the timeout was too short and is doubled.
-func (l *Backoff) RecordLateAnswer(b protocols.Ballot) {
-	if b != 0 && b == l.TimedOut {
-		l.Doublings, l.TimedOut = min(l.Doublings+1, maxDoublings), 0
+// RecordLateAnswer records an answer to ballot, which the node no longer leads. If ballot was
+// abandoned after a timeout, that timeout was too short and is doubled.
+func (b *Backoff) RecordLateAnswer(ballot protocols.Ballot) {
+	if ballot != 0 && ballot == b.TimedOut {
+		b.Doublings, b.TimedOut = min(b.Doublings+1, maxDoublings), 0
 	}
 }
 
-// WithBackoff returns a copy of p whose timeout is doubled as many times as the given backoff has
-// recorded. With a fixed timeout below the round-trip time, a leader would always give up before
-// the answers arrive (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial
-// synchrony", JACM 1988).
-func (p Timing) WithBackoff(backoff Backoff) Timing {
-	p.TimeoutTicks <<= backoff.Doublings
-	return p
+// WithBackoff returns a copy of t whose timeout is doubled backoff.Doublings times. With a fixed
+// timeout below the round-trip time, a leader would always give up before the answers arrive
+// (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM 1988).
+func (t Timing) WithBackoff(backoff Backoff) Timing {
+	t.TimeoutTicks <<= backoff.Doublings
+	return t
 }
 
 // Timeout returns the time after which a silent node is presumed to have failed.
-func (p Timing) Timeout() time.Duration { return time.Duration(p.TimeoutTicks) * p.Tick }
+func (t Timing) Timeout() time.Duration { return time.Duration(t.TimeoutTicks) * t.Tick }
 
 // TimerRetry names the timer at which a leader repeats its request to the nodes that have not
 // answered. The timer's key is the transaction.

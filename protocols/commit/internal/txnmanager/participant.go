@@ -34,9 +34,9 @@ type Voter[P any] interface {
 	Vote(p *P, answer Response, out *protocols.Effects)
 	// RepeatVote answers a repeated request for the participant's vote on p's transaction.
 	RepeatVote(p *P, out *protocols.Effects)
-	// Refuse aborts the transaction at this participant and answers NO. The argument task says what
-	// the coordinator had asked for, and why holds the reason for the refusal.
-	Refuse(task Task, id resource.ID, why Answer, out *protocols.Effects)
+	// Refuse aborts transaction id at this participant and answers NO. task says what the
+	// coordinator had asked for, and answer holds the reason for the refusal.
+	Refuse(task Task, id resource.ID, answer Answer, out *protocols.Effects)
 }
 
 // These tags accompany the log records that this package writes with an fsync. The protocol gets
@@ -54,8 +54,8 @@ func stateOf[P any](p *P) *ParticipantState {
 	return any(p).(interface{ participantState() *ParticipantState }).participantState()
 }
 
-// add starts to track a transaction in which this node participates. It adds an entry with the
-// given state to the node's table, and returns the entry.
+// add starts to track a transaction in which this node participates. It adds an entry that embeds
+// state to n.Processes, and returns the entry.
 func (n Participant[P]) add(state ParticipantState) *P {
 	var p P
 	*stateOf(&p) = state
@@ -78,12 +78,11 @@ func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protoco
 }
 
 // Join returns this participant's state for the transaction in the coordinator's request m, and
-// creates it if necessary. If there is nothing left to execute, it instead repeats the earlier
-// answer, if any, and returns nil.
+// creates that state if necessary. If there is nothing left to execute, Join instead repeats the
+// earlier answer, if any, and returns nil.
 //
-// The argument task says what the coordinator asks for: a one-phase commit, execution only, or a
-// vote. The argument executed is true if the coordinator has already seen this node execute its
-// commands.
+// task says what the coordinator asks for: a one-phase commit, execution only, or a vote. executed
+// is true if this node has already reported to the coordinator that it executed its commands.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
 	n.Store.AdvanceWatermark(from, m.Watermark)
 	id := m.Request.Transaction
@@ -125,9 +124,9 @@ func (n Participant[P]) Respond(task Task, r Response, out *protocols.Effects) {
 	}
 }
 
-// onePhaseResponse returns the response to a repeated request for a one-phase transaction that has
-// finished. The response is marked as superseded if the client's session has moved on to another
-// request.
+// onePhaseResponse returns the response to r, a repeated request for a one-phase transaction that
+// has already finished with decision. The response is marked as superseded if the client's session
+// has moved on to another request.
 func (n Participant[P]) onePhaseResponse(r *resource.Request, decision resource.Decision) Response {
 	done := Response{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
 	if session := n.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
@@ -170,10 +169,9 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	}
 }
 
-// Resume executes the given requests again, after the locks that they waited for have been
-// released.
-func (n Participant[P]) Resume(free []resource.Request, out *protocols.Effects) {
-	for _, r := range free {
+// Resume executes requests again, after the locks that they waited for have been released.
+func (n Participant[P]) Resume(requests []resource.Request, out *protocols.Effects) {
+	for _, r := range requests {
 		n.Execute(r, out)
 	}
 }
@@ -213,14 +211,14 @@ func (n Participant[P]) AbortUnprepared(id resource.ID, out *protocols.Effects) 
 	n.Resume(n.Store.Resolve(id, resource.Abort), out)
 }
 
-// AbortDurably aborts a transaction for which this node has not voted YES, writes the abort to
-// disk, and only then sends the given message. After that, no late request can make the node vote
-// YES, even after a crash. It returns the participant's state for the transaction, which is kept
-// until the record is durable.
-func (n Participant[P]) AbortDurably(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
+// AbortDurably aborts transaction id, for which this node has not voted YES. It writes the abort to
+// disk, and only then sends message to recipient. After that, no late request can make the node
+// vote YES, even after a crash. It returns the participant's state for the transaction, which is
+// kept until the record is durable.
+func (n Participant[P]) AbortDurably(id resource.ID, recipient protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
 	n.AbortUnprepared(id, out)
 	p := n.add(ParticipantState{Transaction: id})
 	n.Decide(stateOf(p), resource.Abort, out)
-	n.SendWhenDurable(&stateOf(p).Outbox, to, message, out)
+	n.SendWhenDurable(&stateOf(p).Outbox, recipient, message, out)
 	return p
 }

@@ -22,13 +22,13 @@ type ParticipantState struct {
 	// Timeouts counts how often the participant has timed out waiting for the coordinator, or for a
 	// node that took over.
 	Timeouts int
-	// Backoff lengthens the timeouts if answers to this node's attempts to decide arrived only
-	// after it had given up on them.
+	// Backoff lengthens the timeouts if answers to this node's attempts to decide the transaction
+	// arrived only after it had given up on those attempts.
 	Backoff Backoff
 	// Outbox holds the messages that wait for the transaction's log records to reach the disk.
 	Outbox
-	// OnePhase is the record that is being written to disk if this is the transaction's only
-	// participant.
+	// OnePhase is the commit or abort record that is being written to disk. It is set only if this
+	// node is the transaction's only participant.
 	OnePhase resource.OnePhase
 }
 
@@ -54,9 +54,9 @@ const TimerTimeout = "timeout"
 const maxTimeoutExtensions = 2
 
 // ResetLeaderTimeout restarts the time for which a participant waits for a transaction's
-// coordinator before it takes over. The argument candidates lists the nodes that could take over.
-// The later this node is in that list, and the more often it has timed out, the longer it waits. So
-// two nodes seldom take over at once.
+// coordinator before it takes over. candidates lists the nodes that could take over. The later this
+// node is in candidates, the longer it waits, so that two nodes seldom take over at once. Earlier
+// timeouts lengthen the wait too.
 func (s *Site) ResetLeaderTimeout(state *ParticipantState, candidates []protocols.NodeID, timing Timing, out *protocols.Effects) {
 	rank := max(slices.Index(candidates, s.Self), 0)
 	half := timing.WithBackoff(state.Backoff).Timeout() / 2
@@ -166,8 +166,8 @@ type DeferredMessage struct {
 	Message protocols.Message
 }
 
-// Force starts to write and fsync a log record about a transaction, and makes later messages in the
-// outbox wait for it. The argument reason is a tag that the protocol gets back when the record is
+// Force starts to write and fsync record, which is about transaction id, and makes later messages
+// in outbox wait for it. reason is a tag that Protocol.OnForced receives when the record is
 // durable.
 func (s *Site) Force(outbox *Outbox, id resource.ID, record protocols.Record, reason string, out *protocols.Effects) {
 	s.Journal.Force(record, id, reason, out)
@@ -184,14 +184,14 @@ func (s *Site) Decide(state *ParticipantState, decision resource.Decision, out *
 	s.Force(&state.Outbox, state.Transaction, resource.Resolved{Transaction: state.Transaction, Decision: decision}, ReasonResolved, out)
 }
 
-// SendWhenDurable sends a message as soon as the log records written so far for the outbox's
+// SendWhenDurable sends message to recipient as soon as the log records written so far for outbox's
 // transaction are on disk, which may be at once.
-func (s *Site) SendWhenDurable(outbox *Outbox, to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+func (s *Site) SendWhenDurable(outbox *Outbox, recipient protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if outbox.Mark <= s.DurableMark {
-		s.Send(to, message, out)
+		s.Send(recipient, message, out)
 		return
 	}
-	outbox.Messages = append(outbox.Messages, DeferredMessage{Mark: outbox.Mark, To: to, Message: message})
+	outbox.Messages = append(outbox.Messages, DeferredMessage{Mark: outbox.Mark, To: recipient, Message: message})
 }
 
 // FlushOutbox sends the messages in the outbox whose records have become durable.
@@ -246,10 +246,10 @@ func (s *Table[T]) Remove(id resource.ID) bool {
 	return found
 }
 
-// RemoveAndCancel removes a transaction's entry, if there is one, and cancels the transaction's
-// timer with the given name.
-func (s *Table[T]) RemoveAndCancel(id resource.ID, timer string, out *protocols.Effects) {
+// RemoveAndCancel removes the entry of transaction id, if there is one, and cancels that
+// transaction's timer named timerName.
+func (s *Table[T]) RemoveAndCancel(id resource.ID, timerName string, out *protocols.Effects) {
 	if s.Remove(id) {
-		out.CancelTimer(TimerOf(timer, id))
+		out.CancelTimer(TimerOf(timerName, id))
 	}
 }

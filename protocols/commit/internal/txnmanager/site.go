@@ -41,8 +41,8 @@ type Site struct {
 // Paxos Commit. The event handling that they share calls its methods.
 type Protocol interface {
 	// Recover restores the commit protocol's state at startup, after the keys and locks have been
-	// recovered from the disk. The argument found holds the protocol's own log records and its part
-	// of the snapshot. The method must call Site.ReserveIDs, or the node cannot begin transactions.
+	// recovered from disk. found holds the protocol's own log records and its part of the snapshot.
+	// Recover must call Site.ReserveIDs, or the node cannot begin transactions.
 	Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects)
 	// HandleDuplicate reports whether a client's request is already in progress or has been
 	// answered, so that no transaction should begin. It may reply to the client.
@@ -51,9 +51,9 @@ type Protocol interface {
 	Begin(id resource.ID, request ClientRequest, out *protocols.Effects)
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
-	// OnForced continues a transaction after one of its log records has been fsynced. The argument
-	// what is the tag that the protocol gave when it wrote the record.
-	OnForced(id resource.ID, what string, out *protocols.Effects)
+	// OnForced continues transaction id after one of its log records has been fsynced. reason is
+	// the tag that the protocol gave when it wrote the record.
+	OnForced(id resource.ID, reason string, out *protocols.Effects)
 	// OnTimer handles a timer that has fired.
 	OnTimer(timer protocols.Timer, out *protocols.Effects)
 	// Checkpoint returns the protocol's durable state, for inclusion in a snapshot.
@@ -100,8 +100,8 @@ func (s *Site) Resource() commit.Resource {
 }
 
 // Step handles one event by calling the commit protocol p, then delivers the node's messages to
-// itself, and takes a snapshot if one is due. The argument now is used only as the start time of
-// new transactions, which decides who may wait in a lock conflict.
+// itself, and takes a snapshot if one is due. now is used only as the start time of new
+// transactions; in a lock conflict only the older transaction may wait.
 func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if s.Halted {
 		return
@@ -156,8 +156,8 @@ func (s *Site) ReserveIDs(out *protocols.Effects) {
 	}
 }
 
-// onPersisted continues the work that waited for a disk write. The argument mark is the sequence
-// number of the write that has completed.
+// onPersisted continues the work that waited for the disk writes up to sequence number mark, which
+// have completed.
 func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
 	s.DurableMark = mark
 	for _, force := range s.Journal.Persisted(mark) {
@@ -209,12 +209,12 @@ func (s *Site) Send(to protocols.NodeID, message protocols.Message, out *protoco
 // Coordinates reports whether this node is the coordinator that began the transaction.
 func (s *Site) Coordinates(id resource.ID) bool { return id.Coordinator() == s.Self }
 
-// Others returns a copy of the given list without this node.
+// Others returns a copy of nodes without this node.
 func (s *Site) Others(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(node protocols.NodeID) bool { return node == s.Self })
 }
 
-// Union returns the nodes of both lists in increasing order, without duplicates.
+// Union returns the IDs that occur in nodes or in more, in increasing order and without duplicates.
 func Union(nodes []protocols.NodeID, more ...protocols.NodeID) []protocols.NodeID {
 	all := slices.Concat(nodes, more)
 	slices.Sort(all)
@@ -242,8 +242,8 @@ func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Eff
 	Note(notes.Decided, id, string(decision), out)
 }
 
-// NoteBlocked reports in the trace if executing r ran into a lock of a prepared but undecided
-// transaction. The report says whether r waits or was refused.
+// NoteBlocked reports in the trace if outcome, the result of executing r, shows that r ran into a
+// lock of a prepared but undecided transaction. The report says whether r waits or was refused.
 func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocols.Effects) {
 	if outcome.Blocker == 0 {
 		return
