@@ -143,7 +143,7 @@ func parseOptions(config protocols.Config) (Options, error) {
 	if r.Err == nil && least > most {
 		r.Fail("maxSessionTimeout", fmt.Sprintf("at least minSessionTimeout, %d", least/config.Tick), "minSessionTimeout")
 	}
-	if r.Err == nil && most > 1<<31*time.Millisecond {
+	if r.Err == nil && most >= 1<<31*time.Millisecond {
 		r.Fail("maxSessionTimeout", "less than 24 days")
 	}
 	specs, ok := parseSpecs(config.Parameters["servers"])

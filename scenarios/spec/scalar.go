@@ -70,7 +70,7 @@ func defaultSyntax(t reflect.Type) string {
 // hintRemoveQuotes returns the advice to remove the quotes if the YAML scalar t is a quoted number,
 // and "" otherwise.
 func hintRemoveQuotes(t *tree) string {
-	if t.kind == kindText && isNumber(t.text+"0") {
+	if t.kind == kindText && strings.ContainsAny(t.text, "0123456789") && isNumber(t.text+"0") {
 		return "write the number without quotes"
 	}
 	return ""
