@@ -22,8 +22,9 @@ import (
 type Subject struct {
 	// Protocol is the protocol that the nodes run.
 	Protocol protocols.Protocol
-	// Mutant is the bug to plant in all nodes, or the zero Mutant. If only its Wrap is nil, the
-	// search uses the bounds that expose the bug but does not plant it, as a control.
+	// Mutant is the bug to plant in all nodes, or the zero Mutant. If Mutant.Wrap is nil but its
+	// other fields are set, the search uses the bounds that expose the bug but does not plant it,
+	// as a control.
 	Mutant protocols.Mutant
 	// Codec encodes model states. It must know all types of the protocol, the simulator and the
 	// model.
@@ -71,13 +72,12 @@ func ProtocolModel(s Subject) *modeldef.Definition {
 	}
 }
 
-// starts maps each value of the setting "start", which says in what state the search begins, to the
-// model's constant.
+// starts maps each value of the model checker's setting "start", which says in what state the
+// search begins, to the corresponding nodes.Start.
 var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.StartAtRest, "leader": nodes.StartWithLeader}
 
-// newClusterModel returns the model checker's model of a generated cluster. It completes the given
-// configuration with the nodes and the clients that the user's settings (the second argument)
-// describe.
+// newClusterModel returns the model checker's model of a generated cluster. It completes config
+// with the nodes and the clients that the settings in values describe.
 func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	protocol, nodeCount, given := config.Protocol, values.Int("nodes"), map[string]string{}
 	for _, p := range protocolSettings(protocol) {
@@ -117,12 +117,13 @@ func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model
 	return newBoundedModel(config, values)
 }
 
-// onePerNode is the value of the setting "ranges", which assigns keys to nodes, under which each
-// node owns exactly one key.
+// onePerNode is a special value of the commit protocols' parameter "ranges", which assigns keys to
+// nodes. It makes each node of a model-checked cluster own exactly one key.
 const onePerNode = "nodes"
 
-// oneKeyPerNode returns the value of a commit protocol's parameter "ranges", which assigns keys to
-// nodes, under which node i owns the key ki.
+// oneKeyPerNode returns a value for the commit protocols' parameter "ranges", which lists the
+// boundaries between the nodes' key ranges. With that value, node 1 owns the key k1, node 2 owns
+// k2, and so on.
 func oneKeyPerNode(nodeCount int) string {
 	var boundaries []string
 	for i := 1; i < nodeCount; i++ {
@@ -134,8 +135,8 @@ func oneKeyPerNode(nodeCount int) string {
 // keyName returns the name of the key with index i, which is "k1" for 0.
 func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 
-// newClient returns the client with index i for a model-checked cluster. The given settings
-// determine which nodes it contacts and which operations it issues.
+// newClient returns client number i, counted from 0, of a model-checked cluster. The settings in
+// values determine which nodes it contacts and which operations it issues.
 func newClient(i int, values modeldef.Values) nodes.Client {
 	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {
@@ -156,8 +157,8 @@ func newClient(i int, values modeldef.Values) nodes.Client {
 	return c
 }
 
-// newCommand returns the n-th operation that a model-checked client issues in the named workload.
-// The argument client is the client's index. Both indexes start at 0.
+// newCommand returns operation number n of a model-checked client. workload is a value of the
+// setting "asks", such as "writes". Both n and the index client count from 0.
 func newCommand(workload string, client, n int) protocols.Command {
 	value := fmt.Sprintf("c%d.%d", client+1, n+1)
 	isReader := client%2 == 1

@@ -24,12 +24,12 @@ import (
 // Simulator executes the parts of a run that come before and after the steps that the model checker
 // explores.
 type Simulator interface {
-	// RunPrefix simulates a run up to and including the given time, passes each step to the
-	// observer, and returns the cluster's state. If a node fails, it returns the *sim.Failure as
-	// well.
+	// RunPrefix simulates the beginning of run, up to and including the virtual time until. It
+	// passes each step to observer, and returns the cluster's state. If a node fails, it also
+	// returns a *sim.Failure.
 	RunPrefix(run *spec.Run, until time.Duration, observer sim.Observer) (*sim.World, error)
-	// RunWithSteps simulates a whole run, calls takeSteps at the given time to insert the model
-	// checker's steps, and returns the verdicts.
+	// RunWithSteps simulates all of run and returns its verdicts. When the virtual time equals at,
+	// it calls takeSteps, which inserts the steps that the model checker chose.
 	RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error)
 }
 
@@ -40,10 +40,11 @@ type Scenario struct {
 	Scenario *spec.Scenario
 	// Run is the run to explore.
 	Run *spec.Run
-	// Setup describes the run's cluster to the simulator.
+	// Setup is the simulator's configuration of the nodes and clients of Run.
 	Setup *sim.Setup
-	// SuffixProperties lists the properties that need real time or the end of the run. They are
-	// checked by simulating the rest of the run from explored states.
+	// SuffixProperties lists the properties, such as availability, that depend on elapsed time or
+	// on how the run ends. They are checked by simulating the rest of the run (a suffix) from
+	// explored states.
 	SuffixProperties []explore.Property
 	// Simulator executes the run, with the same planted bug as the model, if there is one.
 	Simulator Simulator
@@ -85,9 +86,9 @@ func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	}
 }
 
-// newModel returns the model checker's model of a scenario's run, under the given settings. It
-// completes the given configuration with the scenario's cluster, and with the means to simulate the
-// run before and after the explored steps.
+// newModel returns the model checker's model of s.Run with the settings in values. It completes
+// config with the scenario's cluster, and with functions that simulate the run before and after the
+// explored steps.
 func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	from, err := time.ParseDuration(values["from"])
 	if err != nil || from < 0 || from > s.Run.Until {
@@ -117,8 +118,9 @@ func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explor
 	return model, err
 }
 
-// timelineDefaults returns the model checker's default settings for a run, such as the number of
-// crashes, from the faults that the run schedules after the given time.
+// timelineDefaults derives default settings for model-checking run, such as the number of crashes,
+// from its scheduled faults. from is the virtual time at which the search starts; faults that are
+// over by then do not count.
 func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	plan, defaults := nemesis.PlanSearch(run, from), map[string]string{"clients": "2", "operations": "1"}
 	for name, count := range plan.Budgets {

@@ -60,7 +60,7 @@ func clusterSettings(protocol protocols.Protocol) []modeldef.Parameter {
 }
 
 // scenarioSettings returns the model checker's settings that select the part of a scenario to
-// explore. The argument is the default time at which the search starts.
+// explore. from is the default virtual time at which the search starts.
 func scenarioSettings(from time.Duration) []modeldef.Parameter {
 	return []modeldef.Parameter{
 		{Name: "from", IsFreeForm: true, Default: from.String(), Help: "the time up to which the scenario is simulated; the search starts from the state at that time"},
@@ -143,7 +143,7 @@ func ScenarioSettings() []modeldef.Parameter {
 // scenario may have with any protocol.
 func IsScenarioSetting(name string) bool { return hasSetting(ScenarioSettings(), name) }
 
-// hasSetting reports whether one of the given model-checker settings has the given name.
+// hasSetting reports whether settings contains a model-checker setting called name.
 func hasSetting(settings []modeldef.Parameter, name string) bool {
 	return slices.ContainsFunc(settings, func(p modeldef.Parameter) bool { return p.Name == name })
 }
@@ -163,8 +163,9 @@ func ValidateCheckBounds(protocol protocols.Protocol) error {
 	return nil
 }
 
-// withDefaults overwrites the default values of the settings and returns the settings. If several
-// maps have a value for one setting, the last map wins.
+// withDefaults overwrites the default values in settings, and returns the same slice. Each map in
+// defaults goes from a setting's name to its new default. If several maps name one setting, the
+// last map wins.
 func withDefaults(settings []modeldef.Parameter, defaults ...map[string]string) []modeldef.Parameter {
 	for i := range settings {
 		for _, values := range defaults {
@@ -176,8 +177,8 @@ func withDefaults(settings []modeldef.Parameter, defaults ...map[string]string) 
 	return settings
 }
 
-// newBoundedModel returns the model checker's model for the given configuration, after adding the
-// search bounds, such as the number of crashes, from the given settings.
+// newBoundedModel adds the search bounds from the settings in values, such as the number of
+// crashes, to config, and returns the model checker's model for that configuration.
 func newBoundedModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	config.Budgets = nodes.Budgets{
 		Timers: values.Int("timers"), IdleTimers: values.Int("idle"), Ticks: values.Int("ticks"), ClientTimeouts: values.Int("expirations"),

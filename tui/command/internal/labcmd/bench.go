@@ -79,9 +79,8 @@ func newBench(l *lab) *cobra.Command {
 	return cli.Group(&cobra.Command{Use: "bench", Short: "Measure the speed of the simulator, the model checker or a real cluster"}, "", sim, explorer, clustercmd.NewBenchKV(l.Env))
 }
 
-// completeCommand finishes the setup of a subcommand of `bench`, and returns it. It adds the common
-// flags and help, and makes the subcommand call the given function and then print the measured
-// results.
+// completeCommand adds the common flags and help to cmd, a subcommand of `bench`, and returns cmd.
+// When executed, cmd calls measure and then prints the measurements.
 func (b *bench) completeCommand(measure func(), cmd *cobra.Command) *cobra.Command {
 	cmd.Long += "\n\nEach figure is the median of its rounds, with the smallest and the largest."
 	cmd.Example = "  quorumlab bench " + cmd.Use + " --rounds 11 --json"
@@ -99,14 +98,13 @@ func (b *bench) completeCommand(measure func(), cmd *cobra.Command) *cobra.Comma
 	return b.WithJSONFlag(cmd)
 }
 
-// measure runs one benchmark as often as --rounds says, and adds the measured quantities to the
-// results. The given function runs it once, and the remaining arguments describe the quantities.
-// The i-th number that the function returns is a sample of the i-th quantity; surplus numbers are
-// ignored.
-func (b *bench) measure(values func(round int) ([]float64, error), figures ...measurement) {
+// measure calls runRound as often as --rounds says, and adds the results to b.figures. figures
+// describes the measured quantities. The i-th number that runRound returns is a sample of
+// figures[i]; surplus numbers are ignored.
+func (b *bench) measure(runRound func(round int) ([]float64, error), figures ...measurement) {
 	for round := 0; round < b.rounds && b.err == nil; round++ {
 		b.Progress.Update(fmt.Sprintf("measuring %s: round %d of %d", figures[0].Name, round+1, b.rounds))
-		measured, err := values(round)
+		measured, err := runRound(round)
 		b.err = cmp.Or(b.ctx.Err(), err)
 		for i := 0; i < len(figures) && b.err == nil; i++ {
 			figures[i].Values = append(figures[i].Values, measured[i])
@@ -118,10 +116,9 @@ func (b *bench) measure(values func(round int) ([]float64, error), figures ...me
 	}
 }
 
-// measureAlternating benchmarks n variants, at most 3, by calling the given function with each
-// index. It returns the results by index. The first argument counts the repetitions of the
-// benchmark. In odd ones the order is reversed, so that a drift in the machine's speed favours no
-// variant.
+// measureAlternating calls measure for each of n benchmark variants, at most 3, and returns the
+// results by variant. round is the number of the benchmark's repetition. In odd rounds the variants
+// run in reverse order, so that a drift in the machine's speed favours none.
 func measureAlternating(round, n int, measure func(i int) (float64, error)) (values [3]float64, err error) {
 	for k := 0; k < n && err == nil; k++ {
 		i := []int{k, n - 1 - k}[round%2]
@@ -218,9 +215,9 @@ func (b *bench) measureModelChecker() {
 }
 
 // measureModel benchmarks the model checker on one model: with one worker, with two workers, and as
-// two independent searches. The title is the model's name followed by its parameters, as in
-// "twophase rms=8". Each sample repeats the search the given number of times.
-func (b *bench) measureModel(title string, times int) {
+// two independent searches. title is the model's name followed by its parameters, as in "twophase
+// rms=8". repetitions is the number of searches in each sample.
+func (b *bench) measureModel(title string, repetitions int) {
 	name, set, _ := strings.Cut(title, " ")
 	entry, err := b.findModel(name, "")
 	b.err = cmp.Or(b.err, err)
@@ -241,7 +238,7 @@ func (b *bench) measureModel(title string, times int) {
 	b.measure(func(round int) ([]float64, error) {
 		var bytes [3]float64
 		speed, err := measureAlternating(round, len(turns), func(i int) (speed float64, err error) {
-			speed, bytes[i], err = reference.MeasureSpeed(b.ctx, model, turns[i].copies, turns[i].workers, times)
+			speed, bytes[i], err = reference.MeasureSpeed(b.ctx, model, turns[i].copies, turns[i].workers, repetitions)
 			return speed, err
 		})
 		return []float64{speed[0], bytes[0], speed[1] / speed[0], speed[2] / speed[0]}, err

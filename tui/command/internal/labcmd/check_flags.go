@@ -90,12 +90,12 @@ func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
 	return nil, cli.UsageError("see `quorumlab list models`", "no model %q; %s", name, hint.For(name, l.modelNames()))
 }
 
-// explainParameterError turns an error about a model's parameter into a usage error that says what
-// is allowed. The first argument, such as "--set ", is put before the message. Any other error is
-// returned unchanged.
-func explainParameterError(flag string, err error) error {
+// explainParameterError turns a *modeldef.ParameterError, which reports an invalid setting of a
+// model, into a usage error that says what is allowed. The message begins with prefix, such as
+// "--set ". Any other error is returned unchanged.
+func explainParameterError(prefix string, err error) error {
 	if wrong, ok := errors.AsType[*modeldef.ParameterError](err); ok {
-		return cli.UsageError(wrong.Hint, "%s%s=%s: found %s, expected %s", flag, wrong.Name, wrong.Value, wrong.Found, wrong.Expected)
+		return cli.UsageError(wrong.Hint, "%s%s=%s: found %s, expected %s", prefix, wrong.Name, wrong.Value, wrong.Found, wrong.Expected)
 	}
 	return err
 }

@@ -87,8 +87,8 @@ func (c *modelCheck) describeProperty(name string) i18n.Message {
 	return verdict.PropertyName(name)
 }
 
-// describeLimit says in words why a model-checking search ended early. The argument names the limit
-// that was reached, such as "states" or "memory".
+// describeLimit says in words why a model-checking search ended early. bound names the limit that
+// was reached, such as "states" or "memory".
 func describeLimit(bound string) i18n.Message { return i18n.Lookup("command.limit."+bound, bound) }
 
 // printWalks prints how many random walks the model checker took through the state space, and what
@@ -154,8 +154,8 @@ func (c *modelCheck) describeReductions() i18n.Message {
 	return i18n.First(i18n.List(reductions...), i18n.New("command.none"))
 }
 
-// describeCollisions says how likely it is that the search took two states for one because their
-// fingerprints were equal. The argument is the upper bound on that probability.
+// describeCollisions says how likely it is that the model checker took two states for one because
+// their fingerprints (hashes) were equal. probability is an upper bound on that chance.
 func (c *modelCheck) describeCollisions(probability float64) i18n.Message {
 	switch {
 	case probability == 0 && c.model.Width() > 2:
@@ -168,8 +168,8 @@ func (c *modelCheck) describeCollisions(probability float64) i18n.Message {
 	return i18n.New("command.collisions.unlikely", "Probability", fmt.Sprintf("%.1g", probability), "Seed", c.flags.Seed)
 }
 
-// propertyWithSamePath looks among the results for earlier properties for a violation with the same
-// counterexample as f. It returns the name of the first such property, or "" if there is none.
+// propertyWithSamePath returns the name of the first violated property in earlier whose
+// counterexample equals that of the model checker's finding f. It returns "" if there is none.
 func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string {
 	for _, other := range earlier {
 		if f.Path != nil && other.Path != nil && other.Verdict == verdict.Violated && slices.Equal(other.Path.Steps, f.Path.Steps) &&
@@ -180,9 +180,9 @@ func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string 
 	return ""
 }
 
-// describeStatus describes the model checker's result for one property, selected by its index in
-// the report. It includes the length of the counterexample or example and, if the model comes from
-// a scenario, the result that the scenario expected.
+// describeStatus describes the model checker's result for the property report.Properties[index]. It
+// includes the length of the counterexample or example and, if the model comes from a scenario, the
+// result that the scenario expected.
 func describeStatus(report *checkReport, index int) i18n.Message {
 	f, v := &report.Findings[index], &report.Verdicts[index]
 	text := v.Status.Describe()
@@ -210,8 +210,8 @@ func describeStatus(report *checkReport, index int) i18n.Message {
 	return text
 }
 
-// printFinding prints the model checker's result for the report's property with the given index.
-// For a violation it also prints the counterexample, unless an earlier property has the same one.
+// printFinding prints the model checker's result for the property report.Properties[index]. For a
+// violation it also prints the counterexample, unless an earlier property has the same one.
 func (c *modelCheck) printFinding(report *checkReport, index int) {
 	l, f, v := c.lab, &report.Findings[index], &report.Verdicts[index]
 	l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
@@ -241,8 +241,8 @@ func (c *modelCheck) printFinding(report *checkReport, index int) {
 }
 
 // printSteps prints each step of a counterexample with the changes that it makes to the state. If
-// the counterexample ends in a cycle, the second argument is the number of the cycle's first step;
-// otherwise it is 0.
+// the counterexample ends in a cycle, loop is the number of the cycle's first step; otherwise loop
+// is 0.
 func (l *lab) printSteps(steps []explain.Step, loop int) {
 	for i, step := range steps {
 		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(l.Text(step.Description), maxStepColumns))

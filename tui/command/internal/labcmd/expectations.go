@@ -10,20 +10,20 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// markRequiredExpectations marks those of a scenario's expected results that the user gave on the
-// command line with --set. A command must check those or refuse to run, rather than skip them.
+// markRequiredExpectations marks as required each expected result of scenario that the user gave
+// with --set. A command must check a required expectation or refuse to run; it may not skip it.
 func (l *lab) markRequiredExpectations(scenario *spec.Scenario, p *scenarioFlags) {
 	if !slices.ContainsFunc(p.sets, runner.OverridesExpectation) {
 		return
 	}
 	text, others := scenario.Text, slices.DeleteFunc(slices.Clone(p.sets), runner.OverridesExpectation)
-	original, _ := l.Parse(scenario.Name, strings.NewReader(text), others...) // It may be invalid without them, and is nil then.
+	original, _ := l.Parse(scenario.Name, strings.NewReader(text), others...) // The scenario may be invalid without those overrides; original is then nil.
 	runner.MarkRequired(scenario, original, p.sets)
 }
 
-// refuseUnplayedExpectations returns a usage error if the user gave an expected result with --set
-// that would never be checked. That happens if it applies only to runs of the scenario that will
-// not be executed. The arguments are all of the scenario's runs, and those that will be executed.
+// refuseUnplayedExpectations returns a usage error if an expected result that the user gave with
+// --set applies only to runs that will not be executed. all holds every run of the scenario, and
+// played holds the runs that will be executed.
 func refuseUnplayedExpectations(all, played []spec.Run) error {
 	for _, run := range all {
 		for _, expectation := range run.Required {
@@ -35,9 +35,9 @@ func refuseUnplayedExpectations(all, played []spec.Run) error {
 	return nil
 }
 
-// printUnchecked says which of a scenario's expected results were not checked, and why. A scenario
-// may consist of several named runs, and there is one paragraph for each run and reason. The second
-// argument says whether to name the run.
+// printUnchecked says which of a scenario's expected results were not checked, and why. It prints
+// one paragraph for each run of the scenario and reason. If withRuns is true, each paragraph begins
+// with the run's name.
 func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 	for len(unchecked) > 0 {
 		first := unchecked[0]

@@ -12,10 +12,10 @@ import (
 // holds the streams, the common flags, and the runtime for nodes that are external programs.
 type lab struct {
 	*cli.Env
-	// programs runs the nodes that are given with --node.
+	// programs executes the external programs that the flag --node or a scenario names as nodes.
 	programs *wasi.Host
-	// hasNativeProgram is true if one of those programs is a native executable, whose runs cannot
-	// be repeated.
+	// hasNativeProgram is true if an external program that runs as a node is a native executable
+	// rather than WebAssembly. Its runs cannot be repeated.
 	hasNativeProgram bool
 }
 

@@ -47,8 +47,9 @@ type fileSummary struct {
 	Order      string `json:"order"` // Order is the value of --order.
 	Operations int    `json:"operations"`
 	Keys       int    `json:"keys"`
-	// Open, Faults and Shifted count the operations that never completed, the recorded faults, and
-	// the events whose time did not increase. Unused lists the fields that were ignored.
+	// Open counts the operations that never completed, Faults the recorded faults, and Shifted the
+	// events whose timestamp was not later than the previous one. Unused lists the fields of the
+	// history file that were ignored.
 	Open    int                       `json:"open"`
 	Faults  int                       `json:"faults"`
 	Shifted int                       `json:"shifted"`

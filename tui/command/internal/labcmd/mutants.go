@@ -47,7 +47,7 @@ func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 }
 
 // tableHeader returns the translatable column titles for a table of mutation test results. Each
-// argument is the last part of a title's message ID.
+// element of columns, such as "mutant", selects a message whose ID begins with "command.column.".
 func tableHeader(columns ...string) []i18n.Message {
 	return cli.Map(columns, func(column string) i18n.Message { return i18n.New("command.column." + column) })
 }

@@ -60,10 +60,10 @@ import (
 func main() { command.Main(skeleton.Protocol()) }
 `
 
-// writeProtocolModule generates a Go module from which the user can develop a new protocol. It
-// holds a copy of the example protocol under the given name. The last two arguments are the folder
-// to write it into, and the folder of quorumlab's source, on which it depends. Either may be "" for
-// the default.
+// writeProtocolModule generates a Go module from which the user can develop a protocol called name.
+// The module holds a renamed copy of the example protocol in package skeleton. dir is the folder to
+// write it into, and checkout is the folder of quorumlab's source; either may be "" for the
+// default.
 func (l *lab) writeProtocolModule(ctx context.Context, name, dir, checkout string) error {
 	pkg := strings.ReplaceAll(name, "-", "")
 	if err := l.checkNewName(name, pkg); err != nil {
@@ -110,8 +110,8 @@ func (l *lab) writeProtocolModule(ctx context.Context, name, dir, checkout strin
 // validProtocolName matches lower-case words that are joined by hyphens.
 var validProtocolName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
-// checkNewName returns a usage error if a new protocol's name is malformed or taken. It also
-// returns one if the second argument cannot be the name of the protocol's Go package.
+// checkNewName returns a usage error if name, the name of a new protocol, is malformed or taken, or
+// if pkg cannot be the name of that protocol's Go package.
 func (l *lab) checkNewName(name, pkg string) error {
 	imported := strings.Fields("main init testdata internal vendor command labtest spec simtest testing t")
 	switch {
@@ -125,9 +125,10 @@ func (l *lab) checkNewName(name, pkg string) error {
 	return nil
 }
 
-// moduleFiles returns the go.mod and go.sum of a new Go module that depends on quorumlab. The three
-// strings are the module's name, its folder, and the folder of quorumlab's source. The files copy
-// quorumlab's own requirements, so that the module builds without `go mod tidy`.
+// moduleFiles returns the contents of go.mod and go.sum, by file name, for a new Go module that
+// depends on quorumlab. module is the new module's path, dir is its folder, and checkout is the
+// folder of quorumlab's source, or "" to search for it. The files copy quorumlab's own
+// requirements, so that the module builds without `go mod tidy`.
 func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string][]byte, error) {
 	if checkout == "" {
 		checkout = findCheckout(ctx)

@@ -29,15 +29,15 @@ func (l *lab) showProgress(m i18n.Message) { l.Progress.Show(l.Text(m)) }
 // was written too recently.
 func (l *lab) updateProgress(m i18n.Message) { l.Progress.Update(l.Text(m)) }
 
-// printParagraph prints a message as an indented and wrapped item. It prints nothing for an empty message.
+// printParagraph prints m as an indented, word-wrapped paragraph. It prints nothing if m is empty.
 func (l *lab) printParagraph(m i18n.Message) {
 	if !m.IsZero() {
 		cli.PrintParagraph(l.Out, itemIndent, continuationIndent, l.Text(m))
 	}
 }
 
-// printDetail prints a message as a wrapped paragraph that belongs to the preceding item. It prints
-// nothing for an empty message.
+// printDetail prints m as a word-wrapped paragraph that is indented further than the preceding
+// line, which it explains. It prints nothing if m is empty.
 func (l *lab) printDetail(m i18n.Message) {
 	if !m.IsZero() {
 		cli.PrintParagraph(l.Out, continuationIndent, continuationIndent, l.Text(m))
@@ -102,9 +102,8 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	}
 }
 
-// printHiddenCount prints one line that counts, by status, the check results that are not shown
-// without --verbose. total is the number of all checks, whether shown or not. It prints nothing if
-// that flag is set.
+// printHiddenCount prints one line that counts, by status, the verdicts that only --verbose would
+// show. total is the number of all checks, whether shown or not. With --verbose it prints nothing.
 func (l *lab) printHiddenCount(verdicts []verdict.Verdict, total int) {
 	counts, hidden := map[verdict.Status]int{}, 0
 	for _, v := range verdicts {
@@ -170,9 +169,8 @@ func (l *lab) printTable(rows [][]i18n.Message) {
 	}
 }
 
-// count returns a translatable message for a number of things, such as "1,024 states". The first
-// argument is the ID of the message's text, in which the placeholder Number stands for n with its
-// digits grouped.
+// count returns a translatable message for n things, such as "1,024 states". id selects the
+// message's text, in which the placeholder Number stands for n with its digits grouped.
 func count[N int | uint64](id string, n N) i18n.Message {
 	return i18n.New(id, "Count", n, "Number", cli.GroupDigits(uint64(n)))
 }

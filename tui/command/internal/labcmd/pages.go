@@ -140,9 +140,9 @@ func (l *lab) site(ctx context.Context, folder string) error {
 	return nil
 }
 
-// buildSimulator compiles the simulator to WebAssembly and returns two scripts. The first contains
-// the program, compressed and in base64, because a page that is opened from disk may load nothing
-// but scripts. The second is Go's runtime support for browsers.
+// buildSimulator compiles the simulator to WebAssembly and returns two JavaScript files. simulator
+// contains the program, compressed and in base64, because a page that is opened from disk may load
+// nothing but scripts. runtime is Go's wasm_exec.js.
 func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) {
 	folder, err := os.MkdirTemp("", "quorumlab-site-")
 	if err != nil {

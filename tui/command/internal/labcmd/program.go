@@ -55,17 +55,17 @@ func faultNames() []string {
 	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
 }
 
-// register adds to a command the flag --node, which runs an external program as the nodes. It also
-// adds the flags for that test's workload, cluster size and faults. The last argument is the
-// default of --faults.
-func (f *programFlags) register(cmd *cobra.Command, faults string) {
+// register adds to cmd the flag --node, which runs an external program as the nodes. It also adds
+// the flags for that test's workload, cluster size and faults. defaultFaults is the default value
+// of --faults.
+func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
 	set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
 	cli.CountFlag(cmd, &f.nodes, "nodes", 3, 1, 99, "with --node: how many nodes there are, named n0, n1, …")
 	cli.CountFlag(cmd, &f.rate, "rate", 50, 1, math.MaxInt, "with --node: requests per second, of all clients together; about half are reads")
 	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: how long requests and faults go on")
-	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of random fault: "+strings.Join(faultNames(), ", "))
+	set.StringSliceVar(&f.faults, "faults", []string{defaultFaults}, "with --node: the `kinds` of random fault: "+strings.Join(faultNames(), ", "))
 	set.StringVar(&f.consistency, "consistency", property.StrictestIsolation(), "with --node: the isolation `level` that transactions must satisfy")
 	cli.RestrictFlag(cmd, "workload", "workload", workloads.Names)
 	cli.RestrictFlag(cmd, "faults", "kind", faultNames)
@@ -73,8 +73,8 @@ func (f *programFlags) register(cmd *cobra.Command, faults string) {
 }
 
 // validateArgs returns a validator for a command's arguments. If --node names an external program
-// to run as the nodes, it allows no arguments, and checks the ranges of the flags that configure
-// that test. Otherwise it rejects those flags, and calls the given validator.
+// to run as the nodes, the validator allows no arguments, and checks --time-limit and --rate.
+// Otherwise it rejects the flags that need --node, and calls withoutNode.
 func (f *programFlags) validateArgs(withoutNode cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {

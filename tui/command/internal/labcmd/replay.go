@@ -100,8 +100,8 @@ type traceKind int
 
 // These are the kinds of trace file.
 const (
-	// unknownTrace is a file that does not begin like any trace. Reading it as a scenarioTrace gives
-	// the best error message.
+	// unknownTrace is the kind of a file that does not begin like any trace. `replay` reads it as a
+	// simulator's trace, because that reader gives the best error message.
 	unknownTrace traceKind = iota
 	// scenarioTrace holds the simulated runs of a scenario, from `run`, `sweep` or `shrink`.
 	scenarioTrace
@@ -149,7 +149,7 @@ type counterexampleReplay struct {
 	Parameters map[string]string `json:"parameters"`
 	Mutant     string            `json:"mutant,omitempty"`
 	Property   string            `json:"property"`
-	// Violated is true if the replayed path violates Property, as it did when it was found.
+	// Violated is true if the replayed counterexample still violates Property.
 	Violated bool           `json:"violated"`
 	Run      []explain.Step `json:"run"`
 }
@@ -231,8 +231,8 @@ func clusterTraces(dir string) []string {
 }
 
 // checkNodeTraces replays the named trace files of real nodes, and checks the protocol's invariants
-// on them. Each of the given functions is called with every replayed event. It may return a partial
-// report together with an error.
+// on them. It calls each of watchers with every replayed step. It may return a partial report
+// together with an error.
 func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 	var sources []recorded.Source
 	for _, name := range names {
@@ -250,9 +250,9 @@ func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...f
 // folder where the results of a simulation or of a test on real processes are saved.
 const historyFileName = "history.jsonl"
 
-// checkClusterHistory checks the client history that a fault-injection test on real processes left
-// in the cluster's folder. The argument is the path of one node's trace in that folder. It returns
-// no verdicts if there is no history.
+// checkClusterHistory checks the client history that `torture`, the fault-injection test on real
+// processes, left in a cluster's folder. traceName is the path of any node's trace in that folder.
+// It returns no verdicts if there is no history.
 func checkClusterHistory(ctx context.Context, traceName string) ([]verdict.Verdict, error) {
 	name := filepath.Join(filepath.Dir(filepath.Dir(traceName)), historyFileName)
 	ops, _, err := cli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
@@ -315,9 +315,9 @@ func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *rec
 	}
 }
 
-// printStepCommands prints, for each violation found in the named trace files, a shell command line
-// that opens them in the interactive debugger at the point of the violation. The debugger takes one
-// file or a cluster's folder, so nothing is printed for any other set of files.
+// printStepCommands prints a `quorumlab step` command line for each violation in verdicts, which
+// opens the named traces of real nodes at that violation. It prints nothing unless names is one
+// file or all traces of a cluster's folder, because `step` accepts only those.
 func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, checked *recorded.Report) {
 	argument := names[0]
 	if len(names) > 1 {

@@ -181,9 +181,9 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 	return reports.ComparisonRows(l.Lab, flags.protocols)
 }
 
-// readRecording reads a file with a history of client operations, transactions or both, so that the
-// command `report` can measure its consistency and availability. The second argument is the value
-// of --initial, which gives the keys' initial values.
+// readRecording reads the named file with a history of client operations, transactions or both, so
+// that the command `report` can measure its consistency and availability. initial is the value of
+// --initial, which gives the keys' initial values.
 func readRecording(name, initial string) (reports.Recording, error) {
 	ops, report, err := cli.ReadHistory(name, historyfile.DecodeOptions{})
 	if err != nil {

@@ -60,14 +60,14 @@ func newRun(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// run simulates the scenario that the argument names with one seed, writes any requested trace and
-// history files, and prints the result. It is the body of the command `run`.
-func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
-	scenario, err := l.loadScenario(argument, &flags.scenarioFlags)
+// run simulates the scenario nameOrPath with one seed, writes any requested trace and history
+// files, and prints the result. It is the body of the command `run`.
+func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error {
+	scenario, err := l.loadScenario(nameOrPath, &flags.scenarioFlags)
 	if err != nil {
 		return err
 	}
-	last := l.repeatCommand("run", argument, "--seed", fmt.Sprint(flags.seed))
+	last := l.repeatCommand("run", nameOrPath, "--seed", fmt.Sprint(flags.seed))
 	if flags.run != "" {
 		at, err := runIndex(scenario, flags.run)
 		if err != nil {
@@ -135,9 +135,9 @@ func (l *lab) runWithTrace(ctx context.Context, scenario *spec.Scenario, options
 	return report, err
 }
 
-// exitCodeOf returns the process exit code for the results of executing a scenario. A
-// nondeterministic node takes precedence over a violated property, and that over an inconclusive
-// check.
+// exitCodeOf returns the process exit code for the results of executing a scenario. In order of
+// precedence, it is ExitInternal if a node was nondeterministic, ExitViolated if a verdict was
+// unexpected, ExitInconclusive if one was unknown, and else ExitOK.
 func exitCodeOf(report *runner.Report) int {
 	for _, result := range report.Runs {
 		if result.Failure != nil && !result.Failure.Deterministic {
@@ -175,8 +175,8 @@ func writeHistory(name string, result *runner.Result) error {
 	return result.WriteHistory(cli.CreateFile, name, cli.InsertBeforeExtension(name, ".transactions"))
 }
 
-// saveReport writes the results of executing a scenario to the file report.json in the given
-// folder. In the parent folder, it points the symbolic link `latest` at that folder.
+// saveReport writes report to folder/report.json, and points the symbolic link `latest` in the
+// parent folder at folder.
 func saveReport(folder string, report *runner.Report) error {
 	if err := cli.CreateFile(filepath.Join(folder, "report.json"), func(w io.Writer) error { return render.WriteJSON(w, report) }); err != nil {
 		return err

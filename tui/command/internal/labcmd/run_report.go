@@ -120,9 +120,9 @@ func eventsWithClients(result *runner.Result) []runner.Event {
 	return events
 }
 
-// printEvents prints the timeline of a run, with the time and kind of each event. The second
-// argument lists the numbers of the simulator steps that the verdicts refer to. An event at one of
-// these also shows that number, so that the reader can find it.
+// printEvents prints the timeline of a run, with the time and kind of each event. cited lists the
+// numbers of the simulator steps that the verdicts refer to. An event at such a step also shows the
+// step's number, so that the reader can find it.
 func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 	printRow := func(at time.Duration, kind string, text i18n.Message) {
 		kind += strings.Repeat(" ", max(0, 8-tui.Columns(kind)))
@@ -211,7 +211,7 @@ func (l *lab) printSummary(report *runner.Report) {
 	if report.Mutant != "" {
 		l.printLine(i18n.New("command.mutant-planted", "Mutant", report.Mutant))
 	}
-	wasExecuted := func(u spec.Unchecked) bool { // printRemarks has listed the expectations of those runs.
+	wasExecuted := func(u spec.Unchecked) bool { // printRemarks has already listed the unchecked expectations of executed runs.
 		return slices.ContainsFunc(report.Runs, func(r runner.Result) bool { return r.Run.Name == u.Run })
 	}
 	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), wasExecuted), true)

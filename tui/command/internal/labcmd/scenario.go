@@ -47,21 +47,22 @@ func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
 // refines its TLA+ specification.
 const refineHelp = "check every step of Zab against the specification, zab-spec"
 
-// repeatCommand returns a command line with which the user can reproduce a result. It consists of
-// the given subcommand, scenario and flags, followed by those flags of the running command that
-// affect a run. The scenario is "" if the nodes are an external program given with --node.
-func (l *lab) repeatCommand(command, scenario string, flags ...string) string {
+// repeatCommand returns a shell command line with which the user can reproduce a result. It
+// consists of the subcommand, scenario and flags, followed by the current invocation's flags that
+// affect a run, such as --set. scenario is "" if the nodes are an external program given with
+// --node.
+func (l *lab) repeatCommand(subcommand, scenario string, flags ...string) string {
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
 	}
-	return cli.CommandLine(slices.Concat([]string{command}, flags, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine", "lang", "verbose"))...)
+	return cli.CommandLine(slices.Concat([]string{subcommand}, flags, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine", "lang", "verbose"))...)
 }
 
-// loadScenario returns the scenario that a command's argument names or, if --node gives an external
-// program, the one that the flags describe. It loads any external programs that the scenario uses
-// as nodes, and translates its commentary into the language of --lang.
-func (l *lab) loadScenario(argument string, p *scenarioFlags) (*spec.Scenario, error) {
-	scenario, err := l.readScenario(argument, p)
+// loadScenario returns the scenario that nameOrPath names or, if --node gives an external program,
+// a scenario generated from the flags. It loads any external programs that the scenario uses as
+// nodes, and translates the scenario's commentary into the language of --lang.
+func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
+	scenario, err := l.readScenario(nameOrPath, p)
 	if err == nil {
 		err = l.openPrograms(scenario)
 	}
@@ -75,25 +76,25 @@ func (l *lab) loadScenario(argument string, p *scenarioFlags) (*spec.Scenario, e
 	return course.Translate(scenario, l.Lang)
 }
 
-// readScenario parses a scenario. If --node gives an external program to run as the nodes, the
-// scenario is generated from the flags. Otherwise the argument is the path of a file, if it looks
-// like one, or the name of a built-in scenario.
-func (l *lab) readScenario(argument string, p *scenarioFlags) (*spec.Scenario, error) {
+// readScenario parses the scenario file at nameOrPath or, if nameOrPath does not look like a path,
+// the built-in scenario of that name. If --node gives an external program to run as the nodes, the
+// scenario is generated from the flags instead.
+func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
 	if p.program.node != "" {
 		return l.Parse("--node", strings.NewReader(p.program.scenarioYAML()), p.sets...)
 	}
-	if !isPath(argument) {
-		if _, err := os.Stat(argument); err == nil && !slices.Contains(l.BuiltinNames(), argument) {
-			return nil, cli.UsageError("to name the file, write ./"+argument, "no scenario %q", argument)
+	if !isPath(nameOrPath) {
+		if _, err := os.Stat(nameOrPath); err == nil && !slices.Contains(l.BuiltinNames(), nameOrPath) {
+			return nil, cli.UsageError("to name the file, write ./"+nameOrPath, "no scenario %q", nameOrPath)
 		}
-		return l.LoadBuiltin(argument, p.sets...)
+		return l.LoadBuiltin(nameOrPath, p.sets...)
 	}
-	file, err := cli.OpenFile(argument)
+	file, err := cli.OpenFile(nameOrPath)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	return l.Parse(argument, file, p.sets...)
+	return l.Parse(nameOrPath, file, p.sets...)
 }
 
 // runNames returns the names of a scenario's runs, the variants in which it is executed, for

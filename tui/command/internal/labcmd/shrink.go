@@ -56,9 +56,9 @@ func newShrink(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// shrink minimizes a failing run: it removes faults and operations as long as the same property
-// still fails, and prints the reduced run. The two strings name the trace file to read, and the
-// file to which the reduced run's trace is written.
+// shrink minimizes the failing run in the trace file name: it removes faults and operations as long
+// as the same property still fails. It prints the reduced run, and writes its trace to the file
+// out, or next to the input if out is "".
 func (l *lab) shrink(ctx context.Context, name, out string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
@@ -99,10 +99,10 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 // seeds, minimizes and saves as traces. The others can be reproduced from their seeds.
 const maxSavedFailures = 10
 
-// shrinkAndSave minimizes some of the failing runs that a test with many seeds found, and saves
-// their traces in a folder. It records each file's name in the given slice, and returns the
-// minimized runs by their index in that slice. If ctx ends, it saves the remaining runs without
-// minimizing them, so that none is lost.
+// shrinkAndSave minimizes up to maxSavedFailures of the failing runs in failed, and saves their
+// traces in folder. It sets the field Trace of each saved failure to the file's name, and returns
+// the minimized runs by their index in failed. If ctx ends, it saves the remaining selected runs
+// without minimizing them.
 func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
 	results := map[int]*scenarios.ShrinkResult{}
 	for _, i := range selectFailures(failed, maxSavedFailures) {
@@ -126,10 +126,9 @@ func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, fol
 	return results, nil
 }
 
-// selectFailures chooses which failing runs to save, up to the given number, and returns their
-// indices. It prefers variety. Two failures are alike if they have the same scenario, variant
-// (run), violated property and source of faults (scripted or random). The first of each such group
-// comes before all repetitions.
+// selectFailures chooses up to limit failing runs to save, and returns their indices in failed. It
+// prefers variety: a failure comes last if an earlier one has the same scenario, run name, violated
+// property and source of faults (scripted or random).
 func selectFailures(failed []scenarios.Failure, limit int) []int {
 	var first, others []int
 	type kind struct{ scenario, run, mode, property string }
@@ -147,9 +146,9 @@ func selectFailures(failed []scenarios.Failure, limit int) []int {
 	return all[:min(len(all), limit)]
 }
 
-// saveFailure reproduces a failing run, and writes its trace to the named file. It executes the
-// given scenario with the seed of the failure f, and with the deliberate bug that was switched on
-// then, if any. It returns an internal error if the failure does not recur.
+// saveFailure reproduces the failure f, and writes its trace to the named file. It executes the
+// scenario in document with the seed and the planted bug (mutant) of f. It returns an internal
+// error if the failure does not recur.
 func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
 	report, err := l.runWithTrace(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
 	if err != nil {

@@ -79,22 +79,22 @@ func parseStartStep(at string) (int, error) {
 	return int(step), nil
 }
 
-// step opens the named scenario, trace or model in the interactive debugger or, without a terminal,
-// prints its events. If the name is "", it shows the built-in course of lessons instead. It is the
-// body of the command `step`.
-func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error {
+// step opens the scenario, trace or model called target in the interactive debugger or, without a
+// terminal, prints its events. If target is "", it shows the built-in course of lessons instead. It
+// is the body of the command `step`.
+func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 	start, err := parseStartStep(flags.at)
 	if err != nil {
 		return err
 	}
 	onScreen := l.Interactive && !l.JSON
-	if argument == "" && flags.program.node == "" {
+	if target == "" && flags.program.node == "" {
 		if !onScreen {
 			return l.printCourse()
 		}
 		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}, Step: start})
 	}
-	opened, err := l.openSource(argument, &flags.scenarioFlags)
+	opened, err := l.openSource(target, &flags.scenarioFlags)
 	if err != nil {
 		return err
 	}
@@ -111,26 +111,26 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 	case flags.svg:
 		return tui.WriteSVG(ctx, l.Out, tui.Options{Source: opened.Source, Run: first, Step: start, Lang: l.Lang})
 	case onScreen:
-		return l.showScreen(ctx, argument, flags, tui.Options{Source: opened.Source, Run: first, Step: start, Verify: opened.verify})
+		return l.showScreen(ctx, target, flags, tui.Options{Source: opened.Source, Run: first, Step: start, Verify: opened.verify})
 	}
 	return l.printRunSteps(ctx, opened.Source, all, start)
 }
 
-// showScreen runs the full-screen interactive debugger on the terminal. The argument is what the
-// user asked to open, or "" for the built-in course of lessons.
-func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags, options tui.Options) (err error) {
+// showScreen runs the full-screen interactive debugger on the terminal. target is the scenario,
+// trace or model that the user asked to open, or "" for the built-in course of lessons.
+func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, options tui.Options) (err error) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(100) // The stepper makes little garbage and runs for a long time.
 	}
 	options.In, options.Out, options.Lang = l.In, os.Stdout, l.Lang
-	if options.Source.Scenario == nil || slices.Contains(l.BuiltinNames(), argument) {
+	if options.Source.Scenario == nil || slices.Contains(l.BuiltinNames(), target) {
 		if options.Course, err = course.Chapters(l.Lab, l.Lang); err != nil {
 			return err
 		}
 		options.CompletedLessons, options.SaveProgress = loadProgress()
 	}
 	options.ReopenCommand = func(t *stepper.Tree) string {
-		name, branch, step := argument, t.Branch(), t.Step()
+		name, branch, step := target, t.Branch(), t.Step()
 		if t.Scenario != options.Source.Scenario { // The user chose another scenario in the stepper.
 			name, flags.sets = t.Scenario.Name, nil
 			if lesson, _ := course.FindLesson(options.Course, name); lesson != nil {
@@ -185,9 +185,9 @@ func (l *lab) printCourse() error {
 	return nil
 }
 
-// applyBranchFlag makes a simulated run repeat what the user did by hand in an earlier debugging
-// session, such as crashing a node. The second argument is the run's index in the scenario. The
-// third is the value of --branch, which encodes the user's actions.
+// applyBranchFlag makes the simulation of s.Scenario.Runs[run] repeat what the user did by hand in
+// an earlier debugging session, such as crashing a node. branch is the value of --branch, which
+// encodes those actions as JSON.
 func applyBranchFlag(s *stepper.Source, run int, branch string) error {
 	var interventions []trace.Intervention
 	r, err := &s.Scenario.Runs[run], json.Unmarshal([]byte(branch), &interventions)
@@ -201,9 +201,9 @@ func applyBranchFlag(s *stepper.Source, run int, branch string) error {
 	return nil
 }
 
-// printRunSteps executes some runs of a scenario or trace, selected by their indices, and prints
-// the simulator's events as text or JSON. It replaces the interactive debugger when there is no
-// terminal. The last argument is the number of the first event to print, or stepper.AtViolation to
+// printRunSteps executes runs of source and prints the simulator's steps as text or JSON. It
+// replaces the interactive debugger when there is no terminal. runs holds indices into
+// source.Scenario.Runs. start is the number of the first step to print, or stepper.AtViolation to
 // begin at the first violation.
 func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []int, start int) error {
 	printed := stepJSON{Schema: 1, Scenario: source.Scenario.Name, Seed: source.Seed, Mutant: source.Mutant}
@@ -263,9 +263,8 @@ type eventJSON struct {
 	Text  string `json:"text"`
 }
 
-// eventsOf returns, in their JSON form, the simulator events of the execution that the debugger
-// currently shows. The first argument holds that execution and the alternatives that branch off it.
-// The second is the number of the first event to return.
+// eventsOf returns, in their JSON form, the simulator steps of the execution that is selected in
+// the debugger's tree of executions t. It begins at the step numbered from.
 func eventsOf(t *stepper.Tree, from int) (events []eventJSON) {
 	branch, name := t.Branch(), t.World().Setup().Name
 	for row := range branch.AllRows() {

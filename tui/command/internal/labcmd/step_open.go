@@ -24,38 +24,40 @@ import (
 // export, with the names of the runs that it contains.
 type openedSource struct {
 	*stepper.Source
-	// runs names the runs in a trace. If it is nil, all of the scenario's runs are available.
+	// runs names the scenario's runs that an opened trace file contains. If it is nil, all of the
+	// scenario's runs are available.
 	runs []string
-	// verify replays a trace of the simulator and compares the hash. It is nil for other sources.
+	// verify replays the opened trace file, and returns an error if a step differs from the
+	// recording. It is nil unless the source is a trace of the simulator.
 	verify func(context.Context) error
 }
 
-// openSource loads what the user wants to see in the interactive debugger. The first argument names
-// a real cluster's folder, a trace file, a scenario or, if no scenario has that name, one of the
-// model checker's models.
-func (l *lab) openSource(argument string, p *scenarioFlags) (s openedSource, err error) {
-	file, err := l.openTrace(argument)
+// openSource loads what the user wants to see in the interactive debugger. target names a real
+// cluster's folder, a trace file, a scenario or, if no scenario has that name, one of the model
+// checker's models.
+func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err error) {
+	file, err := l.openTrace(target)
 	if err == nil {
 		defer file.Close()
 	}
-	traces, hasTraceExtension := clusterTraces(argument), filepath.Ext(argument) == ".jsonl"
+	traces, hasTraceExtension := clusterTraces(target), filepath.Ext(target) == ".jsonl"
 	switch isTrace := err == nil && file.kind != unknownTrace; {
 	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant"}, l.Command.Flags().Changed):
-		return s, cli.UsageError("leave out --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", argument)
+		return s, cli.UsageError("leave out --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", target)
 	case traces != nil:
 		return l.openRecordedSource(traces)
 	case isTrace:
 		return l.openTraceSource(file)
 	case hasTraceExtension:
-		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", argument))
-	case !slices.Contains(l.BuiltinNames(), argument) && slices.Contains(l.modelNames(), argument):
-		t := &tracefile.Trace{Version: tracefile.Version, Model: argument, Mutant: p.mutant, Steps: []string{}}
+		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", target))
+	case !slices.Contains(l.BuiltinNames(), target) && slices.Contains(l.modelNames(), target):
+		t := &tracefile.Trace{Version: tracefile.Version, Model: target, Mutant: p.mutant, Steps: []string{}}
 		if t.Parameters, err = parseSettings(p.sets); err != nil {
 			return s, err
 		}
-		return l.openModelSource(argument, t)
+		return l.openModelSource(target, t)
 	}
-	scenario, err := l.loadScenario(argument, p)
+	scenario, err := l.loadScenario(target, p)
 	return openedSource{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
 }
 
@@ -112,8 +114,8 @@ func (l *lab) openRecordedSource(traces []string) (s openedSource, err error) {
 	return s, err
 }
 
-// openModelSource opens a counterexample that the model checker saved, for stepping through it. The
-// name identifies the file in errors.
+// openModelSource opens t, a path through one of the model checker's models, for the interactive
+// debugger. name identifies the file or model in errors.
 func (l *lab) openModelSource(name string, t *tracefile.Trace) (s openedSource, err error) {
 	model, err := l.modelOf(name, t)
 	if err != nil {
@@ -138,9 +140,10 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 	return model, cli.WithFileName(name, explainParameterError("", err))
 }
 
-// selectRuns returns the indices of the runs of a scenario or trace that the debugger offers: the
-// named run, or all runs if the name is "". It also returns the run to show first. If the second
-// argument is stepper.AtViolation, that is the first run in which the scenario expects a violation.
+// selectRuns chooses the runs of a scenario or trace that the debugger offers, as indices into
+// s.Scenario.Runs. all holds the run called name, or every available run if name is "". first is
+// the run to open. If start is stepper.AtViolation, first is the earliest run in all that expects a
+// violation, if there is one.
 func (s *openedSource) selectRuns(name string, start int) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.Scenario.Runs {

@@ -30,7 +30,8 @@ type sweepFlags struct {
 	// mutants is "all" or a comma-separated list of deliberate bugs, for testing that the checks
 	// detect them. It is "" for an ordinary sweep.
 	mutants string
-	// reachAll makes a sweep inconclusive if an event never occurred or a check was never exercised.
+	// reachAll makes a sweep inconclusive if a milestone of the protocol, such as an election,
+	// never occurred, or if a check never had anything to check.
 	reachAll bool
 }
 
@@ -151,8 +152,9 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 }
 
 // showSweep prints the report on simulating many seeds (a sweep), followed by a command line that
-// reproduces the first failure. The first map holds the minimized failures by their index in the
-// report. The second maps each scenario's name to the command-line argument that selected it.
+// reproduces one failure, preferably one with a saved trace. shrunk holds the minimized failures by
+// their index in report.Failed. arguments maps each scenario's name to the command-line argument
+// that selected it.
 func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
 	l.PrintResult(report, func() { l.printSweep(report, shrunk) })
 	if len(report.Failed) == 0 {
@@ -176,9 +178,9 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 	}
 }
 
-// sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). The second
-// argument demands full coverage. The result is then inconclusive if some milestone of the
-// protocol, such as an election, never occurred, or if some check never had anything to check.
+// sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If
+// reachAll is true, a sweep without failures is also inconclusive when some milestone of the
+// protocol, such as an election, never occurred, or when some check never had anything to check.
 func sweepExitCode(report *scenarios.SweepReport, reachAll bool) int {
 	switch {
 	case len(report.Failed) > 0:

@@ -33,8 +33,8 @@ func (l *lab) addSweepOutputFlags(cmd *cobra.Command) {
 // faults or both.
 func describeMode(mode scenarios.Mode) i18n.Message { return i18n.New("command.mode." + string(mode)) }
 
-// printSweep prints the report on simulating many seeds (a sweep). The second argument holds
-// minimized versions of the failing runs, by their index in report.Failed.
+// printSweep prints the report on simulating many seeds (a sweep). shrunk holds minimized versions
+// of the failing runs, by their index in report.Failed.
 func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult) {
 	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", describeMode(report.Mode))
 	if report.Shard.Of > 1 {
@@ -53,9 +53,9 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	l.printSweepOutcome(report)
 }
 
-// printFailures lists failing runs that all have the given status, each with its seed. The last
-// argument holds their minimized versions by index. A panic's stack is printed only with the first
-// failure that has it.
+// printFailures lists failing runs that all have the given status, each with its seed. shrunk holds
+// minimized versions of the runs, by their index in failures. A panic's stack is printed only with
+// the first failure that has it.
 func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure, shrunk map[int]*scenarios.ShrinkResult) {
 	unlisted := 0
 	for i, f := range failures {

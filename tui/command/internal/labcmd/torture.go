@@ -93,12 +93,12 @@ func newTorture(l *lab) *cobra.Command {
 
 // torture plays the named scenario on real processes, writes the history of each run into the run's
 // folder, and prints the report.
-func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) error {
-	if argument == "" && flags.mutant != "" {
+func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags) error {
+	if nameOrPath == "" && flags.mutant != "" {
 		m, _ := l.Catalog.Mutant(flags.mutant) // An unknown name is reported by selectTortureRuns.
-		argument = cmp.Or(m.TortureScenario, mutantScenario)
+		nameOrPath = cmp.Or(m.TortureScenario, mutantScenario)
 	}
-	scenario, err := l.loadScenario(cmp.Or(argument, tortureScenario), &flags.scenarioFlags)
+	scenario, err := l.loadScenario(cmp.Or(nameOrPath, tortureScenario), &flags.scenarioFlags)
 	if err != nil {
 		return err
 	}
@@ -146,8 +146,8 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 }
 
 // backendOptions converts the flags of `torture`, the fault-injection command, into the options for
-// running a scenario on real processes. The second argument is the path of the executable that runs
-// the nodes. The third holds the scenario's runs as they were before the flags changed them.
+// running a scenario on real processes. program is the path of the executable that runs the nodes.
+// originalRuns holds the scenario's runs as they were before the flags changed them.
 func (l *lab) backendOptions(flags *tortureFlags, program string, originalRuns []spec.Run) cluster.Options {
 	return cluster.Options{
 		Dir: flags.dir, Program: program, Mutant: flags.mutant, Namespaces: flags.netns,
