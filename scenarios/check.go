@@ -4,85 +4,176 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"maps"
 	"runtime"
 	"slices"
+	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/verdict"
-	"quorumlab/protocols/i18n"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
-// CheckOptions says which of a scenario's runs to model-check, and within which bounds.
+// CheckOptions says what to model-check, within which bounds, and by which kind of search. The zero
+// value selects a breadth-first search within the default bounds, on all processors.
 type CheckOptions struct {
-	// Run is the name of the run to check. If it is empty, the first run is checked.
+	// Run is the name of the scenario's run to check. If it is empty, the first run is checked.
+	// Lab.CheckModel ignores it.
 	Run string
-	// Mutant, if not empty, is the name of a known bug to plant in all nodes.
+	// Mutant, if not empty, is the name of a known bug to plant in all nodes. Lab.CheckModel does not
+	// plant it, but records the name in checkpoints and counterexamples.
 	Mutant string
-	// Settings overrides the search bounds in the scenario file's section `check`. An entry such as
-	// "crashes": "1" allows at most one crash.
+	// Settings overrides the model's parameters, or the search bounds in the scenario file's section
+	// `check`. An entry such as "crashes": "1" allows at most one crash.
 	Settings map[string]string
-	// Search sets the number of workers and the limits on states and memory. The zero value
-	// uses all processors and has no limits.
+	// Search sets the number of workers, the reductions, and the limits on states and memory.
+	// Search.Checkpoint is ignored; use SaveCheckpoint.
 	Search explore.Options
+	// DepthFirst selects a depth-first search. It needs less memory, but uses one worker, and its
+	// counterexamples are not the shortest.
+	DepthFirst bool
+	// Walk selects random walks instead of an exhaustive search, unless Walk.Scheduler is empty.
+	// Its fields Seed, StopAtViolation and MaxMemory are taken from Search.
+	Walk randomwalk.Options
+	// SaveCheckpoint, if not nil, stores the state of a breadth-first search. It must call write
+	// with the destination, and should replace the previous checkpoint atomically. It is called
+	// periodically, and when the search stops at a limit or is interrupted.
+	SaveCheckpoint func(write func(io.Writer) error) error
+	// CheckpointInterval is the time between two periodic calls of SaveCheckpoint. 0 means one minute.
+	CheckpointInterval time.Duration
+	// Resume, if not nil, supplies a checkpoint from which a breadth-first search continues. The
+	// model, the settings and the mutant must be those of the saved search.
+	Resume io.Reader
 }
 
-// CheckResult holds the outcome of model-checking one run of a scenario.
-type CheckResult struct {
-	// Verdicts says for each property whether it holds, and whether the scenario expected that
-	// result.
-	Verdicts []verdict.Verdict
-	// Bounds describes the runs that were explored. The verdicts hold only within these bounds.
-	Bounds []i18n.Message
-	// Unexplored lists the kinds of event and the message types that never occurred in the search.
-	Unexplored []nodes.Gap
-	// OmittedFaults describes the faults that the scenario schedules but the model checker did not
-	// inject.
-	OmittedFaults []i18n.Message
-	// Search holds the number of states, and the shortest path for each violated property.
-	Search *explore.Result
-	// Model is the model that was checked. It can describe and replay the counterexamples in
-	// Search.
-	Model *nodes.Model
+// SearchError reports that a model was built, but that the model checker could not search it. For
+// example, the model does not support a requested reduction, or a checkpoint is damaged.
+type SearchError struct {
+	// Err is the model checker's error, such as explore.ErrNotSymmetric.
+	Err error
 }
+
+func (e *SearchError) Error() string { return e.Err.Error() }
+
+// Unwrap returns e.Err.
+func (e *SearchError) Unwrap() error { return e.Err }
+
+// maxScenarioStates is the default limit on the number of states when the model checker is run on a
+// scenario. Unlike a built-in model, a scenario was not designed to keep the search small.
+const maxScenarioStates = 5_000_000
 
 // Check model-checks one run of a scenario. It first simulates the run with seed 1 up to a start
 // time, which is options.Settings["from"] or by default just before the first fault. From that
 // state it explores every order of events, and lets the later faults happen at any time and at any
-// node.
+// node. If options.Search.MaxStates is 0, an exhaustive search stops after five million states.
 //
-// A violated property is not an error. Check returns an error if an option is invalid, if the model
-// checker cannot represent the state at the start time, or if ctx ends.
+// A violated property is not an error; see CheckResult.Status. Check returns an error if an option
+// is invalid, if the model checker cannot represent the start state, if the search fails
+// (*SearchError), or if the simulator cannot repeat a counterexample (*runner.ReplayError). If ctx
+// ends, Check returns the results so far together with the error of ctx.
 func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOptions) (*CheckResult, error) {
 	at := slices.IndexFunc(scenario.Runs, func(run spec.Run) bool { return options.Run == "" || run.Name == options.Run })
 	if at < 0 {
 		return nil, fmt.Errorf("the scenario %s has no run %q", scenario.Name, options.Run)
 	}
 	run := scenario.Runs[at]
-	if from, ok := options.Settings["from"]; ok { // The default budgets depend on the start.
+	if from, ok := options.Settings["from"]; ok { // Faults before this time must not count towards the default bounds.
 		run.Check = map[string]string{}
 		maps.Copy(run.Check, scenario.Runs[at].Check)
 		run.Check["from"] = from
 	}
-	entry, err := l.ScenarioModel(scenario, &run, options.Mutant)
+	definition, err := l.ScenarioModel(scenario, &run, options.Mutant)
 	if err != nil {
 		return nil, err
 	}
-	model, values, err := entry.Build(options.Settings)
+	options.Search.MaxStates = cmp.Or(options.Search.MaxStates, maxScenarioStates)
+	return l.check(ctx, definition, &run, options)
+}
+
+// CheckModel model-checks a model without a scenario. The method ProtocolModels returns definitions
+// for small clusters of the lab's protocols, and package checker/explore/reference has those of
+// published specifications. options.Mutant must name the bug, if any, that was planted in definition.
+// The errors are as for Check, but there is no default limit on the number of states.
+func (l *Lab) CheckModel(ctx context.Context, definition *modeldef.Definition, options CheckOptions) (*CheckResult, error) {
+	return l.check(ctx, definition, nil, options)
+}
+
+// check builds a model from definition, searches it, and repeats each counterexample in the
+// simulator. run is the scenario's run that the model stands for, or nil if there is no scenario.
+func (l *Lab) check(ctx context.Context, definition *modeldef.Definition, run *spec.Run, options CheckOptions) (*CheckResult, error) {
+	model, settings, err := definition.Build(options.Settings)
 	if err != nil {
 		return nil, err
 	}
-	options.Search.Workers = cmp.Or(options.Search.Workers, runtime.GOMAXPROCS(0))
-	search, err := explore.Run(ctx, model, options.Search)
-	if err = cmp.Or(err, ctx.Err()); err != nil {
+	r := &CheckResult{Name: definition.Name, Run: run, Mutant: options.Mutant, Settings: settings, Model: model}
+	if err := r.search(ctx, options); err != nil {
+		return nil, &SearchError{err}
+	}
+	if err := runner.ReplayFindings(model, r.Search); err != nil {
 		return nil, err
 	}
-	cluster := model.(*nodes.Model)
-	return &CheckResult{
-		Verdicts: l.CheckFindings(&run, search.Findings), Bounds: cluster.Bounds(), Unexplored: cluster.Unexplored(search),
-		OmittedFaults: runner.UnexploredFaults(&run, values["from"]), Search: search, Model: cluster,
-	}, runner.ReplayFindings(model, search)
+	r.describeSearch(options.Search)
+	if run != nil {
+		r.addVerdicts(l.CheckFindings(run, r.Search.Findings))
+	}
+	if r.Search.Bound == explore.Interrupted {
+		return r, ctx.Err()
+	}
+	return r, nil
+}
+
+// search explores r.Model with the kind of search that options selects, and sets r.Search and
+// r.Workers.
+func (r *CheckResult) search(ctx context.Context, options CheckOptions) (err error) {
+	search, walk := options.Search, options.Walk
+	search.Workers = cmp.Or(search.Workers, runtime.GOMAXPROCS(0))
+	search.Checkpoint = r.checkpointOptions(options)
+	r.Workers = search.Workers
+	switch {
+	case walk.Scheduler != "":
+		walk.Seed, walk.StopAtViolation, walk.MaxMemory = search.Seed, search.StopAtViolation, search.MaxMemory
+		r.Search, err = randomwalk.Run(ctx, r.Model, walk)
+	case options.DepthFirst:
+		r.Workers = 1
+		r.Search, err = explore.RunDepthFirst(ctx, r.Model, search)
+	case options.Resume != nil:
+		r.Search, err = explore.Resume(ctx, r.Model, search, options.Resume)
+	default:
+		r.Search, err = explore.Run(ctx, r.Model, search)
+	}
+	return err
+}
+
+// checkpointOptions returns the model checker's options for saving or resuming a search of r.Model,
+// or nil if options asks for neither. The result includes a description of the model, so that the
+// checkpoint of another search is rejected.
+func (r *CheckResult) checkpointOptions(options CheckOptions) *explore.CheckpointOptions {
+	save := options.SaveCheckpoint
+	if save == nil && options.Resume == nil {
+		return nil
+	}
+	subject := r.Name + ": " + r.FormatSettings() + r.Settings["scenario"]
+	if r.Mutant != "" {
+		subject += "; mutant " + r.Mutant
+	}
+	lastSave, interval := time.Now(), cmp.Or(options.CheckpointInterval, time.Minute)
+	return &explore.CheckpointOptions{
+		Subject: subject,
+		IsDue: func() bool {
+			due := save != nil && time.Since(lastSave) >= interval
+			if due {
+				lastSave = time.Now()
+			}
+			return due
+		},
+		Write: func(write func(io.Writer) error) error {
+			if save == nil {
+				return nil
+			}
+			return save(write)
+		},
+	}
 }

@@ -1,8 +1,11 @@
 package scenarios_test
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"log"
 	"slices"
 	"strings"
@@ -12,7 +15,9 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/reference"
 	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/skeleton"
@@ -35,6 +40,52 @@ func ExampleLab_Check() {
 	}
 	fmt.Println(result.Verdicts[0].Property, result.Verdicts[0].Status)
 	// Output: linearizable violated
+}
+
+// twoPhaseModel returns the published specification of two-phase commit.
+func twoPhaseModel() *modeldef.Definition {
+	all := reference.All()
+	return &all[slices.IndexFunc(all, func(d modeldef.Definition) bool { return d.Name == "twophase" })]
+}
+
+func ExampleLab_CheckModel() {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		log.Fatal(err)
+	}
+	result, err := lab.CheckModel(context.Background(), twoPhaseModel(), scenarios.CheckOptions{Settings: map[string]string{"rms": "3"}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(result.Status(), result.Search.Distinct)
+	// Output: holds 288
+}
+
+func TestCheckResumesOnlyItsOwnCheckpoint(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var saved bytes.Buffer
+	settings := map[string]string{"rms": "5"}
+	partial, err := lab.CheckModel(t.Context(), twoPhaseModel(), scenarios.CheckOptions{
+		Settings: settings, Search: explore.Options{MaxStates: 100},
+		SaveCheckpoint: func(write func(io.Writer) error) error {
+			saved.Reset()
+			return write(&saved)
+		},
+	})
+	if err != nil || partial.Status() != verdict.Unknown {
+		t.Fatalf("the limited search gave %+v, %v", partial, err)
+	}
+	resumed, err := lab.CheckModel(t.Context(), twoPhaseModel(), scenarios.CheckOptions{Settings: settings, Resume: bytes.NewReader(saved.Bytes())})
+	if err != nil || resumed.Status() != verdict.Holds || resumed.Search.Distinct != 8832 {
+		t.Fatalf("the resumed search gave %+v, %v", resumed, err)
+	}
+	_, err = lab.CheckModel(t.Context(), twoPhaseModel(), scenarios.CheckOptions{Settings: map[string]string{"rms": "4"}, Resume: &saved})
+	if _, ok := errors.AsType[*scenarios.SearchError](err); !ok {
+		t.Errorf("resuming with other settings gave %v, want a SearchError", err)
+	}
 }
 
 // TimerBug is the template's node with a bug that panics whenever a timer fires.
@@ -108,7 +159,7 @@ func TestCheckShowsTheStackOfAPanic(t *testing.T) {
 		if finding.Path == nil {
 			t.Fatalf("from %s: the search does not find the panic", from)
 		}
-		wantTimerBugStack(t, result.Model.Failure(finding.Path))
+		wantTimerBugStack(t, result.Model.(*nodes.Model).Failure(finding.Path))
 	}
 }
 

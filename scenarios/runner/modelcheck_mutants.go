@@ -1,8 +1,11 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"runtime"
+	"slices"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
@@ -69,11 +72,39 @@ func (c *MutantCheck) Verdict() verdict.Status {
 // search for a planted bug without the bug.
 const maxControlStates = 5_000_000
 
-// CheckMutant model-checks a protocol with the planted bug m until it finds a violation. As a
-// control experiment, it then repeats the search without the bug. controlCache stores the results
-// of such control searches, so that bugs with equal search bounds share one. CheckMutant returns an
-// error if ctx ends, or if the simulator cannot repeat a counterexample.
-func (l *Runner) CheckMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controlCache map[string]*ControlCheck) (*MutantCheck, error) {
+// CheckableMutants returns the known bugs (mutants) that the model checker should find in the named
+// protocols, or in all protocols if none is named.
+func (l *Runner) CheckableMutants(names ...string) []protocols.Mutant {
+	return slices.DeleteFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool {
+		return m.Check.SkipReason != "" || len(names) > 0 && !slices.Contains(names, m.CheckedProtocol())
+	})
+}
+
+// CheckMutants tests whether the model checker finds each of the given known bugs (mutants), and
+// finds no violation within the same bounds without the bug. If progress is not nil, it is called
+// with each mutant's index before that mutant is checked. If ctx ends or a check fails, CheckMutants
+// returns the results so far together with the error.
+func (l *Runner) CheckMutants(ctx context.Context, mutants []protocols.Mutant, options explore.Options, progress func(index int)) ([]*MutantCheck, error) {
+	options.Workers = cmp.Or(options.Workers, runtime.GOMAXPROCS(0))
+	results, controlCache := []*MutantCheck{}, map[string]*ControlCheck{}
+	for i := range mutants {
+		if progress != nil {
+			progress(i)
+		}
+		result, err := l.checkMutant(ctx, &mutants[i], options, controlCache)
+		if err != nil {
+			return results, err
+		}
+		results = append(results, result)
+	}
+	return results, nil
+}
+
+// checkMutant model-checks a protocol with the planted bug m until it finds a violation. As a
+// control experiment, it then repeats the search without the bug. controlCache stores the results of
+// such searches, so that bugs with equal search bounds share one. checkMutant returns an error if
+// ctx ends, or if the simulator cannot repeat a counterexample.
+func (l *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controlCache map[string]*ControlCheck) (*MutantCheck, error) {
 	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
 	options.StopAtViolation = true
 	model, result, err := l.searchMutant(ctx, *m, options)
@@ -134,9 +165,25 @@ func (l *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options e
 	return model, result, err
 }
 
+// ReplayError reports that the simulator could not repeat a path that the model checker found. The
+// model and the simulator then disagree, which is a bug in quorumlab.
+type ReplayError struct {
+	// Property is the name of the property that the path violates or reaches.
+	Property string
+	// Err describes the disagreement.
+	Err error
+}
+
+func (e *ReplayError) Error() string {
+	return fmt.Sprintf("replaying the path for %s: %v", e.Property, e.Err)
+}
+
+// Unwrap returns e.Err.
+func (e *ReplayError) Unwrap() error { return e.Err }
+
 // ReplayFindings repeats in the simulator each path that the model checker reported in r, such as a
-// counterexample. It does nothing unless model consists of real protocol nodes. An error means that
-// the model and the simulator disagree, which is a bug in quorumlab.
+// counterexample. It does nothing unless model consists of real protocol nodes. Any error is a
+// *ReplayError.
 func ReplayFindings(model explore.Model, r *explore.Result) error {
 	cluster, ok := model.(*nodes.Model)
 	if !ok {
@@ -147,7 +194,7 @@ func ReplayFindings(model explore.Model, r *explore.Result) error {
 			continue
 		}
 		if err := cluster.Replay(f.Path); err != nil {
-			return fmt.Errorf("replaying the path for %s: %w", f.Property.Name, err)
+			return &ReplayError{f.Property.Name, err}
 		}
 	}
 	return nil

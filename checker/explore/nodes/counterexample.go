@@ -87,9 +87,9 @@ func (m *Model) describeInvariantViolation(path *explore.Path, violated protocol
 type OutlineLine struct {
 	// Step is the number of the counterexample's step in which the event happened, or 0 if it
 	// happened before the search began.
-	Step int
+	Step int `json:"step"`
 	// Text describes the event.
-	Text i18n.Message
+	Text i18n.Message `json:"text"`
 }
 
 // Outline summarizes a path that violates the named property. It lists the faults, the timeouts,

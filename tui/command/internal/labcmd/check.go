@@ -5,11 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"math"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,10 +16,10 @@ import (
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/randomwalk"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
@@ -112,100 +109,86 @@ func newCheck(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// modelCheck holds the model and the flags for one execution of `check`, the command that runs the
-// model checker.
-type modelCheck struct {
-	lab    *lab
-	name   string    // The name of the model or the scenario.
-	run    *spec.Run // The scenario's run that is checked, or nil if the model is not from a scenario.
-	model  explore.Model
-	values modeldef.Values // The values of all the model's parameters.
-	flags  checkFlags
-}
-
 // check runs the model checker on the named model or scenario and prints the result. It is the body
 // of the command `check`.
 func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
-	c := &modelCheck{lab: l, flags: flags}
-	if err := c.prepare(name); err != nil {
+	options, err := flags.options()
+	if err != nil {
 		return err
 	}
-	options := c.flags.Options
-	if flags.checkpoint != "" || flags.resume != "" {
-		options.Checkpoint = c.checkpointOptions()
+	var scenario *spec.Scenario
+	var model *modeldef.Definition
+	switch {
+	case !l.isModelName(name):
+		scenario, err = l.loadCheckedScenario(name, &flags, options.Settings)
+	case flags.run != "":
+		err = cli.UsageError("", "--run %s: %s is not a scenario, so it has no runs", flags.run, name)
+	default:
+		model, err = l.findModel(name, flags.mutant)
+	}
+	if err != nil {
+		return err
+	}
+	if flags.resume != "" {
+		file, err := cli.OpenFile(flags.resume)
+		if err != nil {
+			return cli.UsageError("", "%s: %v", name, err)
+		}
+		defer file.Close()
+		options.Resume = file
 	}
 	started := time.Now()
-	options.Progress = func(p explore.Progress) {
-		l.updateProgress(exploreProgress(p, time.Since(started)))
-	}
-	flags.walk.Progress = func(walks int, steps uint64) {
+	options.Search.Progress = func(p explore.Progress) { l.updateProgress(exploreProgress(p, time.Since(started))) }
+	options.Walk.Progress = func(walks int, steps uint64) {
 		l.updateProgress(i18n.List(count("command.count.walks", walks), count("command.count.steps", steps)))
 	}
-	var result *explore.Result
-	var err error
-	switch {
-	case flags.scheduler != "":
-		flags.walk.Scheduler, flags.walk.Seed = randomwalk.Scheduler(flags.scheduler), flags.Seed
-		flags.walk.StopAtViolation, flags.walk.MaxMemory = flags.StopAtViolation, options.MaxMemory
-		result, err = randomwalk.Run(ctx, c.model, flags.walk)
-	case flags.dfs:
-		c.flags.Workers = 1
-		result, err = explore.RunDepthFirst(ctx, c.model, options)
-	case flags.resume != "":
-		result, err = cli.ReadFile(flags.resume, func(r io.Reader) (*explore.Result, error) { return explore.Resume(ctx, c.model, options, r) })
-	default:
-		result, err = explore.Run(ctx, c.model, options)
+	var result *scenarios.CheckResult
+	if scenario != nil {
+		result, err = l.Check(ctx, scenario, options)
+	} else {
+		result, err = l.CheckModel(ctx, model, options)
 	}
-	switch {
+	if result == nil {
+		return explainCheckError(name, flags.resume, err)
+	}
+	// With a result, err can only be an interrupt.
+	return cmp.Or(l.showCheck(result, flags), err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{result.Status()})))
+}
+
+// explainCheckError rewords an error from model-checking the model or scenario called name in terms
+// of the flags of `check`, and gives it an exit code. resumed is the file of --continue, or "".
+func explainCheckError(name, resumed string, err error) error {
+	if _, ok := errors.AsType[*runner.ReplayError](err); ok {
+		return cli.InternalError(err)
+	}
+	switch _, inSearch := errors.AsType[*scenarios.SearchError](err); {
+	case !inSearch:
+		return explainParameterError("--set ", err)
 	case errors.Is(err, explore.ErrNotReducible):
 		return cli.UsageError("check it without --por", "--por: %s has no steps to reorder", name)
 	case errors.Is(err, explore.ErrNotSymmetric):
 		return cli.UsageError("possible for tcommit, twophase, paxos-spec, paxoscommit-spec and zab-spec", "--symmetry: %s has no equivalent parts to swap", name)
-	case err != nil:
-		return cli.UsageError("", "%s: %v", name, err)
+	case resumed != "":
+		err = cli.WithFileName(resumed, err)
 	}
-	if err := runner.ReplayFindings(c.model, result); err != nil {
-		return cli.InternalError(err)
+	return cli.UsageError("", "%s: %v", name, err)
+}
+
+// showCheck prints the model checker's result, and writes the first counterexample to the file of
+// --trace if that flag is set. It returns an error if that file cannot be written.
+func (l *lab) showCheck(result *scenarios.CheckResult, flags checkFlags) error {
+	for _, timer := range result.UnknownTimers {
+		l.Hint("fires=%s: no timer with that name was set; %s", timer, hint.For(timer, result.Model.(*nodes.Model).TimerNames()))
 	}
-	c.warnOfUnknownTimers()
 	// Write the trace first: the reader of our output may exit, which ends this process.
-	written, err := c.writeCounterexample(result)
-	report := c.newReport(result)
-	l.PrintResult(report, func() { c.print(report) })
+	written, err := l.writeCounterexample(result, flags.trace)
+	printer := &checkPrinter{lab: l, result: result, flags: flags}
+	report := newCheckReport(result, flags)
+	l.PrintResult(report, func() { printer.print(report) })
 	if written && err == nil {
 		l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
 	}
-	if result.Bound == explore.Interrupted {
-		return cmp.Or(err, ctx.Err())
-	}
-	return cmp.Or(err, cli.ExitWith(report.exitCode()))
-}
-
-// prepare sets up the command `check`. It completes the model checker's options from the flags, and
-// builds the model of the given name, which may also name a scenario.
-func (c *modelCheck) prepare(name string) error {
-	f := &c.flags
-	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
-	set, err := parseSettings(f.sets)
-	if err := cmp.Or(err, f.limitMemory(), cli.CheckWritable(f.trace), cli.CheckWritable(f.checkpoint)); err != nil {
-		return err
-	}
-	entry, err := c.selectModel(name, set)
-	if err == nil {
-		c.name = entry.Name
-		c.model, c.values, err = entry.Build(set)
-	}
-	return explainParameterError("--set ", err)
-}
-
-// warnOfUnknownTimers warns of misspelled names in the model parameter "fires", which lists the
-// timers that may fire. It prints a hint for each listed timer that no node set during the search.
-func (c *modelCheck) warnOfUnknownTimers() {
-	for only := range strings.SplitSeq(c.values["fires"], ",") {
-		if w, ok := c.model.(*nodes.Model); ok && only != "" && !slices.Contains(w.TimerNames(), only) {
-			c.lab.Hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.TimerNames()))
-		}
-	}
+	return err
 }
 
 // exploreProgress formats the progress of a model-checking search as one line of at most 80
@@ -231,58 +214,16 @@ func abbreviateNumber(n uint64) string {
 	return fmt.Sprintf("%.0fT", x)
 }
 
-// writeCounterexample writes the first counterexample to the file of --trace, if that flag is set.
-// It reports whether there was one to write.
-func (c *modelCheck) writeCounterexample(r *explore.Result) (written bool, err error) {
-	if c.flags.trace == "" {
+// writeCounterexample writes the model checker's first counterexample to the named file, unless file
+// is "". It reports whether it tried to write one.
+func (l *lab) writeCounterexample(result *scenarios.CheckResult, file string) (written bool, err error) {
+	if file == "" {
 		return false, nil
 	}
-	for _, f := range r.Findings {
-		if f.Verdict != verdict.Violated {
-			continue
-		}
-		t := tracefile.New(c.name, c.model, c.values, c.flags.mutant, f.Property.Name, f.Path)
-		return true, cli.CreateFile(c.flags.trace, t.Write)
+	counterexample := result.Counterexample()
+	if counterexample == nil {
+		l.Hint("nothing is violated, so no trace is written")
+		return false, nil
 	}
-	c.lab.Hint("nothing is violated, so no trace is written")
-	return false, nil
-}
-
-// formatSettings formats a model's parameters as "name=value, …", sorted by name. It leaves out
-// empty values, and the parameter that holds a whole scenario file.
-func formatSettings(values map[string]string) string {
-	var set []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if values[name] != "" && name != "scenario" {
-			set = append(set, name+"="+values[name])
-		}
-	}
-	return strings.Join(set, ", ")
-}
-
-// checkpointOptions returns the options that make a search save itself to the file of --checkpoint,
-// at the interval of --every. They include a description of the model, so that --continue can
-// reject the file of another search.
-func (c *modelCheck) checkpointOptions() *explore.CheckpointOptions {
-	last := time.Now()
-	subject := c.name + ": " + formatSettings(c.values) + c.values["scenario"]
-	if c.flags.mutant != "" {
-		subject += "; mutant " + c.flags.mutant
-	}
-	return &explore.CheckpointOptions{
-		Subject: subject,
-		IsDue: func() bool {
-			due := c.flags.checkpoint != "" && time.Since(last) >= c.flags.every
-			if due {
-				last = time.Now()
-			}
-			return due
-		},
-		Write: func(write func(io.Writer) error) error {
-			if c.flags.checkpoint == "" {
-				return nil
-			}
-			return cli.ReplaceFile(c.flags.checkpoint, write)
-		},
-	}
+	return true, cli.CreateFile(file, counterexample.Write)
 }

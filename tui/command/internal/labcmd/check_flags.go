@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"runtime/debug"
@@ -14,9 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore/modeldef"
+	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -67,8 +70,8 @@ func (l *lab) modelNames() []string {
 	return cli.Map(all, func(e modeldef.Definition) string { return e.Name })
 }
 
-// findModel returns the model checker's model with the given name. The second argument, unless it
-// is "", names a deliberate bug to switch on in it. It returns a usage error if there is no such
+// findModel returns the model checker's model with the given name. If mutant is not "", it names a
+// deliberate bug to switch on in all nodes. findModel returns a usage error if there is no such
 // model, or if the bug does not apply to it.
 func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
 	all, err := l.allModels()
@@ -107,22 +110,38 @@ const (
 	porSleep      = "sleep"
 )
 
-// selectModel returns the model with the given name or, if there is none, builds a model from the
-// scenario of that name. The map holds the values of --set. Entries that override fields of the
-// scenario, rather than parameters of the model, are applied and deleted from the map.
-func (c *modelCheck) selectModel(name string, set map[string]string) (*modeldef.Definition, error) {
-	l, f := c.lab, &c.flags
-	if !isPath(name) && (slices.Contains(l.modelNames(), name) || !slices.Contains(l.BuiltinNames(), name)) {
-		if f.run != "" {
-			return nil, cli.UsageError("", "--run %s: %s is not a scenario, so it has no runs", f.run, name)
-		}
-		return l.findModel(name, f.mutant)
+// options converts the flags of `check` into the library's options for model checking, apart from
+// the checkpoint to resume. It also sets the process's memory limit, and returns an error if an
+// output file cannot be written.
+func (f *checkFlags) options() (scenarios.CheckOptions, error) {
+	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
+	f.walk.Scheduler = randomwalk.Scheduler(f.scheduler)
+	settings, err := parseSettings(f.sets)
+	err = cmp.Or(err, f.limitMemory(), cli.CheckWritable(f.trace), cli.CheckWritable(f.checkpoint))
+	options := scenarios.CheckOptions{
+		Run: f.run, Mutant: f.mutant, Settings: settings, Search: f.Options, DepthFirst: f.dfs, Walk: f.walk, CheckpointInterval: f.every,
 	}
+	if f.checkpoint != "" {
+		options.SaveCheckpoint = func(write func(io.Writer) error) error { return cli.ReplaceFile(f.checkpoint, write) }
+	}
+	return options, err
+}
+
+// isModelName reports whether `check` looks its argument name up as a model. Otherwise name is the
+// path of a scenario file, or a built-in scenario that shares its name with no model.
+func (l *lab) isModelName(name string) bool {
+	return !isPath(name) && (slices.Contains(l.modelNames(), name) || !slices.Contains(l.BuiltinNames(), name))
+}
+
+// loadCheckedScenario loads the named scenario for the command `check`. settings holds the values of
+// --set. Those that override fields of the scenario, rather than bounds of the search, are applied
+// and deleted from settings.
+func (l *lab) loadCheckedScenario(name string, f *checkFlags, settings map[string]string) (*spec.Scenario, error) {
 	var paths scenarioFlags
 	for _, argument := range f.sets {
 		if parameter, _, _ := strings.Cut(argument, "="); !runner.IsCheckSetting(parameter) {
 			paths.sets = append(paths.sets, argument)
-			delete(set, parameter)
+			delete(settings, parameter)
 		}
 	}
 	scenario, err := l.loadScenario(name, &paths)
@@ -136,27 +155,17 @@ func (c *modelCheck) selectModel(name string, set map[string]string) (*modeldef.
 	if names := runNames(scenario); f.run == "" && len(names) > 1 {
 		l.Hint("%s", l.Text(i18n.New("command.check.selected-run", "Run", strconv.Quote(names[0]), "Others", i18n.Or(cli.Map(names[1:], strconv.Quote)...))))
 	}
-	c.run, f.MaxStates = &scenario.Runs[at], cmp.Or(f.MaxStates, maxScenarioStates)
-	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{*c.run}); err != nil {
+	run := scenario.Runs[at]
+	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{run}); err != nil {
 		return nil, err
 	}
-	for _, unchecked := range runner.UncheckedByExploration(*c.run) {
-		if slices.Contains(c.run.Required, unchecked.Expectation) {
+	for _, unchecked := range runner.UncheckedByExploration(run) {
+		if slices.Contains(run.Required, unchecked.Expectation) {
 			return nil, cli.UsageError(render.English(unchecked.Reason), "--set expects %q, which the model checker cannot check", unchecked.Expectation)
 		}
 	}
-	if from, given := set["from"]; given { // Faults before this time must not count towards the default bounds.
-		if c.run.Check == nil {
-			c.run.Check = map[string]string{}
-		}
-		c.run.Check["from"] = from
-	}
-	return l.ScenarioModel(scenario, c.run, f.mutant)
+	return scenario, nil
 }
-
-// maxScenarioStates is the default limit on the number of states when the model checker is run on a
-// scenario. Unlike a built-in model, a scenario was not designed to keep the search small.
-const maxScenarioStates = 5_000_000
 
 // parseSettings parses the values of --set, each of the form name=value, into a map.
 func parseSettings(sets []string) (map[string]string, error) {

@@ -12,28 +12,36 @@ import (
 	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 )
 
+// checkPrinter prints the model checker's result as text, for the command `check`.
+type checkPrinter struct {
+	lab    *lab
+	result *scenarios.CheckResult
+	flags  checkFlags
+}
+
 // isBrief reports whether the model checker's output is shortened, which it is when a scenario is
 // checked without --verbose. The output then summarizes counterexamples, and shows only the
 // violated properties and those that the scenario is meant to demonstrate.
-func (c *modelCheck) isBrief() bool { return c.run != nil && !c.lab.Verbose }
+func (c *checkPrinter) isBrief() bool { return c.result.Run != nil && !c.lab.Verbose }
 
 // print writes the model checker's report as text.
-func (c *modelCheck) print(report *checkReport) {
+func (c *checkPrinter) print(report *checkReport) {
 	l := c.lab
 	var description string
 	switch {
 	case c.isBrief():
-		description = l.title(c.run.Name, c.run.Title)
+		description = l.title(c.result.Run.Name, c.result.Run.Title)
 	case l.Verbose || report.Bounds == nil: // The bounds, if there are any, put the settings into words.
-		description = formatSettings(c.values)
+		description = c.result.FormatSettings()
 	}
-	cli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.name, description))
+	cli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.result.Name, description))
 	if report.Bounds != nil {
 		l.printParagraph(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
 	}
@@ -45,13 +53,13 @@ func (c *modelCheck) print(report *checkReport) {
 	}
 	fmt.Fprintln(l.Out)
 	var hidden []verdict.Verdict
-	for i, v := range report.Verdicts {
+	for i, v := range report.Properties {
 		switch {
 		case i >= len(report.Findings): // The scenario expects a property that the model lacks.
 			l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
 				i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Detail))
-		case c.isBrief() && v.Status != verdict.Violated && !report.Findings[i].Property.CheckedOnSuffixes && !report.scenarioVerdicts[i].Named:
-			hidden = append(hidden, report.scenarioVerdicts[i])
+		case c.isBrief() && v.Status != verdict.Violated && !report.Findings[i].Property.CheckedOnSuffixes && !c.result.Verdicts[i].Named:
+			hidden = append(hidden, c.result.Verdicts[i])
 		default:
 			c.printFinding(report, i)
 		}
@@ -63,9 +71,9 @@ func (c *modelCheck) print(report *checkReport) {
 	if c.flags.coverage {
 		l.printCoverage(report)
 	}
-	if c.run != nil {
-		l.printHiddenCount(hidden, len(report.scenarioVerdicts))
-		l.printOutcome(report.scenarioVerdicts)
+	if c.result.Run != nil {
+		l.printHiddenCount(hidden, len(c.result.Verdicts))
+		l.printOutcome(c.result.Verdicts)
 	}
 	if len(report.OmittedFaults) > 0 { // This comes last, because it may be the reason for the exit code.
 		text := i18n.New("command.check.omitted-faults", "Faults", i18n.Clauses(report.OmittedFaults...))
@@ -75,10 +83,10 @@ func (c *modelCheck) print(report *checkReport) {
 
 // describeProperty returns the name of a property as it is shown to the user. The property may be
 // one of the scenario's bounds on a measurement, such as the availability of some clients.
-func (c *modelCheck) describeProperty(name string) i18n.Message {
-	if c.run != nil {
-		expected := runner.Expectations(c.run)
-		for _, bound := range expected.BoundProperties(c.run.Deadline) {
+func (c *checkPrinter) describeProperty(name string) i18n.Message {
+	if c.result.Run != nil {
+		expected := runner.Expectations(c.result.Run)
+		for _, bound := range expected.BoundProperties(c.result.Run.Deadline) {
 			if bound.Name == name {
 				return bound.Title
 			}
@@ -93,7 +101,7 @@ func describeLimit(bound string) i18n.Message { return i18n.Lookup("command.limi
 
 // printWalks prints how many random walks the model checker took through the state space, and what
 // assurance they give.
-func (c *modelCheck) printWalks(r *explore.Result) {
+func (c *checkPrinter) printWalks(r *explore.Result) {
 	l, options := c.lab, &c.flags.walk
 	scheduler := i18n.Plain(c.flags.scheduler)
 	if c.flags.scheduler != string(randomwalk.Uniform) {
@@ -113,7 +121,7 @@ func (c *modelCheck) printWalks(r *explore.Result) {
 }
 
 // printSearch prints how much of the model an exhaustive search explored and, with --verbose, at what cost.
-func (c *modelCheck) printSearch(report *checkReport) {
+func (c *checkPrinter) printSearch(report *checkReport) {
 	l, r := c.lab, report.Result
 	distinct, generated := count("command.count.distinct-states", r.Distinct), cli.GroupDigits(r.Generated)
 	if report.Complete {
@@ -143,7 +151,7 @@ func (c *modelCheck) printSearch(report *checkReport) {
 }
 
 // describeReductions lists the state-space reductions that the flags turned on.
-func (c *modelCheck) describeReductions() i18n.Message {
+func (c *checkPrinter) describeReductions() i18n.Message {
 	var reductions []i18n.Message
 	if c.flags.Symmetry {
 		reductions = append(reductions, i18n.New("command.reduction.symmetry"))
@@ -156,9 +164,9 @@ func (c *modelCheck) describeReductions() i18n.Message {
 
 // describeCollisions says how likely it is that the model checker took two states for one because
 // their fingerprints (hashes) were equal. probability is an upper bound on that chance.
-func (c *modelCheck) describeCollisions(probability float64) i18n.Message {
+func (c *checkPrinter) describeCollisions(probability float64) i18n.Message {
 	switch {
-	case probability == 0 && c.model.Width() > 2:
+	case probability == 0 && c.result.Model.Width() > 2:
 		return i18n.New("command.collisions.one-state")
 	case probability == 0:
 		return i18n.New("command.collisions.exact")
@@ -183,8 +191,8 @@ func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string 
 // describeStatus describes the model checker's result for the property report.Properties[index]. It
 // includes the length of the counterexample or example and, if the model comes from a scenario, the
 // result that the scenario expected.
-func describeStatus(report *checkReport, index int) i18n.Message {
-	f, v := &report.Findings[index], &report.Verdicts[index]
+func (c *checkPrinter) describeStatus(report *checkReport, index int) i18n.Message {
+	f, v := &report.Findings[index], &report.Properties[index]
 	text := v.Status.Describe()
 	switch {
 	case f.Path != nil:
@@ -196,10 +204,10 @@ func describeStatus(report *checkReport, index int) i18n.Message {
 	case v.Status == verdict.Unknown:
 		text = i18n.New("command.check.not-found", "Searched", count("command.count.states", cmp.Or(report.Distinct, report.Generated)))
 	}
-	if report.scenarioVerdicts == nil {
+	if c.result.Verdicts == nil {
 		return text
 	}
-	switch compared := report.scenarioVerdicts[index]; {
+	switch compared := c.result.Verdicts[index]; {
 	case compared.Expected == string(verdict.Violated) && compared.AsExpected:
 		return i18n.New("verdict.as-expected", "Text", text)
 	case compared.Expected == string(verdict.Violated):
@@ -212,10 +220,10 @@ func describeStatus(report *checkReport, index int) i18n.Message {
 
 // printFinding prints the model checker's result for the property report.Properties[index]. For a
 // violation it also prints the counterexample, unless an earlier property has the same one.
-func (c *modelCheck) printFinding(report *checkReport, index int) {
-	l, f, v := c.lab, &report.Findings[index], &report.Verdicts[index]
+func (c *checkPrinter) printFinding(report *checkReport, index int) {
+	l, f, v := c.lab, &report.Findings[index], &report.Properties[index]
 	l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
-		i18n.New("verdict.with-detail", "Text", describeStatus(report, index), "Detail", v.Statement))
+		i18n.New("verdict.with-detail", "Text", c.describeStatus(report, index), "Detail", v.Statement))
 	if f.Verdict != verdict.Violated {
 		l.printDetail(v.Detail)
 		return

@@ -111,27 +111,21 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 			return cli.UsageError("see `quorumlab list mutants`", "%s has no mutants", name)
 		}
 	}
-	wanted := slices.DeleteFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool {
-		return m.Check.SkipReason != "" || len(names) > 0 && !slices.Contains(names, m.CheckedProtocol())
-	})
+	wanted := l.CheckableMutants(names...)
 	if err := flags.limitMemory(); err != nil {
 		return err
 	}
-	controls := map[string]*runner.ControlCheck{}
-	report := mutantChecks{Schema: 1, Mutants: []*runner.MutantCheck{}}
-	for i := range wanted {
+	results, err := l.CheckMutants(ctx, wanted, flags.Options, func(i int) {
 		l.showProgress(i18n.New("command.progress.mutant", "Mutant", wanted[i].Name, "Index", i+1, "Total", len(wanted)))
-		result, err := l.CheckMutant(ctx, &wanted[i], flags.Options, controls)
-		if err != nil && ctx.Err() != nil && len(report.Mutants) > 0 {
-			break
-		}
-		if err != nil {
-			return cmp.Or(ctx.Err(), cli.InternalError(err))
-		}
+	})
+	if err != nil && (ctx.Err() == nil || len(results) == 0) {
+		return cmp.Or(ctx.Err(), cli.InternalError(err))
+	}
+	report := mutantChecks{Schema: 1, Mutants: results}
+	for _, result := range results {
 		if result.Verdict() == verdict.Holds {
 			report.Found++
 		}
-		report.Mutants = append(report.Mutants, result)
 	}
 	l.PrintResult(report, func() { l.printCheckedMutants(report.Mutants) })
 	if len(report.Mutants) < len(wanted) {

@@ -1,0 +1,197 @@
+package scenarios
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/explain"
+	"quorumlab/checker/explore/modeldef"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/explore/tracefile"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// CheckResult holds the outcome of model-checking a named model or one run of a scenario.
+type CheckResult struct {
+	// Name is the name of the model or the scenario.
+	Name string
+	// Run is the scenario's run that was checked, or nil if there is no scenario.
+	Run *spec.Run
+	// Mutant is the name of the bug that was planted in all nodes, or "".
+	Mutant string
+	// Settings holds the values of all the model's parameters, including the defaults.
+	Settings modeldef.Values
+	// Properties holds the result for each property, with its counterexample. It begins with one
+	// element for each of Search.Findings. Any further elements are expectations of the scenario that
+	// the search could not decide.
+	Properties []PropertyResult
+	// Verdicts says for each element of Properties whether the scenario expected that result. It is
+	// nil if there is no scenario.
+	Verdicts []verdict.Verdict
+	// Bounds describes the runs of a protocol that were explored. The results hold only within these
+	// bounds. It is nil if the model is a published specification.
+	Bounds []i18n.Message
+	// Unexplored lists the kinds of event and the message types that never occurred in the search.
+	Unexplored []nodes.Gap
+	// OmittedFaults describes the faults of Run that the search did not inject.
+	OmittedFaults []i18n.Message
+	// Unchecked lists the expectations of Run that the model checker cannot check, with reasons.
+	Unchecked []spec.Unchecked
+	// Simulated names the properties that were checked by simulating the rest of the scenario from
+	// explored states.
+	Simulated []string
+	// UnknownTimers lists the timer names in the setting "fires" that no node set during the search.
+	// They are probably misspelled.
+	UnknownTimers []string
+	// PORIneffective says why partial-order reduction prunes nothing in this model. It is empty if
+	// the reduction was off or can prune.
+	PORIneffective i18n.Message
+	// Workers is the number of goroutines that an exhaustive search used.
+	Workers int
+	// Search holds the number of states, and the path to each violation.
+	Search *explore.Result
+	// Model is the model that was searched. Package checker/explore/explain can describe its paths
+	// and its coverage. It is a *nodes.Model unless it is a published specification.
+	Model explore.Model
+}
+
+// PropertyResult is the model checker's result for one property.
+type PropertyResult struct {
+	// Property is the name of the property.
+	Property string `json:"property"`
+	// Statement says in words what the property demands.
+	Statement i18n.Message `json:"statement,omitzero"`
+	// Kind is "always" for an invariant, "sometimes" for a reachability goal, and "eventually" for a
+	// liveness property.
+	Kind string `json:"kind"`
+	// Status says whether the property holds.
+	Status verdict.Status `json:"status"`
+	// Length is the number of steps in Run.
+	Length int `json:"length,omitempty"`
+	// Loop is the step after which the remaining steps of Run repeat forever. It is nil if Run ends.
+	Loop *int `json:"loop,omitempty"`
+	// Detail explains the violation, or says why the property was not exercised.
+	Detail i18n.Message `json:"detail,omitzero"`
+	// Run is the path to the state that violates or reaches the property.
+	Run []explain.Step `json:"run,omitempty"`
+	// Outline holds the events of Run that matter to the property.
+	Outline []nodes.OutlineLine `json:"outline,omitempty"`
+	// Stack holds the calls that led to the panic of a node, innermost first.
+	Stack []sim.StackFrame `json:"stack,omitempty"`
+}
+
+// Status sums up the check. For a scenario it is Violated if a result contradicts the scenario's
+// expectations, and Unknown if an expectation is undecided or the search omitted a fault. For a named
+// model it is Violated if a property fails, and Unknown if the search is incomplete. Otherwise it is
+// Holds.
+func (r *CheckResult) Status() verdict.Status {
+	failed, undecided := r.Search.HasFailure(), !r.Search.IsComplete()
+	if r.Run != nil {
+		report := runner.Report{Verdicts: r.Verdicts}
+		failed, undecided = !report.Passed(), report.Inconclusive() || len(r.OmittedFaults) > 0
+	}
+	switch {
+	case failed:
+		return verdict.Violated
+	case undecided:
+		return verdict.Unknown
+	}
+	return verdict.Holds
+}
+
+// Counterexample returns the path to the first violated property, as a trace that the commands
+// `replay` and `step` can read. It returns nil if no property is violated.
+func (r *CheckResult) Counterexample() *tracefile.Trace {
+	for _, f := range r.Search.Findings {
+		if f.Verdict == verdict.Violated {
+			return tracefile.New(r.Name, r.Model, r.Settings, r.Mutant, f.Property.Name, f.Path)
+		}
+	}
+	return nil
+}
+
+// FormatSettings formats r.Settings as "name=value, …", sorted by name. It leaves out empty values,
+// and the setting that holds a whole scenario file.
+func (r *CheckResult) FormatSettings() string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(r.Settings)) {
+		if r.Settings[name] != "" && name != "scenario" {
+			pairs = append(pairs, name+"="+r.Settings[name])
+		}
+	}
+	return strings.Join(pairs, ", ")
+}
+
+// describeSearch fills in the fields of r that explain the finished search r.Search, which ran with
+// the given options.
+func (r *CheckResult) describeSearch(options explore.Options) {
+	if cluster, ok := r.Model.(*nodes.Model); ok {
+		r.Bounds, r.Unexplored = cluster.Bounds(), cluster.Unexplored(r.Search)
+		for timer := range strings.SplitSeq(r.Settings["fires"], ",") {
+			if timer != "" && !slices.Contains(cluster.TimerNames(), timer) {
+				r.UnknownTimers = append(r.UnknownTimers, timer)
+			}
+		}
+	}
+	if model, ok := r.Model.(explore.Irreducible); ok && options.PartialOrder {
+		r.PORIneffective = model.WhyIrreducible()
+	}
+	for _, f := range r.Search.Findings {
+		r.Properties = append(r.Properties, describeFinding(r.Model, f))
+		if f.Property.CheckedOnSuffixes {
+			r.Simulated = append(r.Simulated, f.Property.Name)
+		}
+	}
+	if r.Run != nil {
+		r.OmittedFaults = runner.UnexploredFaults(r.Run, r.Settings["from"])
+		r.Unchecked = runner.UncheckedByExploration(*r.Run)
+	}
+}
+
+// addVerdicts stores verdicts, which compare the model checker's findings with a scenario's
+// expectations, and gives each element of r.Properties the status of its verdict.
+func (r *CheckResult) addVerdicts(verdicts []verdict.Verdict) {
+	r.Verdicts = verdicts
+	for i, v := range verdicts {
+		if i >= len(r.Search.Findings) {
+			r.Properties = append(r.Properties, PropertyResult{Property: v.Property, Kind: propertyKinds[explore.Always], Detail: v.Detail})
+		}
+		r.Properties[i].Status = v.Status
+	}
+}
+
+// propertyKinds gives the value of PropertyResult.Kind for each of the model checker's kinds of
+// property.
+var propertyKinds = [...]string{explore.Always: "always", explore.Sometimes: "sometimes", explore.Eventually: "eventually"}
+
+// describeFinding converts f, the model checker's raw result for one property of model, into a
+// PropertyResult with the steps of the counterexample and an explanation.
+func describeFinding(model explore.Model, f explore.Finding) PropertyResult {
+	p := PropertyResult{Property: f.Property.Name, Statement: f.Property.Statement, Kind: propertyKinds[f.Property.Expectation], Status: f.Verdict}
+	cluster, isCluster := model.(*nodes.Model)
+	if isCluster && f.Verdict == verdict.Vacuous {
+		p.Detail = cluster.WhyVacuous(f.Property.Name)
+	}
+	if f.Path == nil {
+		return p
+	}
+	p.Run = explain.Path(model, f.Path)
+	p.Length = len(p.Run)
+	if isCluster && f.Verdict == verdict.Violated {
+		p.Detail, p.Outline = cluster.DescribeViolation(f.Path, f.Property.Name), cluster.Outline(f.Path, f.Property.Name)
+		if failure := cluster.Failure(f.Path); failure != nil && f.Property.Name == property.NoFailure {
+			p.Stack = failure.Stack
+		}
+	}
+	if f.Path.Loop > 0 {
+		p.Loop = new(f.Path.Loop - 1)
+	}
+	return p
+}
