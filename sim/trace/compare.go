@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -170,6 +171,10 @@ func (r *Reader) problem(column int, what, hint string) *Problem {
 // Comparer returns a writer that verifies a replay. Each line of the replay's trace that is written
 // to it is compared with the next line of the recorded trace, and Write returns a *Problem at the
 // first difference.
+//
+// Verdicts are compared as a set, when the run's last line is written. The replay must reach every
+// recorded verdict. It may reach more, because a later build may have checks that the recording
+// build lacked.
 func (r *Reader) Comparer() io.Writer { return &comparer{reader: r} }
 
 // comparer is an io.Writer that compares the lines of a replay's trace with those of the recorded
@@ -177,6 +182,8 @@ func (r *Reader) Comparer() io.Writer { return &comparer{reader: r} }
 type comparer struct {
 	reader  *Reader
 	started bool
+	// verdicts holds the replay's verdict lines that no recorded line has matched yet.
+	verdicts [][]byte
 }
 
 // Write compares one line of the replay's trace with the next recorded line, and returns a *Problem
@@ -187,16 +194,55 @@ func (c *comparer) Write(line []byte) (int, error) {
 		return len(line), nil
 	}
 	want := bytes.TrimSuffix(line, []byte("\n"))
-	found, err := c.reader.line()
-	if errors.Is(err, io.EOF) {
-		c.reader.number++
-		return 0, c.reader.problem(0, "the file ends, but the run goes on: expected "+excerpt(want),
-			"it was cut off, or is still being written")
+	if bytes.HasPrefix(want, verdictKey) {
+		c.verdicts = append(c.verdicts, bytes.Clone(want))
+		return len(line), nil
 	}
-	if err != nil {
-		return 0, err
+	for {
+		found, err := c.reader.line()
+		if errors.Is(err, io.EOF) {
+			c.reader.number++
+			return 0, c.reader.problem(0, "the file ends, but the run goes on: expected "+excerpt(want),
+				"it was cut off, or is still being written")
+		}
+		if err != nil {
+			return 0, err
+		}
+		if !bytes.HasPrefix(want, endKey) || !bytes.HasPrefix(found, verdictKey) {
+			return len(line), c.reader.compare(found, want)
+		}
+		if err := c.matchVerdict(found); err != nil {
+			return 0, err
+		}
 	}
-	return len(line), c.reader.compare(found, want)
+}
+
+// matchVerdict removes the recorded verdict line from c.verdicts, the verdicts of the replay. It
+// returns a *Problem if the replay has another result for that check, or lacks the check.
+func (c *comparer) matchVerdict(recorded []byte) error {
+	if at := slices.IndexFunc(c.verdicts, func(line []byte) bool { return bytes.Equal(line, recorded) }); at >= 0 {
+		c.verdicts = slices.Delete(c.verdicts, at, at+1)
+		return nil
+	}
+	check := checkOf(recorded)
+	if at := slices.IndexFunc(c.verdicts, func(line []byte) bool { return checkOf(line) == check }); at >= 0 {
+		return c.reader.difference(recorded, c.verdicts[at])
+	}
+	return c.reader.problem(0, "found "+excerpt(recorded)+", but the replay has no such check",
+		"all steps are the same: either the file was changed, or this program no longer makes that check")
+}
+
+// checkID identifies the check that a verdict in a trace belongs to. It consists of the name of the
+// property and, if the property is checked more than once, what it was checked for, such as one
+// group of clients.
+type checkID struct{ Property, Subject string }
+
+// checkOf returns the check that a verdict line of a trace belongs to. The result is zero if the
+// line is not valid JSON.
+func checkOf(line []byte) checkID {
+	var decoded struct{ Verdict checkID }
+	_ = json.Unmarshal(line, &decoded) // A damaged line matches no verdict, and is reported as such.
+	return decoded.Verdict
 }
 
 // compare returns a *Problem if a recorded line of the trace differs from the replayed line.

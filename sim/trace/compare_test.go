@@ -83,6 +83,49 @@ func TestChangedVerdictsAndEnds(t *testing.T) {
 	}
 }
 
+// TestReplayMayHaveMoreChecks compares traces that have the same steps but different verdicts.
+func TestReplayMayHaveMoreChecks(t *testing.T) {
+	withVerdicts := func(verdicts string) []byte {
+		var file bytes.Buffer
+		r, step := newRecorder(t, &file)
+		r.Observe(nil, step)
+		for v := range strings.FieldsSeq(verdicts) {
+			check, status, _ := strings.Cut(v, "=")
+			property, subject, _ := strings.Cut(check, "/")
+			r.Verdict(map[string]string{"property": property, "subject": subject, "status": status})
+		}
+		if err := r.Close(); err != nil {
+			t.Fatal(err)
+		}
+		return file.Bytes()
+	}
+	recorded := withVerdicts("a=holds b/x=violated") // The verdicts are in lines 3 and 4.
+	for _, test := range []struct {
+		name, replayed string
+		line           int  // line is where the problem is reported, or 0 if there is none.
+		missing        bool // missing is true if the whole line is reported, rather than a column.
+	}{
+		{"same checks", "a=holds b/x=violated", 0, false},
+		{"new checks", "c=holds a=holds b/y=holds b/x=violated d=violated", 0, false},
+		{"another order", "b/x=violated a=holds", 0, false},
+		{"another status", "c=holds a=holds b/x=holds", 4, false},
+		{"first check is gone", "b/x=violated c=holds", 3, true},
+		{"another subject", "a=holds b/y=violated", 4, true},
+		{"no checks", "", 3, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			err := newRewriter(withVerdicts(test.replayed)).against(recorded)
+			if test.line == 0 {
+				if !errors.Is(err, io.EOF) {
+					t.Error(err)
+				}
+			} else if p := problem(t, err); p.Line != test.line || (p.Column == 0) != test.missing {
+				t.Errorf("got %+v, want line %d", p, test.line)
+			}
+		})
+	}
+}
+
 // TestChangedHeaderIsFound: it enters every hash, so that the first step does
 // not fit its own any more.
 func TestChangedHeaderIsFound(t *testing.T) {

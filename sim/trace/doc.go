@@ -59,7 +59,9 @@
 //
 // The header has everything that is needed to repeat the run: the whole scenario, the name of the
 // run, the seed, the mutant and the user's Interventions. A replay reads nothing from the records.
-// It executes the run again and compares its own trace with the file (see Reader.Comparer).
+// It executes the run again and compares its own trace with the file (see Reader.Comparer). The
+// replay must reach every recorded verdict, but may add verdicts of checks that are newer than the
+// file.
 //
 // # Real nodes
 //

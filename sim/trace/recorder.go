@@ -126,7 +126,7 @@ func (r *Recorder) observe(step *sim.Step, encodedEvent []byte) {
 }
 
 // Verdict writes a checker's verdict on the run to the trace, after the steps. The value must be
-// encodable as JSON; this package does not interpret it.
+// encodable as a JSON object, whose fields "property" and "subject" identify the check.
 func (r *Recorder) Verdict(v any) { r.writeJSON(map[string]any{"verdict": v}) }
 
 // Close writes the last line of the run's trace, with the number of steps and the final hash. It

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -115,6 +116,22 @@ func TestKeptSimulatedTraceReplays(t *testing.T) {
 	c := &testCluster{t: t, dir: t.TempDir(), cache: t.TempDir()}
 	name := filepath.Join(c.dir, "simulated.jsonl")
 	if err := os.WriteFile(name, readGzip(t, filepath.Join(keptData, "simulated.jsonl.gz")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.mustRun("replay", name)
+}
+
+// A build that lacked an invariant wrote no verdict for it. Its traces must still replay.
+func TestTraceFromBeforeAnInvariantReplays(t *testing.T) {
+	t.Parallel()
+	c := &testCluster{t: t, dir: t.TempDir(), cache: t.TempDir()}
+	kept := readGzip(t, filepath.Join(keptData, "simulated.jsonl.gz"))
+	older := regexp.MustCompile(`(?m)^\{"verdict":.*"property":"zab-integrity".*\n`).ReplaceAll(kept, nil)
+	if len(older) == len(kept) {
+		t.Fatal("the kept trace has no verdict to remove")
+	}
+	name := filepath.Join(c.dir, "older.jsonl")
+	if err := os.WriteFile(name, older, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c.mustRun("replay", name)
