@@ -7,7 +7,7 @@ import (
 
 // mutantList provides this protocol's mutants, which are bugs planted on purpose. If `sweep
 // --mutants NAME` does not find one, the scenario would not find the real bug either. Package
-// quorumlab/protocols/mutant helps to write their rules.
+// mutant (`go doc ./protocols/mutant`) helps to write their rules.
 type mutantList struct{}
 
 // Mutants returns the bugs that can be planted in this protocol to test the checkers.

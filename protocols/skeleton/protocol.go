@@ -11,7 +11,7 @@
 //  3. Shorten the log with protocols.SaveSnapshot.
 //  4. Add "disk" to the faults in skeleton.yaml, and recover a lost disk instead of halting.
 //
-// `go doc quorumlab/protocols` explains the contract; quorumlab/protocols/raft is a complete
+// `go doc ./protocols` explains the contract; quorumlab's package protocols/raft is a complete
 // protocol written in the same way.
 package skeleton
 

@@ -1,5 +1,5 @@
 # Every YAML file in this folder is a scenario of the lab, by the name of the file.
-# `go doc quorumlab/scenarios/spec` explains the language.
+# `go doc ./scenarios/spec` explains the language.
 name: skeleton
 title: A fixed leader and two followers, under crashes and partitions
 about: |

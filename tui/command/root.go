@@ -22,7 +22,7 @@ import (
 func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Command, error) {
 	lab, err := scenarios.NewLab(extraProtocols...)
 	if err != nil {
-		return nil, cli.UsageError("see `go doc quorumlab/protocols.Protocol`", "%w", err)
+		return nil, cli.UsageError("see `go doc "+cli.ModulePath()+"/protocols.Protocol`", "%w", err)
 	}
 	env := &cli.Env{Streams: s, Lab: lab, Lang: course.English}
 	root := &cobra.Command{

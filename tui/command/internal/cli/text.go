@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -17,8 +18,14 @@ func CommandLine(args ...string) string {
 	return CalledAs + " " + strings.Join(Map(args, QuoteArgument), " ")
 }
 
-// ProgramName is the name of the program and of its Go module.
+// ProgramName is the name of the program.
 const ProgramName = "quorumlab"
+
+// ModulePath returns the path of quorumlab's Go module. It is derived from this package's import
+// path, so that renaming the module changes only go.mod and the imports.
+func ModulePath() string {
+	return strings.TrimSuffix(reflect.TypeFor[Env]().PkgPath(), "/tui/command/internal/cli")
+}
 
 // CalledAs is the program name in the command lines that are printed for the user to repeat. A
 // program that extends quorumlab with its own protocols sets it to its own name.

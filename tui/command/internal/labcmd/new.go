@@ -48,13 +48,13 @@ func newNew(l *lab) *cobra.Command {
 }
 
 // mainTemplate is the main.go of the Go module that `new protocol` generates. The word "skeleton"
-// in it is replaced by the new protocol's name.
+// in it is replaced by the new protocol's name, and MODULE by the path of quorumlab's module.
 const mainTemplate = `// This is quorumlab with one more protocol: try go run . step skeleton.
 package main
 
 import (
-	"quorumlab/protocols/skeleton"
-	"quorumlab/tui/command"
+	"MODULE/protocols/skeleton"
+	"MODULE/tui/command"
 )
 
 func main() { command.Main(skeleton.Protocol()) }
@@ -78,9 +78,10 @@ func (l *lab) writeProtocolModule(ctx context.Context, name, dir, checkout strin
 	if err != nil {
 		return err
 	}
-	rename := strings.NewReplacer("quorumlab/protocols/skeleton", module+"/"+pkg,
+	rename := strings.NewReplacer(cli.ModulePath()+"/protocols/skeleton", module+"/"+pkg,
+		"go doc ./", "go doc "+cli.ModulePath()+"/", // Outside quorumlab's source, a package needs its full path.
 		"ackage skeleton", "ackage "+pkg, "skeleton.Protocol", pkg+".Protocol", "skeleton", name)
-	files["main.go"] = []byte(rename.Replace(mainTemplate))
+	files["main.go"] = []byte(rename.Replace(strings.ReplaceAll(mainTemplate, "MODULE", cli.ModulePath())))
 	err = fs.WalkDir(skeleton.Source, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() && file != "source.go" {
 			var text []byte
@@ -134,7 +135,7 @@ func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]
 		checkout = findCheckout(ctx)
 	}
 	mod, err := os.ReadFile(filepath.Join(checkout, "go.mod"))
-	requires, isLab := strings.CutPrefix(string(mod), "module quorumlab\n")
+	requires, isLab := strings.CutPrefix(string(mod), "module "+cli.ModulePath()+"\n")
 	if err != nil || !isLab {
 		return nil, cli.UsageError("name its folder with --lab", "quorumlab's source is not in %s", cmp.Or(checkout, "this folder"))
 	}
@@ -151,7 +152,7 @@ func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]
 	}
 	requires = regexp.MustCompile(`(?s)\ntool \(.*?\)\n`).ReplaceAllString(requires, "")
 	return map[string][]byte{
-		"go.mod": fmt.Appendf(nil, "module %s\n%s\nrequire quorumlab v0.0.0\n\nreplace quorumlab => %q\n", module, requires, filepath.ToSlash(to)),
+		"go.mod": fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => %[4]q\n", module, requires, cli.ModulePath(), filepath.ToSlash(to)),
 		"go.sum": sum,
 	}, nil
 }
@@ -159,7 +160,7 @@ func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]
 // findCheckout returns the folder of quorumlab's source. It asks the go command first, and then
 // uses the path from which this file was compiled. It returns "" if neither is known.
 func findCheckout(ctx context.Context) string {
-	if out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", cli.ProgramName).Output(); err == nil {
+	if out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", cli.ModulePath()).Output(); err == nil {
 		return strings.TrimSpace(string(out))
 	}
 	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) {

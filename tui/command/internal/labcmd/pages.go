@@ -100,9 +100,9 @@ func FormatNames() []string {
 	return cli.Map(site.Formats(), func(f site.Format) string { return f.Name })
 }
 
-// simulatorPackage is the import path of the program that is compiled to WebAssembly, so that the
-// simulator can run in a web page.
-const simulatorPackage = "quorumlab/reports/site/wasm"
+// simulatorFolder is the folder, within quorumlab's module, of the program that is compiled to
+// WebAssembly so that the simulator can run in a web page.
+const simulatorFolder = "reports/site/wasm"
 
 // newSite returns the command `site`, which writes a static web site in which users step through
 // simulations in their browser.
@@ -150,7 +150,7 @@ func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) 
 	}
 	defer os.RemoveAll(folder)
 	built := filepath.Join(folder, "lab.wasm")
-	if _, err = runGoForWasm(ctx, "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", built, simulatorPackage); err != nil {
+	if _, err = runGoForWasm(ctx, "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", built, cli.ModulePath()+"/"+simulatorFolder); err != nil {
 		return nil, nil, err
 	}
 	root, err := runGoForWasm(ctx, "env", "GOROOT")
