@@ -14,8 +14,8 @@ type Connection struct {
 	Established bool
 }
 
-// Connection returns the connection of two nodes. It panics if they are not
-// two different nodes of a network of streams.
+// Connection returns the TCP-like connection between the nodes a and b. It panics unless they are
+// two different nodes of the network and its links are streams.
 func (n *Network) Connection(a, b protocols.NodeID) *Connection {
 	n.linkIndex(a, b) // This panics if there is no such link.
 	low, high := int(min(a, b)), int(max(a, b))

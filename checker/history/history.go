@@ -334,7 +334,7 @@ func (o *Operation) returnsValue() bool {
 func (o *Operation) hasReadThirdKey() bool { return o.Kind == Transfer && o.ReadKey != "" && o.Swapped }
 
 // expectedKinds lists the valid kinds for error messages.
-const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or txn"
+const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or transaction"
 
 // IsValid reports whether k is a kind of operation that the history checkers support.
 func (k Kind) IsValid() bool {

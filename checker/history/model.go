@@ -111,7 +111,7 @@ func (m Model) Supports(kind Kind) bool { return m.Kinds == nil || slices.Contai
 func (m Model) validateHistory(history History) error {
 	for i := range history {
 		op := &history[i]
-		if !slices.Contains(m.Kinds, op.Kind) {
+		if !m.Supports(op.Kind) {
 			return fmt.Errorf("operation %d is %s, which the model %s does not have; try the model %s",
 				op.ID, op.Kind.withArticle(), m.Name, strings.Join(op.Kind.ModelNames(), " or "))
 		}

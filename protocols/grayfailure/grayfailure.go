@@ -112,7 +112,7 @@ const (
 )
 
 // Candidacy keeps a node that fails as a leader from winning every election with its longer log.
-// Such a node waits before it becomes a candidate. It never abstains, so a leader is eventually
+// Such a node waits before it becomes a candidate. The wait is finite, so a leader is eventually
 // elected even if every node has failed before. The methods' parameter baseDelay is the initial
 // length of that wait. It must be long enough for the other nodes to elect a leader.
 type Candidacy struct {

@@ -227,8 +227,8 @@ func (s stepRecords) search(matches func(*stepRecord) bool) int {
 	return 1 + sort.Search(len(s), func(i int) bool { return matches(&s[i]) })
 }
 
-// stepThatSent returns the number of the step that sent the packet with the given ID, or 0 if the
-// packet has no ID.
+// stepThatSent returns the number of the step that sent the packet with the ID packet. It returns 0
+// if that ID is 0, as it is in the traces of real nodes.
 func (s stepRecords) stepThatSent(packet uint64) int {
 	if packet == 0 { // Real nodes do not number their packets.
 		return 0

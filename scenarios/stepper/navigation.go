@@ -75,8 +75,8 @@ func (t *Tree) Origin() Position {
 }
 
 // Branches returns the executed runs that the user can switch between, in the order of their
-// creation. It omits a run that was replaced because the user immediately made a further change to
-// it, unless the user is viewing that run.
+// creation. Two interventions in a row, such as two crashes at one step, count as one branch. The
+// intermediate run is listed only while the user is viewing it.
 func (t *Tree) Branches() []*Branch {
 	return slices.DeleteFunc(slices.Clone(t.branches), func(b *Branch) bool { return b.replaced && b != t.at.Branch })
 }

@@ -24,7 +24,7 @@ type Tree struct {
 	undoStack      []Position // the positions that Undo returns to
 	redoStack      []Position // the positions that Redo returns to
 	plannedRuns    []*Branch  // each of the scenario's runs without interventions, or nil if not yet executed
-	recentBranches []*Branch  // the runs that keep their snapshots, the current one last
+	recentBranches []*Branch  // the runs viewed last, which keep their cached cluster states; the current one is last
 	worlds         worldCache
 	rowCache       map[Position]Row
 }

@@ -47,6 +47,9 @@ func (m *Model) describeFaultBudgets() (bounds []i18n.Message) {
 	}
 	if limits.PowerLoss && m.config.Protocol.Links == protocols.Stream {
 		add(b.Crashes, "model.bound.power-losses")
+		if b.Crashes > 0 && m.nodeCount > maxLossyPeer {
+			bounds = append(bounds, i18n.New("model.bound.lossy-peers", "Nodes", maxLossyPeer))
+		}
 	} else {
 		add(b.Crashes, "model.bound.crashes")
 	}

@@ -15,9 +15,13 @@ type lostPackets uint32
 
 // The width and the largest value of one peer's count of packets lost in a crash.
 const (
-	lossBits = 6 // A uint32 has room for five peers.
+	lossBits = 6
 	maxLoss  = 1<<lossBits - 1
 )
+
+// maxLossyPeer is the highest node ID whose count fits into a lostPackets value. A crash loses no
+// packets to nodes with higher IDs, and the description of the bounds says so.
+const maxLossyPeer = 32 / lossBits
 
 // with returns a copy of these per-peer counts of packets lost in a crash, with the given peer's
 // count set to n. That count must have been 0.
@@ -52,7 +56,7 @@ func (x *expander) expandCrashes(id protocols.NodeID, keptWrites int, peer proto
 // maxLostPackets returns how many packets in flight from a node to a peer can be lost when the node
 // crashes.
 func (x *expander) maxLostPackets(id, peer protocols.NodeID) int {
-	if id == peer || !x.config.Limits.PowerLoss {
+	if id == peer || peer > maxLossyPeer || !x.config.Limits.PowerLoss {
 		return 0
 	}
 	a, b := min(id, peer), max(id, peer)

@@ -189,7 +189,7 @@ func shiftNumber(number uint32, bits int) uint32 {
 // or a timer. nodeStateID identifies the node's interned state before. The node's code runs only
 // the first time, and the result is cached.
 func (m *Model) transitionOf(nodeStateID uint32, nodeInput input) *transition {
-	what := m.inputKey(nodeInput)
+	what := inputKey(nodeInput)
 	if known, ok := m.transitionCache.Get(nodeStateID, what); ok {
 		return m.transitions.At(known)
 	}
@@ -207,17 +207,21 @@ func (m *Model) transitionOf(nodeStateID uint32, nodeInput input) *transition {
 }
 
 // inputKey packs an input to a node into a uint32, under which the node's reaction is cached.
-func (m *Model) inputKey(a input) uint32 {
-	detail := a.message
+// Different inputs get different keys.
+func inputKey(a input) uint32 {
+	var detail uint32
 	switch a.kind {
+	case inputMessage, inputDisconnect:
+		// The peer takes five bits, and the key has only four to spare.
+		detail = mustFitDetail(a.message<<1)<<4 | uint32(a.peer-1)
 	case inputTimer:
-		detail = a.timer
+		detail = mustFitDetail(a.timer)
 	case inputRequest:
-		detail = uint32(a.members)<<16 | uint32(a.client)<<8 | uint32(a.request)
+		detail = mustFitDetail(uint32(a.members)<<16 | uint32(a.client)<<8 | uint32(a.request))
 	case inputCrash, inputRestart:
-		detail = uint32(a.variant)
+		detail = mustFitDetail(uint32(a.variant))
 	}
-	key := uint32(a.kind)<<29 | uint32(a.peer)<<detailBits | mustFitDetail(detail)
+	key := uint32(a.kind)<<29 | detail
 	if a.instantFsync {
 		key |= 1 << 28
 	}

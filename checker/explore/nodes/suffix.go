@@ -38,8 +38,9 @@ type StepTaker func(w *sim.World, apply func(sim.Choice, *sim.Fault)) error
 // the properties that need time to pass.
 func (m *Model) MaxSuffixes() int { return m.config.Suffixes.MaxCount }
 
-// IsQuiescent reports whether no message, fsync or request is in flight in a state that allows the given
-// steps. Faults may be active in such a state, and clients may have commands left.
+// IsQuiescent reports whether no message, fsync or request is in flight in a state, given the list
+// of all steps that are enabled in that state. Faults may be active in a quiescent state, and
+// clients may have commands left.
 func (m *Model) IsQuiescent(steps []explore.Label) bool {
 	return !slices.ContainsFunc(steps, completesInFlight)
 }

@@ -74,8 +74,8 @@ func (s *swarm) cutAfterMessage(at, duration time.Duration) {
 
 // transferToLostNode schedules a leadership transfer to node just after failureTime, when node
 // fails for good, and before the leader has noticed. The transfer can never finish, so this exposes
-// a leader that waits for it forever. It does nothing unless the current random faults include
-// transfers.
+// a leader that waits for it forever. It does nothing unless leadership transfers are among the
+// kinds of fault that this run may draw.
 func (s *swarm) transferToLostNode(node protocols.NodeID, failureTime time.Duration) {
 	if slices.Contains(s.kinds, spec.FaultHandover) {
 		later := network.Between(&s.extraStream, 0, maxTransferDelayTicks*s.run.Cluster.Tick).Truncate(time.Microsecond)

@@ -48,6 +48,7 @@ model.bound.not-checked: "{{.Invariant}} is not checked: {{.Reason}}"
 model.bound.partitions:
   one: "up to 1 partition that isolates any one node and heals at any time"
   other: "up to {{.Count}} partitions that isolate any one node and heal at any time"
+model.bound.lossy-peers: "a crash loses messages only to the first {{.Nodes}} nodes"
 model.bound.power-losses:
   one: "up to 1 crash, which may lose the last unsynced writes and the last messages sent"
   other: "up to {{.Count}} crashes, which may lose the last unsynced writes and the last messages sent"

@@ -29,8 +29,8 @@ const (
 	reasonNotRunning      zookeeper.Reason = "server_not_running"
 )
 
-// portReasons lists all reasons for which this package, rather than the replicated node, closes a
-// client's connection.
+// portReasons lists all reasons for which this package closes a client's connection. The replicated
+// service (package zookeeper) has further reasons of its own.
 var portReasons = []zookeeper.Reason{
 	reasonConnectionLimit, reasonAddressLimit, reasonConnectTimeout, reasonTLSFailed, reasonMalformed, reasonPacketTooLarge,
 	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonAwaitsRestore, reasonNotRunning,

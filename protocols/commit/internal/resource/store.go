@@ -123,9 +123,9 @@ func (s *Store) Execute(r Request) ExecResult {
 	return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
 }
 
-// voteOf returns this node's vote on its executed part of a transaction: ReadOnly if that part
-// holds no write lock, and Yes otherwise. A part that could have changed a key but did not also
-// votes Yes, because its results must be logged to answer a retry.
+// voteOf returns this node's vote on b, its executed part of a transaction: ReadOnly if b holds no
+// write lock, and Yes otherwise. The vote is Yes even if b changed none of the keys that it locked
+// for writing, because its results must be logged to answer a retry.
 func (s *Store) voteOf(b *Branch) Vote {
 	if len(b.Exclusive) == 0 {
 		return ReadOnly
