@@ -65,6 +65,18 @@ func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Me
 	return sweep.Shrink(ctx, l.Runner, failure, progress)
 }
 
+// SaveOptions says where Lab.SaveFailures writes the traces of failing runs, and who is told of its
+// progress.
+type SaveOptions = sweep.SaveOptions
+
+// SaveFailures minimizes up to ten of the failures in failed, preferring different ones, and saves
+// their traces. It sets the field Trace of each saved failure to the file's name, and returns the
+// minimized runs by their index in failed. If ctx ends, it saves the rest without minimizing them.
+// It returns an error if a file cannot be written or a failure does not recur.
+func (l *Lab) SaveFailures(ctx context.Context, failed []Failure, options SaveOptions) (map[int]*ShrinkResult, error) {
+	return sweep.SaveFailures(ctx, l.Runner, failed, options)
+}
+
 // FailureInTrace replays the runs recorded in a trace file, and returns the first unexpected
 // violation of a property, which can be passed to Shrink. The error is a *trace.Problem if the
 // trace is invalid or nothing fails in it.

@@ -106,6 +106,11 @@ func (c Catalog) Names() []string {
 	return names
 }
 
+// ServableNames returns the names of the protocols that can run on a real cluster.
+func (c Catalog) ServableNames() []string {
+	return slices.DeleteFunc(slices.Clone(c), func(p protocols.Protocol) bool { return p.LabOnly != "" }).Names()
+}
+
 // Lookup returns the protocol with a given name.
 func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 	if at := slices.Index(c.Names(), name); at >= 0 {

@@ -34,28 +34,26 @@ type Options struct {
 	// Program is the path of the executable that runs the servers and the scenario's client
 	// programs.
 	Program string
-	// Mutant names a bug that is deliberately injected into all nodes, to test whether it is
-	// detected. It is "" for none.
-	Mutant string
 	// Namespaces puts each node in its own Linux network namespace, so that the kernel cuts the
 	// links between nodes. Otherwise a TCP proxy does.
 	Namespaces bool
 	// CheckTraces replays the event traces that the nodes recorded in the cluster folder dir, and
 	// checks the protocol's invariants on them. It calls watcher with every replayed event.
 	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
-	// OriginalRuns holds the scenario's runs (the variants of it that are executed) as its author
-	// wrote them, before random client operations were added. A client that falls behind skips
-	// random operations, but never the ones listed here.
-	OriginalRuns []spec.Run
+	// OnStart, if not nil, is called before each run is played.
+	OnStart func(*spec.Run)
 }
 
-// BackendFactory returns a value for runner.Options.NewBackend that makes scenarios run on real
-// server processes instead of in the simulator. Canceling ctx stops the scenario's clients and ends
-// any wait for the servers.
-func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) (runner.Backend, error) {
+// backendFactory returns a value for runner.Options.NewBackend that makes the plan's runs execute on
+// real server processes instead of in the simulator. Canceling ctx stops the scenario's clients and
+// ends any wait for the servers.
+func (p *Plan) backendFactory(ctx context.Context, o Options) func(runner.BackendConfig) (runner.Backend, error) {
 	return func(config runner.BackendConfig) (runner.Backend, error) {
+		if o.OnStart != nil {
+			o.OnStart(config.Run)
+		}
 		return &backend{
-			options: o, config: config, ctx: ctx, dir: filepath.Join(o.Dir, config.Run.Name),
+			plan: p, options: o, config: config, ctx: ctx, dir: filepath.Join(o.Dir, config.Run.Name),
 			expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},
 			adminResults: make(chan sim.ClientStep), diskReplacements: map[protocols.NodeID]int{},
 		}, nil
@@ -64,6 +62,7 @@ func (o Options) BackendFactory(ctx context.Context) func(runner.BackendConfig) 
 
 // A backend executes one run of a scenario on real server processes instead of in the simulator.
 type backend struct {
+	plan    *Plan
 	options Options
 	config  runner.BackendConfig
 	ctx     context.Context
@@ -149,7 +148,7 @@ const maxStartAttempts = 3
 func (b *backend) startNodes(ctx context.Context) error {
 	run := b.config.Run
 	nodes, err := supervisor.Start(supervisor.Options{
-		Dir: b.dir, Program: b.options.Program, Trace: true, Mutant: b.options.Mutant, Namespaces: b.options.Namespaces,
+		Dir: b.dir, Program: b.options.Program, Trace: true, Mutant: b.plan.selection.Mutant, Namespaces: b.options.Namespaces,
 		Nodes: b.serverCount(), Members: run.Cluster.Members, Protocol: run.Protocol, Links: run.Links.Kind, Tick: run.Cluster.Tick,
 		Parameters: b.serverParameters(), KeepDiskCopies: true,
 	})

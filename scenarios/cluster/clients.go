@@ -120,7 +120,7 @@ func (b *backend) isOverdue(operation *sim.Operation) bool {
 // isScripted reports whether a client operation was written by the scenario's author rather than
 // generated at random. Such an operation is never skipped.
 func (b *backend) isScripted(client protocols.ClientID, operation *sim.Operation) bool {
-	return slices.ContainsFunc(b.options.OriginalRuns, func(run spec.Run) bool {
+	return slices.ContainsFunc(b.plan.originalRuns, func(run spec.Run) bool {
 		return run.Name == b.config.Run.Name && slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == client && o.At == operation.At })
 	})
 }

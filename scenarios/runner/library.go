@@ -125,6 +125,20 @@ func findRun(scenario *spec.Scenario, name string) (*spec.Run, error) {
 	return nil, fmt.Errorf("scenario %s has no run %q", scenario.Name, name)
 }
 
+// RunIndex returns the index in scenario.Runs of the run that a user has named. It returns 0 if the
+// name is empty, and an error that suggests a similar name if there is no such run.
+func RunIndex(scenario *spec.Scenario, name string) (int, error) {
+	var names []string
+	for i := range scenario.Runs {
+		names = append(names, scenario.Runs[i].Name)
+	}
+	at := slices.Index(names, name)
+	if at < 0 && name != "" {
+		return 0, fmt.Errorf("%s has no run %q; %s", scenario.Name, name, hint.For(name, names))
+	}
+	return max(at, 0), nil
+}
+
 // SingleRun returns a copy of the scenario that contains only the given run, and no `swarm` section
 // for generating random faults. It turns a run whose random faults have been generated into a
 // document that can be saved and replayed.

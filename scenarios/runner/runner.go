@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -25,6 +26,10 @@ import (
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
+
+// ErrNotRepeated is wrapped by the error for a failing run that passes when it is executed again
+// with the same seed, which means that something is not deterministic.
+var ErrNotRepeated = errors.New("does not fail again")
 
 // Runner executes scenarios. It never changes after New, and is safe for concurrent use.
 type Runner struct {

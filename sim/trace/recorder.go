@@ -168,3 +168,6 @@ const hashBytes = 8
 func appendHash(b []byte, hash uint64) []byte {
 	return hex.AppendEncode(b, binary.BigEndian.AppendUint64(make([]byte, 0, hashBytes), hash))
 }
+
+// Extension is the suffix of the names of trace files, which record the events of a run.
+const Extension = ".trace.jsonl"

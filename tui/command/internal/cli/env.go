@@ -2,13 +2,11 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
@@ -94,9 +92,4 @@ func (e *Env) PrintRepeatCommand(command string) {
 	} else {
 		fmt.Fprintln(e.Out, command)
 	}
-}
-
-// ServableProtocols returns the names of the protocols that can run on a real cluster.
-func (e *Env) ServableProtocols() []string {
-	return slices.DeleteFunc(slices.Clone(e.Catalog), func(p protocols.Protocol) bool { return p.LabOnly != "" }).Names()
 }

@@ -104,8 +104,8 @@ func CheckWritable(name string) error {
 // ".trace.jsonl" counts as one extension.
 func InsertBeforeExtension(name, text string) string {
 	extension := filepath.Ext(name)
-	if strings.HasSuffix(name, TraceExtension) {
-		extension = TraceExtension
+	if strings.HasSuffix(name, trace.Extension) {
+		extension = trace.Extension
 	}
 	return strings.TrimSuffix(name, extension) + text + extension
 }
@@ -154,6 +154,3 @@ func WriteFiles(folder string, files map[string][]byte) error {
 	}
 	return nil
 }
-
-// TraceExtension is the suffix of the names of trace files, which record the events of a run.
-const TraceExtension = ".trace.jsonl"

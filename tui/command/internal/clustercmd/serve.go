@@ -129,7 +129,7 @@ func (a *app) serve(ctx context.Context, flags serveFlags) error {
 func (a *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol, error) {
 	protocol, err := a.Catalog.Lookup(config.Protocol)
 	if err != nil {
-		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, a.ServableProtocols()), "there is no protocol %q", config.Protocol)
+		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, a.Catalog.ServableNames()), "there is no protocol %q", config.Protocol)
 	}
 	return protocol, err
 }

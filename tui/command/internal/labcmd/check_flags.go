@@ -148,7 +148,7 @@ func (l *lab) loadCheckedScenario(name string, f *checkFlags, settings map[strin
 	if err != nil {
 		return nil, err
 	}
-	at, err := runIndex(scenario, f.run)
+	at, err := runner.RunIndex(scenario, f.run)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package labcmd
 
 import (
 	"math"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,40 +41,6 @@ func TestNumbersInWords(t *testing.T) {
 		if test.got != test.want {
 			t.Errorf("found %s, want %s", test.got, test.want)
 		}
-	}
-}
-
-func TestMeasurementSummary(t *testing.T) {
-	for _, test := range []struct {
-		values           []float64
-		median, min, max float64
-	}{
-		{[]float64{2}, 2, 2, 2},
-		{[]float64{9, 1, 4}, 4, 1, 9},
-		{[]float64{9, 1, 4, 6}, 5, 1, 9},
-	} {
-		f := measurement{Values: test.values}
-		f.summarize()
-		if f.Median != test.median || f.Min != test.min || f.Max != test.max || f.N != len(test.values) {
-			t.Errorf("%v: found %+v", test.values, f)
-		}
-	}
-}
-
-func TestSelectFailures(t *testing.T) {
-	var failed []scenarios.Failure
-	for seed := range uint64(30) {
-		property := "common"
-		if seed == 29 {
-			property = "rare"
-		}
-		failed = append(failed, scenarios.Failure{Seed: seed, Verdict: verdict.Verdict{Property: property}})
-	}
-	if got, want := selectFailures(failed, 3), []int{0, 29, 1}; !slices.Equal(got, want) {
-		t.Errorf("found %v, want %v", got, want)
-	}
-	if got := selectFailures(failed[:2], 3); len(got) != 2 {
-		t.Errorf("found %v of two failures", got)
 	}
 }
 

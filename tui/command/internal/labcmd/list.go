@@ -10,15 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore/modeldef"
-	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/property"
-	"quorumlab/checker/recorded"
-	"quorumlab/checker/refine"
+	"quorumlab/checker/support"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
@@ -136,8 +134,7 @@ func (l *lab) listEntries(kind string) ([]listEntry, error) {
 			return listEntry{m.Name, text, form}
 		}), nil
 	case "invariants":
-		all := slices.Concat(invariant.All(l.invariantOwners()...), []invariant.Description{refine.Description()}, property.All())
-		return cli.Map(all, func(d invariant.Description) listEntry {
+		return cli.Map(support.Invariants(l.Catalog), func(d invariant.Description) listEntry {
 			form := cli.JSONObject{"name": d.Name, "statement": d.Statement, "source": d.Source}
 			form["commands"] = l.commandsChecking(d.Name)
 			return listEntry{d.Name, d.Statement, form}
@@ -205,61 +202,22 @@ func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 	return all
 }
 
-// invariantOwners returns everything that defines invariants: all protocols, and a pseudo-protocol
-// that holds the invariants of the client applications, such as locks and job schedulers.
-func (l *lab) invariantOwners() []protocols.Protocol {
-	applications := protocols.Protocol{Name: "applications"}
-	for _, r := range recipes.All() {
-		applications.Lab.Invariants = append(applications.Lab.Invariants, r.Invariants...)
-	}
-	return append(slices.Clone(l.Catalog), applications)
-}
-
 // commandsChecking returns whether the named invariant can be checked by each of the commands `run`
 // (simulation), `check` (model checking) and `torture` (real processes).
-func (l *lab) commandsChecking(name string) (support []invariantSupport) {
-	owners := slices.DeleteFunc(l.invariantOwners(), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
-	definition := protocols.Invariant{Name: name}
-	for _, p := range owners {
-		definition = p.Lab.Invariants[protocols.IndexOfInvariant(p.Lab.Invariants, name)]
+func (l *lab) commandsChecking(name string) []invariantSupport {
+	why := support.WhyUnchecked(l.Catalog, name)
+	entry := func(command string, reason i18n.Message) invariantSupport {
+		return invariantSupport{command, reason.IsZero(), render.English(reason)}
 	}
-	if _, err := invariant.WhyUnknown(definition, invariant.MissingEvidence{}); err != nil { // The property is about whole runs.
-		return []invariantSupport{{"run", true, ""}, {"check", true, ""}, {"torture", true, ""}}
-	}
-	for _, command := range []struct {
-		name    string
-		missing invariant.MissingEvidence
-	}{{"run", invariant.MissingEvidence{}}, {"check", nodes.MissingEvidence()}, {"torture", recorded.MissingEvidence()}} {
-		why, _ := invariant.WhyUnknown(definition, command.missing)
-		reason := render.English(why)
-		switch {
-		case command.name == "check" && invariant.IsCheckedAtEnd(definition):
-			reason = "" // The model checker simulates the rest of the scenario for it.
-		case len(owners) == 0:
-			reason = "no protocol has it yet"
-		case command.name == "torture" && !slices.ContainsFunc(owners, l.isCheckedByTorture):
-			reason = "no protocol that runs there has it"
-		}
-		support = append(support, invariantSupport{command.name, reason == "", reason})
-	}
-	return support
-}
-
-// isCheckedByTorture reports whether `torture`, the command that injects faults into real
-// processes, checks the given protocol's invariants. It does not if the protocol runs only in
-// simulation. It also skips the invariants of the ZooKeeper service, which need events that only
-// simulated client applications report.
-func (l *lab) isCheckedByTorture(owner protocols.Protocol) bool {
-	p, err := l.Catalog.Lookup(owner.Name)
-	return err == nil && p.NewMachine == nil && p.LabOnly == ""
+	return []invariantSupport{entry("run", why.Simulator), entry("check", why.ModelChecker), entry("torture", why.RealCluster)}
 }
 
 // formatSupport returns one line that shows which commands can (✓) and cannot (–) check an
 // invariant, followed by the reasons why not.
-func formatSupport(support []invariantSupport) string {
+func formatSupport(commands []invariantSupport) string {
 	var marks, reasons []string
 	previous := ""
-	for _, s := range support {
+	for _, s := range commands {
 		if s.Checked {
 			marks = append(marks, s.Command+" ✓")
 			continue

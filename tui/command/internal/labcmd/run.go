@@ -16,6 +16,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
+	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -69,7 +70,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	}
 	last := l.repeatCommand("run", nameOrPath, "--seed", fmt.Sprint(flags.seed))
 	if flags.run != "" {
-		at, err := runIndex(scenario, flags.run)
+		at, err := runner.RunIndex(scenario, flags.run)
 		if err != nil {
 			return err
 		}
@@ -90,7 +91,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		if err := os.MkdirAll(folder, 0o777); err != nil {
 			return cli.FileError(folder, err)
 		}
-		flags.trace = cmp.Or(flags.trace, filepath.Join(folder, "run"+cli.TraceExtension))
+		flags.trace = cmp.Or(flags.trace, filepath.Join(folder, "run"+trace.Extension))
 		flags.history = cmp.Or(flags.history, filepath.Join(folder, historyFileName))
 	}
 	report, err := l.runWithTrace(ctx, scenario, runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)

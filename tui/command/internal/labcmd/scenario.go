@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
@@ -101,17 +100,6 @@ func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 // example with different protocols.
 func runNames(scenario *spec.Scenario) []string {
 	return cli.Map(scenario.Runs, func(r spec.Run) string { return r.Name })
-}
-
-// runIndex returns the index of the named run, one of the variants in which a scenario is executed.
-// It returns 0 if the name is empty, and a usage error if there is no such run.
-func runIndex(scenario *spec.Scenario, name string) (int, error) {
-	names := runNames(scenario)
-	at := slices.Index(names, name)
-	if at < 0 && name != "" {
-		return 0, cli.UsageError("", "%s has no run %q; %s", scenario.Name, name, hint.For(name, names))
-	}
-	return max(at, 0), nil
 }
 
 // isPath reports whether an argument looks like the path of a file rather than the name of a

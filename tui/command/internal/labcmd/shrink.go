@@ -3,10 +3,9 @@ package labcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
-	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +13,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -82,9 +80,9 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	if err != nil {
 		return err
 	}
-	report, err := l.saveFailure(ctx, &failure, shrunk.Failure.Document, out)
+	report, err := shrunk.Failure.Save(ctx, l.Runner, out, cli.CreateFile)
 	if err != nil {
-		return err
+		return explainSaveError(err)
 	}
 	f := &shrunk.Failure
 	l.PrintResult(shrinkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out}, func() {
@@ -95,79 +93,11 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	return nil
 }
 
-// maxSavedFailures is the largest number of failing runs that `sweep --keep`, a test with many
-// seeds, minimizes and saves as traces. The others can be reproduced from their seeds.
-const maxSavedFailures = 10
-
-// shrinkAndSave minimizes up to maxSavedFailures of the failing runs in failed, and saves their
-// traces in folder. It sets the field Trace of each saved failure to the file's name, and returns
-// the minimized runs by their index in failed. If ctx ends, it saves the remaining selected runs
-// without minimizing them.
-func (l *lab) shrinkAndSave(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
-	results := map[int]*scenarios.ShrinkResult{}
-	for _, i := range selectFailures(failed, maxSavedFailures) {
-		f := &failed[i]
-		document := f.Document
-		shrunk, err := l.Shrink(ctx, *f, func(text i18n.Message) {
-			l.updateProgress(i18n.New("command.progress.failure", "Seed", f.Seed, "Scenario", f.Scenario, "Run", f.Run, "Text", text))
-		})
-		switch {
-		case err == nil:
-			results[i], document = shrunk, shrunk.Failure.Document
-		case ctx.Err() == nil:
-			l.Hint("seed %d of %s/%s is saved unshrunk: %v", f.Seed, f.Scenario, f.Run, err)
-		}
-		name := filepath.Join(folder, traceName(f))
-		if _, err := l.saveFailure(context.WithoutCancel(ctx), f, document, name); err != nil {
-			return results, err
-		}
-		f.Trace = name
+// explainSaveError gives the error of saving a failure's trace the exit code for internal errors if
+// the failure did not recur. Any other error is returned unchanged.
+func explainSaveError(err error) error {
+	if errors.Is(err, runner.ErrNotRepeated) {
+		return cli.InternalError(err)
 	}
-	return results, nil
-}
-
-// selectFailures chooses up to limit failing runs to save, and returns their indices in failed. It
-// prefers variety: a failure comes last if an earlier one has the same scenario, run name, violated
-// property and source of faults (scripted or random).
-func selectFailures(failed []scenarios.Failure, limit int) []int {
-	var first, others []int
-	type kind struct{ scenario, run, mode, property string }
-	seen := map[kind]bool{}
-	for i := range failed {
-		k := kind{failed[i].Scenario, failed[i].Run, string(failed[i].Mode), failed[i].Property}
-		if seen[k] {
-			others = append(others, i)
-		} else {
-			first = append(first, i)
-		}
-		seen[k] = true
-	}
-	all := append(first, others...)
-	return all[:min(len(all), limit)]
-}
-
-// saveFailure reproduces the failure f, and writes its trace to the named file. It executes the
-// scenario in document with the seed and the planted bug (mutant) of f. It returns an internal
-// error if the failure does not recur.
-func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
-	report, err := l.runWithTrace(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine()}, name)
-	if err != nil {
-		return nil, err
-	}
-	for _, v := range report.Verdicts {
-		if v.Property == f.Property && v.Status != verdict.Unknown && !v.AsExpected {
-			return report, nil
-		}
-	}
-	return nil, cli.InternalError(fmt.Errorf("%s: seed %d of %s/%s failed in %s, but does not fail again",
-		name, f.Seed, f.Scenario, f.Run, f.Property))
-}
-
-// traceName returns the file name for a failure's trace, made of its scenario, run, seed and property.
-func traceName(f *scenarios.Failure) string {
-	words := []string{f.Scenario, f.Run, fmt.Sprint(f.Seed)}
-	if f.Mode == scenarios.Swarm {
-		words = append(words, string(f.Mode))
-	}
-	return strings.Join(append(words, f.Property), "-") + cli.TraceExtension
+	return err
 }

@@ -143,12 +143,25 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	var shrunk map[int]*scenarios.ShrinkResult
 	var saveErr error
 	if flags.keep != "" {
-		shrunk, saveErr = l.shrinkAndSave(ctx, report.Failed, flags.keep)
+		shrunk, saveErr = l.SaveFailures(ctx, report.Failed, l.saveOptions(flags.keep))
 	} else if len(report.Failed) > 0 {
 		l.Hint("to shrink the first failures and keep their traces, use --keep FOLDER")
 	}
 	l.showSweep(report, shrunk, arguments)
-	return cmp.Or(saveErr, ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
+	return cmp.Or(explainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
+}
+
+// saveOptions returns the options with which `sweep --keep` saves the traces of failures in folder.
+func (l *lab) saveOptions(folder string) scenarios.SaveOptions {
+	return scenarios.SaveOptions{
+		Folder: folder, CreateFile: cli.CreateFile,
+		Progress: func(f *scenarios.Failure, text i18n.Message) {
+			l.updateProgress(i18n.New("command.progress.failure", "Seed", f.Seed, "Scenario", f.Scenario, "Run", f.Run, "Text", text))
+		},
+		OnUnshrunk: func(f *scenarios.Failure, err error) {
+			l.Hint("seed %d of %s/%s is saved unshrunk: %v", f.Seed, f.Scenario, f.Run, err)
+		},
+	}
 }
 
 // showSweep prints the report on simulating many seeds (a sweep), followed by a command line that

@@ -3,18 +3,16 @@ package labcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/recorded"
-	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/cluster"
 	"quorumlab/scenarios/cluster/supervisor"
@@ -33,15 +31,6 @@ type tortureFlags struct {
 	netns     bool
 }
 
-// tortureScenario names the default scenario of `torture`, the command that injects faults into a
-// cluster of real processes.
-const tortureScenario = "torture"
-
-// mutantScenario names the default scenario for testing a deliberate bug (mutant) on real
-// processes, if the bug's definition names none. Most of these bugs show when a leader dies with
-// writes in flight.
-const mutantScenario = "deposed-leaders"
-
 // newTorture returns the command `torture`, which plays a scenario on real processes and checks it
 // like a simulated run.
 func newTorture(l *lab) *cobra.Command {
@@ -59,7 +48,7 @@ func newTorture(l *lab) *cobra.Command {
 			"With --mode swarm the seed chooses the faults, as in a sweep, but never exchanges disks or edits\n" +
 			"configurations. They come in episodes of a few seconds, and after each the cluster gets time to\n" +
 			"recover. A scenario without scripted faults is always played like that. If none is named it plays\n" +
-			"`" + tortureScenario + "`; with --mutant it plays `" + mutantScenario + "`, or another one that shows the mutant\n" +
+			"`" + cluster.TortureScenario + "`; with --mutant it plays `" + cluster.MutantScenario + "`, or another one that shows the mutant\n" +
 			"on real processes.\n\n" +
 			"Clients skip random requests that are overdue by half the scenario's deadline; these count as\n" +
 			"unanswered. A run is inconclusive (enough-work) if too few operations are acknowledged while its\n" +
@@ -94,19 +83,22 @@ func newTorture(l *lab) *cobra.Command {
 // torture plays the named scenario on real processes, writes the history of each run into the run's
 // folder, and prints the report.
 func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags) error {
-	if nameOrPath == "" && flags.mutant != "" {
-		m, _ := l.Catalog.Mutant(flags.mutant) // An unknown name is reported by selectTortureRuns.
-		nameOrPath = cmp.Or(m.TortureScenario, mutantScenario)
-	}
-	scenario, err := l.loadScenario(cmp.Or(nameOrPath, tortureScenario), &flags.scenarioFlags)
+	scenario, err := l.loadScenario(cmp.Or(nameOrPath, cluster.DefaultScenario(l.Catalog, flags.mutant)), &flags.scenarioFlags)
 	if err != nil {
 		return err
 	}
-	originalRuns := scenario.Runs
-	if scenario.Runs, err = l.selectTortureRuns(scenario, &flags); err != nil {
+	plan, err := cluster.NewPlan(l.Runner, scenario, cluster.Selection{
+		Run: flags.run, Mutant: flags.mutant, Mode: scenarios.Mode(flags.mode), Duration: flags.duration, Seed: flags.seed,
+	})
+	if errors.Is(err, runner.ErrSwarmless) {
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+	} else if err != nil {
 		return err
 	}
-	if err := refuseUnplayedExpectations(originalRuns, scenario.Runs); err != nil {
+	for _, drawn := range plan.Drawn {
+		l.Hint("%s: the seed draws the parameter %s=%s", drawn.Run, drawn.Name, drawn.Value)
+	}
+	if err := refuseUnplayedExpectations(scenario.Runs, plan.Scenario.Runs); err != nil {
 		return err
 	}
 	if err := flags.resolveDir(); err != nil {
@@ -120,16 +112,16 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 		flags.netns = false
 		l.Hint("--netns is ignored: %v; a proxy is used", err)
 	}
-	newBackend := l.backendOptions(&flags, program, originalRuns).BackendFactory(ctx)
-	report, runErr := l.Run(ctx, scenario, runner.Options{Seed: flags.seed, NewBackend: func(p runner.BackendConfig) (runner.Backend, error) {
-		l.Hint("%s is played for %v", p.Run.Name, p.Run.Until)
-		return newBackend(p)
-	}})
+	report, runErr := plan.Play(ctx, cluster.Options{
+		Dir: flags.dir, Program: program, Namespaces: flags.netns,
+		CheckTraces: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
+			return l.checkNodeTraces(ctx, clusterTraces(dir), watcher)
+		},
+		OnStart: func(run *spec.Run) { l.Hint("%s is played for %v", run.Name, run.Until) },
+	})
 	if len(report.Runs) == 0 {
 		return runErr
 	}
-	report.Mutant = flags.mutant
-	report.Unchecked = append(report.Unchecked, l.uncheckedByTorture(originalRuns, scenario.Runs, &flags)...)
 	for i := range report.Runs {
 		result := &report.Runs[i]
 		if err := writeHistory(filepath.Join(flags.dir, result.Run.Name, historyFileName), result); err != nil {
@@ -137,96 +129,12 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 		}
 	}
 	l.PrintResult(report, func() {
-		l.printReport(scenario, report)
+		l.printReport(plan.Scenario, report)
 		for i := range report.Runs {
 			fmt.Fprintln(l.Out, cli.CommandLine("replay", filepath.Join(flags.dir, report.Runs[i].Run.Name)))
 		}
 	})
 	return cmp.Or(runErr, cli.ExitWith(exitCodeOf(report))) // The error belongs to a run after the reported ones.
-}
-
-// backendOptions converts the flags of `torture`, the fault-injection command, into the options for
-// running a scenario on real processes. program is the path of the executable that runs the nodes.
-// originalRuns holds the scenario's runs as they were before the flags changed them.
-func (l *lab) backendOptions(flags *tortureFlags, program string, originalRuns []spec.Run) cluster.Options {
-	return cluster.Options{
-		Dir: flags.dir, Program: program, Mutant: flags.mutant, Namespaces: flags.netns,
-		CheckTraces: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
-			return l.checkNodeTraces(ctx, clusterTraces(dir), watcher)
-		},
-		OriginalRuns: originalRuns,
-	}
-}
-
-// selectTortureRuns returns the runs of a scenario that can be played on real processes and that
-// the flags select, with the duration and the random faults that the flags ask for.
-func (l *lab) selectTortureRuns(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, error) {
-	if _, err := runIndex(scenario, f.run); err != nil {
-		return nil, err
-	}
-	playable := l.ServableProtocols()
-	if f.mutant != "" {
-		mutant, err := l.Catalog.Mutant(f.mutant)
-		if err != nil {
-			return nil, cli.UsageError("", "%v", err)
-		}
-		if mutant.Protocol != "" {
-			playable = slices.DeleteFunc(playable, func(name string) bool { return name != mutant.Protocol })
-		}
-	}
-	var runs []spec.Run
-	lacksSwarm := false
-	for _, run := range scenario.Runs {
-		if f.run != "" && f.run != run.Name || !slices.Contains(playable, run.Protocol) {
-			continue
-		}
-		if f.duration > 0 {
-			run = runner.WithDuration(run, f.duration)
-		}
-		switch wantsSwarm := f.mode == string(scenarios.Swarm); {
-		case wantsSwarm && !run.HasSwarm():
-			lacksSwarm = true
-			continue
-		case wantsSwarm || f.mode == "" && run.HasSwarm() && !runner.HasFaults(&run):
-			original := run.Parameters
-			run = l.SwarmInEpisodes(run, f.seed)
-			for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
-				if value := run.Parameters[name]; value != original[name] {
-					l.Hint("%s: the seed draws the parameter %s=%s", run.Name, name, value)
-				}
-			}
-		}
-		runs = append(runs, run)
-	}
-	switch {
-	case len(runs) > 0:
-		return runs, nil
-	case lacksSwarm:
-		return nil, &cli.ExitError{Code: cli.ExitInconclusive, Err: runner.ErrSwarmless}
-	case len(playable) == 0:
-		return nil, cli.UsageError("", "the mutant %s belongs to a protocol that cannot be served; there are: %s", f.mutant, strings.Join(l.ServableProtocols(), ", "))
-	}
-	protocols := slices.Compact(cli.Map(scenario.Runs, func(r spec.Run) string { return r.Protocol }))
-	return nil, cli.UsageError("", "the scenario uses %s, but only %s can be played", strings.Join(protocols, ", "), strings.Join(playable, ", "))
-}
-
-// uncheckedByTorture returns the expected results of those runs of a scenario that were not
-// executed on real processes, each with the reason. It returns none if the user selected a single
-// run with --run.
-func (l *lab) uncheckedByTorture(originalRuns, played []spec.Run, f *tortureFlags) (unchecked []spec.Unchecked) {
-	for _, run := range originalRuns {
-		if f.run != "" || slices.ContainsFunc(played, func(r spec.Run) bool { return r.Name == run.Name }) {
-			continue
-		}
-		reason := i18n.New("cluster.unchecked.other-protocol")
-		if !slices.Contains(l.ServableProtocols(), run.Protocol) {
-			reason = i18n.New("cluster.unchecked.lab-only")
-		} else if f.mode == string(scenarios.Swarm) && !run.HasSwarm() {
-			reason = i18n.New("cluster.unchecked.no-swarm")
-		}
-		unchecked = append(unchecked, runner.AllUnchecked(run, reason)...)
-	}
-	return unchecked
 }
 
 // resolveDir checks that --dir, the folder for the data of the cluster under test, is empty or new.

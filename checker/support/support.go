@@ -1,0 +1,80 @@
+// Package support lists all invariants, and says which of them the simulator, the model checker and
+// a cluster of real processes can check.
+package support
+
+import (
+	"slices"
+
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
+	"quorumlab/checker/recorded"
+	"quorumlab/checker/refine"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/recipes"
+)
+
+// Invariants describes everything that is checked with the protocols in known: the invariants of
+// single steps, the refinement of a specification, and the properties of whole runs.
+func Invariants(known catalog.Catalog) []invariant.Description {
+	return slices.Concat(invariant.All(allOwners(known)...), []invariant.Description{refine.Description()}, property.All())
+}
+
+// Reasons says, for each way of executing a protocol, why it cannot check an invariant. A zero
+// message means that it can.
+type Reasons struct {
+	// Simulator is the reason for simulated runs.
+	Simulator i18n.Message
+	// ModelChecker is the reason for model checking.
+	ModelChecker i18n.Message
+	// RealCluster is the reason for runs on real processes.
+	RealCluster i18n.Message
+}
+
+// WhyUnchecked returns the reasons why the named invariant, one of Invariants(known), is not checked.
+func WhyUnchecked(known catalog.Catalog, name string) Reasons {
+	owners := slices.DeleteFunc(allOwners(known), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
+	definition := protocols.Invariant{Name: name}
+	for _, p := range owners {
+		definition = p.Lab.Invariants[protocols.IndexOfInvariant(p.Lab.Invariants, name)]
+	}
+	if _, err := invariant.WhyUnknown(definition, invariant.MissingEvidence{}); err != nil {
+		return Reasons{} // The property is about whole runs.
+	}
+	reason := func(missing invariant.MissingEvidence) i18n.Message {
+		if len(owners) == 0 {
+			return i18n.Plain("no protocol has it yet")
+		}
+		why, _ := invariant.WhyUnknown(definition, missing)
+		return why
+	}
+	reasons := Reasons{reason(invariant.MissingEvidence{}), reason(nodes.MissingEvidence()), reason(recorded.MissingEvidence())}
+	if invariant.IsCheckedAtEnd(definition) {
+		reasons.ModelChecker = i18n.Message{} // The model checker simulates the rest of the scenario for it.
+	}
+	if len(owners) > 0 && !slices.ContainsFunc(owners, func(p protocols.Protocol) bool { return isCheckedOnCluster(known, p.Name) }) {
+		reasons.RealCluster = i18n.Plain("no protocol that runs there has it")
+	}
+	return reasons
+}
+
+// allOwners returns everything that defines invariants: the protocols in known, and a
+// pseudo-protocol that holds the invariants of the client applications, such as locks and job
+// schedulers.
+func allOwners(known catalog.Catalog) []protocols.Protocol {
+	applications := protocols.Protocol{Name: "applications"}
+	for _, r := range recipes.All() {
+		applications.Lab.Invariants = append(applications.Lab.Invariants, r.Invariants...)
+	}
+	return append(slices.Clone(known), applications)
+}
+
+// isCheckedOnCluster reports whether a run on real processes checks the named protocol's
+// invariants. It does not if the protocol runs only in simulation. It also skips the invariants of
+// the ZooKeeper service, which need events that only simulated client applications report.
+func isCheckedOnCluster(known catalog.Catalog, protocol string) bool {
+	p, err := known.Lookup(protocol)
+	return err == nil && p.NewMachine == nil && p.LabOnly == ""
+}

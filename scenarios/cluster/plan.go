@@ -1,0 +1,173 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/sweep"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// TortureScenario names the scenario that is played on real processes by default.
+const TortureScenario = "torture"
+
+// MutantScenario names the default scenario for testing a deliberate bug (mutant) on real
+// processes, if the bug's definition names none. Most of these bugs show when a leader dies with
+// writes in flight.
+const MutantScenario = "deposed-leaders"
+
+// DefaultScenario returns the name of the built-in scenario to play on real processes with the
+// named deliberate bug (mutant), or without one if mutant is "".
+func DefaultScenario(known catalog.Catalog, mutant string) string {
+	if mutant == "" {
+		return TortureScenario
+	}
+	m, _ := known.Mutant(mutant) // NewPlan reports an unknown name.
+	return cmp.Or(m.TortureScenario, MutantScenario)
+}
+
+// Selection says which runs of a scenario to play on real processes, and with which faults.
+type Selection struct {
+	// Run is the name of the only run to play, or "" for all that can be played.
+	Run string
+	// Mutant names a bug that is deliberately planted in all nodes, or is "" for none.
+	Mutant string
+	// Mode is "scripted" for the faults of the timeline, or "swarm" for random ones. With "", a run
+	// gets random faults if it has a `swarm` section and its timeline has no faults.
+	Mode sweep.Mode
+	// Duration, if positive, replaces the length of each run.
+	Duration time.Duration
+	// Seed determines the random faults and operations.
+	Seed uint64
+}
+
+// Plan holds the runs of a scenario, selected and prepared for playing on real processes.
+type Plan struct {
+	// Scenario is a copy of the scenario with only the runs to play, and their random faults drawn.
+	Scenario *spec.Scenario
+	// Drawn lists the protocol parameters that the seed has changed, by run and then by name.
+	Drawn []DrawnParameter
+
+	runner    *runner.Runner
+	selection Selection
+	// originalRuns holds all runs of the scenario as its author wrote them, before random client
+	// operations were added. A client that falls behind skips random operations, but never these.
+	originalRuns []spec.Run
+}
+
+// DrawnParameter is a protocol parameter whose value in one run was chosen by the seed.
+type DrawnParameter struct {
+	// Run is the name of the run.
+	Run string
+	// Name is the name of the parameter.
+	Name string
+	// Value is the chosen value.
+	Value string
+}
+
+// NewPlan selects the runs of scenario that can be played on real processes, and gives them the
+// duration and the random faults that s asks for. It returns an error if s is invalid or no run
+// remains; that is runner.ErrSwarmless if s asks for random faults and no selected run allows them.
+func NewPlan(r *runner.Runner, scenario *spec.Scenario, s Selection) (*Plan, error) {
+	if s.Mode != "" && s.Mode != sweep.Scripted && s.Mode != sweep.Swarm {
+		return nil, fmt.Errorf("no mode %q on real processes; use scripted or swarm", s.Mode)
+	}
+	if _, err := runner.RunIndex(scenario, s.Run); err != nil {
+		return nil, err
+	}
+	playable, err := playableProtocols(r.Catalog, s.Mutant)
+	if err != nil {
+		return nil, err
+	}
+	selected := *scenario
+	selected.Runs = nil
+	p := &Plan{Scenario: &selected, runner: r, selection: s, originalRuns: scenario.Runs}
+	var used []string
+	lacksSwarm := false
+	for _, run := range scenario.Runs {
+		used = append(used, run.Protocol)
+		switch {
+		case s.Run != "" && s.Run != run.Name, !slices.Contains(playable, run.Protocol):
+		case s.Mode == sweep.Swarm && !run.HasSwarm():
+			lacksSwarm = true
+		default:
+			p.addRun(run)
+		}
+	}
+	switch {
+	case len(selected.Runs) > 0:
+		return p, nil
+	case lacksSwarm:
+		return nil, runner.ErrSwarmless
+	case len(playable) == 0:
+		return nil, fmt.Errorf("the mutant %s belongs to a protocol that cannot be served; there are: %s", s.Mutant, strings.Join(r.Catalog.ServableNames(), ", "))
+	}
+	return nil, fmt.Errorf("the scenario uses %s, but only %s can be played", strings.Join(slices.Compact(used), ", "), strings.Join(playable, ", "))
+}
+
+// playableProtocols returns the names of the protocols that can run on real processes with the
+// named deliberate bug (mutant), which may be "". It returns an error if the bug is unknown.
+func playableProtocols(known catalog.Catalog, mutant string) ([]string, error) {
+	if mutant == "" {
+		return known.ServableNames(), nil
+	}
+	m, err := known.Mutant(mutant)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(known.ServableNames(), func(name string) bool { return m.Protocol != "" && name != m.Protocol }), nil
+}
+
+// addRun adds run to the plan, with the duration and the random faults that were selected.
+func (p *Plan) addRun(run spec.Run) {
+	s := p.selection
+	if s.Duration > 0 {
+		run = runner.WithDuration(run, s.Duration)
+	}
+	if s.Mode == sweep.Swarm || s.Mode == "" && run.HasSwarm() && !runner.HasFaults(&run) {
+		original := run.Parameters
+		run = p.runner.SwarmInEpisodes(run, s.Seed)
+		for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
+			if value := run.Parameters[name]; value != original[name] {
+				p.Drawn = append(p.Drawn, DrawnParameter{run.Name, name, value})
+			}
+		}
+	}
+	p.Scenario.Runs = append(p.Scenario.Runs, run)
+}
+
+// Play executes the plan's runs on real processes and checks them. The report also lists the
+// expected results of the runs that the plan leaves out. If Play returns an error, the report holds
+// the runs completed so far.
+func (p *Plan) Play(ctx context.Context, options Options) (*runner.Report, error) {
+	report, err := p.runner.Run(ctx, p.Scenario, runner.Options{Seed: p.selection.Seed, NewBackend: p.backendFactory(ctx, options)})
+	report.Mutant = p.selection.Mutant
+	report.Unchecked = append(report.Unchecked, p.unchecked()...)
+	return report, err
+}
+
+// unchecked returns the expected results of the runs that the plan leaves out, each with the
+// reason. It returns none if a single run was selected by name.
+func (p *Plan) unchecked() (unchecked []spec.Unchecked) {
+	for _, run := range p.originalRuns {
+		if p.selection.Run != "" || slices.ContainsFunc(p.Scenario.Runs, func(r spec.Run) bool { return r.Name == run.Name }) {
+			continue
+		}
+		reason := i18n.New("cluster.unchecked.other-protocol")
+		if !slices.Contains(p.runner.Catalog.ServableNames(), run.Protocol) {
+			reason = i18n.New("cluster.unchecked.lab-only")
+		} else if p.selection.Mode == sweep.Swarm && !run.HasSwarm() {
+			reason = i18n.New("cluster.unchecked.no-swarm")
+		}
+		unchecked = append(unchecked, runner.AllUnchecked(run, reason)...)
+	}
+	return unchecked
+}

@@ -1,0 +1,113 @@
+package sweep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
+	"quorumlab/sim/trace"
+)
+
+// maxSavedFailures is the largest number of failing runs that SaveFailures minimizes and saves. The
+// others can be reproduced from their seeds.
+const maxSavedFailures = 10
+
+// SaveOptions says where the traces of failing runs are saved, and who is told of the progress.
+type SaveOptions struct {
+	// Folder is the folder that the names of the trace files begin with.
+	Folder string
+	// CreateFile creates the named file, and calls write to fill it. It must not be nil.
+	CreateFile func(name string, write func(io.Writer) error) error
+	// Progress, if not nil, is called with status lines while the failure f is minimized.
+	Progress func(f *Failure, text i18n.Message)
+	// OnUnshrunk, if not nil, is called if the failure f is saved as it is because minimizing it
+	// returned err.
+	OnUnshrunk func(f *Failure, err error)
+}
+
+// SaveFailures minimizes up to maxSavedFailures of the failing runs in failed, and saves their
+// traces. It sets the field Trace of each saved failure to the file's name, and returns the
+// minimized runs by their index in failed. If ctx ends, it saves the remaining selected runs
+// without minimizing them.
+func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, options SaveOptions) (map[int]*ShrinkResult, error) {
+	if options.CreateFile == nil {
+		return nil, errors.New("cannot save failures: SaveOptions.CreateFile is nil")
+	}
+	results := map[int]*ShrinkResult{}
+	for _, i := range selectFailures(failed, maxSavedFailures) {
+		f := &failed[i]
+		saved := f
+		shrunk, err := Shrink(ctx, r, *f, func(text i18n.Message) {
+			if options.Progress != nil {
+				options.Progress(f, text)
+			}
+		})
+		switch {
+		case err == nil:
+			results[i], saved = shrunk, &shrunk.Failure
+		case ctx.Err() == nil && options.OnUnshrunk != nil:
+			options.OnUnshrunk(f, err)
+		}
+		name := filepath.Join(options.Folder, traceName(f))
+		if _, err := saved.Save(context.WithoutCancel(ctx), r, name, options.CreateFile); err != nil {
+			return results, err
+		}
+		f.Trace = name
+	}
+	return results, nil
+}
+
+// selectFailures chooses up to limit failing runs to save, and returns their indices in failed. It
+// prefers variety: a failure comes last if an earlier one has the same scenario, run name, violated
+// property and source of faults (scripted or random).
+func selectFailures(failed []Failure, limit int) []int {
+	var first, others []int
+	type kind struct{ scenario, run, mode, property string }
+	seen := map[kind]bool{}
+	for i := range failed {
+		k := kind{failed[i].Scenario, failed[i].Run, string(failed[i].Mode), failed[i].Property}
+		if seen[k] {
+			others = append(others, i)
+		} else {
+			first = append(first, i)
+		}
+		seen[k] = true
+	}
+	all := append(first, others...)
+	return all[:min(len(all), limit)]
+}
+
+// Save reproduces the failure f, and writes its trace to the named file, which it makes with
+// createFile (see SaveOptions.CreateFile). The error wraps runner.ErrNotRepeated if the failure
+// does not recur.
+func (f *Failure) Save(ctx context.Context, r *runner.Runner, name string, createFile func(string, func(io.Writer) error) error) (*runner.Report, error) {
+	var report *runner.Report
+	err := createFile(name, func(w io.Writer) (err error) {
+		report, err = r.Run(ctx, f.Document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.NeedsRefine(), Trace: w})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range report.Verdicts {
+		if v.Property == f.Property && v.Status != verdict.Unknown && !v.AsExpected {
+			return report, nil
+		}
+	}
+	return nil, fmt.Errorf("%s: seed %d of %s/%s failed in %s, but %w", name, f.Seed, f.Scenario, f.Run, f.Property, runner.ErrNotRepeated)
+}
+
+// traceName returns the file name for a failure's trace, made of its scenario, run, seed and property.
+func traceName(f *Failure) string {
+	words := []string{f.Scenario, f.Run, fmt.Sprint(f.Seed)}
+	if f.Mode == Swarm {
+		words = append(words, string(f.Mode))
+	}
+	return strings.Join(append(words, f.Property), "-") + trace.Extension
+}
