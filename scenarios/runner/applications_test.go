@@ -16,11 +16,11 @@ func TestApplicationsAsWritten(t *testing.T) {
 	for _, test := range []struct {
 		document     string
 		inconclusive bool
-		says         string
+		noteID       string
 	}{
 		{document: "protocol: zab\napplications: {lock: 2, resource: 1}"},
-		{document: "protocol: quorumstore\napplications: {lock: 2}", inconclusive: true, says: "does not support"},
-		{document: "protocol: zab\napplications: {job: 2, outside: world}\nparameters: {once: on}\ntimeline: [{at: 3s, crash: world}, {at: 4s, restart: world}]", inconclusive: true, says: "cannot survive"},
+		{document: "protocol: quorumstore\napplications: {lock: 2}", inconclusive: true, noteID: "note.text.the-service-does-not-support-the-operations-that-the-application-needs"},
+		{document: "protocol: zab\napplications: {job: 2, outside: world}\nparameters: {once: on}\ntimeline: [{at: 3s, crash: world}, {at: 4s, restart: world}]", inconclusive: true, noteID: "note.text.the-job-target-models-an-external-system-and-cannot-survive-a-crash"},
 		{document: `
 protocol: none
 applications: {teller: shop, bank: 1} # the outbox leads to the same bank
@@ -34,8 +34,8 @@ expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node
 		if err != nil {
 			t.Fatal(err)
 		}
-		said := slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(render.English(l.Text), test.says) })
-		if !report.Passed() || report.Inconclusive() != test.inconclusive || !said && test.says != "" {
+		said := slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return l.Text.Has(test.noteID) })
+		if !report.Passed() || report.Inconclusive() != test.inconclusive || !said && test.noteID != "" {
 			t.Errorf("%s\n%+v\n%+v", test.document, report.Verdicts, report.Runs[0].Events)
 		}
 	}

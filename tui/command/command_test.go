@@ -36,6 +36,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "field": field, "edit": edit, "halve": halve, "sparse": sparse, "wasi": buildWASI,
+			"says": says,
 		},
 		Condition: func(name string) (bool, error) {
 			if name == "root" {
