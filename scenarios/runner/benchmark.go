@@ -37,8 +37,8 @@ const (
 // Benchmark simulates three nodes of a protocol under full load for the given number of steps, on
 // one core. It returns the steps per second and the allocations per step. If traceOut is not nil,
 // the trace is written to it. Benchmark returns an error if the protocol does not serve the load.
-func (l *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, traceOut io.Writer) (perSecond, allocations float64, err error) {
-	s, err := l.newLoadedSimulator(protocol, steps, traceOut)
+func (r *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, traceOut io.Writer) (perSecond, allocations float64, err error) {
+	s, err := r.newLoadedSimulator(protocol, steps, traceOut)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -106,12 +106,12 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 
 // newLoadedSimulator returns a simulator of the named protocol whose clients alternate reads and
 // writes without pausing. Their scripts are long enough for the given number of steps.
-func (l *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Writer) (*sim.Simulator, error) {
+func (r *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Writer) (*sim.Simulator, error) {
 	sets := []string{"protocol=" + name}
-	if p, _ := l.Catalog.Lookup(name); p.NewMachine != nil { // Such a service is used through applications.
+	if p, _ := r.Catalog.Lookup(name); p.NewMachine != nil { // Such a service is used through applications.
 		sets = append(sets, "applications.web=3")
 	}
-	scenario, err := l.Parse("bench", strings.NewReader(benchmarkScenario), sets...)
+	scenario, err := r.Parse("bench", strings.NewReader(benchmarkScenario), sets...)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (l *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Write
 	for i := range clients {
 		run.Clients[i].Nodes[0] += protocols.NodeID(len(run.Applications["web"]))
 	}
-	s, err := l.NewSimulator(run, func(c *sim.Client) {
+	s, err := r.NewSimulator(run, func(c *sim.Client) {
 		i := int(c.ID) - 1
 		for n := range int(steps+verificationSteps) / clients {
 			command := kv.Command{Op: kv.Get, Key: fmt.Sprintf("k%d", (i+n)%benchmarkKeys)}
@@ -133,7 +133,7 @@ func (l *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Write
 	if err != nil || traceOut == nil {
 		return s, err
 	}
-	recorder, err := trace.NewRecorder(traceOut, l.codec, trace.Header{Scenario: "bench", Run: "world", Seed: 1})
+	recorder, err := trace.NewRecorder(traceOut, r.codec, trace.Header{Scenario: "bench", Run: "world", Seed: 1})
 	s.Watch(recorder)
 	return s, err
 }
@@ -141,8 +141,8 @@ func (l *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Write
 // NewSimulator returns a simulator for one run of a scenario, with seed 1, booted nodes, no
 // observers and no faults. It calls editClient for each client, which may change that client's list
 // of operations.
-func (l *Runner) NewSimulator(run *spec.Run, editClient func(*sim.Client)) (*sim.Simulator, error) {
-	setup, err := l.newSetup(run, nil)
+func (r *Runner) NewSimulator(run *spec.Run, editClient func(*sim.Client)) (*sim.Simulator, error) {
+	setup, err := r.newSetup(run, nil)
 	if err != nil {
 		return nil, err
 	}

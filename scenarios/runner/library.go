@@ -28,17 +28,17 @@ type LibraryEntry struct {
 
 // BuiltinNames returns the sorted names of the built-in scenarios, including those of added
 // protocols.
-func (l *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(l.scenarioFolders)) }
+func (r *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(r.scenarioFolders)) }
 
 // titleLine matches the line of a built-in scenario that holds its title.
 var titleLine = regexp.MustCompile(`(?m)^title: .*`)
 
 // Library returns the names and titles of the built-in scenarios, sorted by name. It decodes only
 // the titles, because validating all scenarios takes seconds.
-func (l *Runner) Library() ([]LibraryEntry, error) {
+func (r *Runner) Library() ([]LibraryEntry, error) {
 	var entries []LibraryEntry
-	for _, name := range l.BuiltinNames() {
-		data, err := fs.ReadFile(l.scenarioFolders[name], name+".yaml")
+	for _, name := range r.BuiltinNames() {
+		data, err := fs.ReadFile(r.scenarioFolders[name], name+".yaml")
 		if err != nil {
 			return nil, fmt.Errorf("scenarios: %w", err)
 		}
@@ -85,15 +85,15 @@ func indexScenarios(known catalog.Catalog) (map[string]fs.FS, error) {
 // LoadBuiltin returns the built-in scenario with the given name. Each override has the form
 // path=value and replaces a part of the document. If the name is unknown, the error suggests a
 // similar one.
-func (l *Runner) LoadBuiltin(name string, overrides ...string) (*spec.Scenario, error) {
-	if l.scenarioFolders[name] == nil {
-		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, l.BuiltinNames()))
+func (r *Runner) LoadBuiltin(name string, overrides ...string) (*spec.Scenario, error) {
+	if r.scenarioFolders[name] == nil {
+		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, r.BuiltinNames()))
 	}
-	data, err := fs.ReadFile(l.scenarioFolders[name], name+".yaml")
+	data, err := fs.ReadFile(r.scenarioFolders[name], name+".yaml")
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return spec.Parse(name+".yaml", data, l.vocabulary, overrides...)
+	return spec.Parse(name+".yaml", data, r.vocabulary, overrides...)
 }
 
 // Parse reads a scenario from YAML text. Each override has the form path=value and replaces a part

@@ -25,17 +25,17 @@ import (
 // ProtocolModels returns the model checker's model of each protocol, for `quorumlab check
 // PROTOCOL`. If mutant is not "", it names a known bug to plant in all nodes, and the model of the
 // bug's protocol gets the search bounds that expose it.
-func (l *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
+func (r *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	var m protocols.Mutant
 	if mutant != "" {
 		var err error
-		if m, err = l.findMutant(mutant); err != nil {
+		if m, err = r.findMutant(mutant); err != nil {
 			return nil, err
 		}
 	}
 	var entries []modeldef.Definition
-	for _, protocol := range l.Catalog {
-		entry, err := l.protocolModel(protocol, m)
+	for _, protocol := range r.Catalog {
+		entry, err := r.protocolModel(protocol, m)
 		if err != nil {
 			return nil, err
 		}
@@ -47,22 +47,22 @@ func (l *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 // protocolModel returns the model checker's model of protocol. m is a known bug to plant, or the
 // zero value for none. If m belongs to protocol, the model uses the scenario or the search bounds
 // that expose m. If m.Wrap is nil, it uses these without planting the bug.
-func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
+func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
-		codec, err := l.modelCodec()
+		codec, err := r.modelCodec()
 		if err != nil {
 			return nil, err
 		}
 		return search.ProtocolModel(search.Subject{Protocol: protocol, Mutant: m, Codec: codec, History: historyChecks(&spec.Run{})}), nil
 	}
-	scenario, err := l.Parse(m.Name, strings.NewReader(fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)))
+	scenario, err := r.Parse(m.Name, strings.NewReader(fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)))
 	if err != nil {
 		return nil, err
 	}
 	if m.Wrap == nil {
 		m.Name = ""
 	}
-	entry, err := l.ScenarioModel(scenario, &scenario.Runs[0], m.Name)
+	entry, err := r.ScenarioModel(scenario, &scenario.Runs[0], m.Name)
 	if err == nil {
 		entry.Name = protocol.Name
 	}
@@ -73,27 +73,27 @@ func (l *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 // SCENARIO`. The run is first simulated with seed 1 up to the time that the setting "from" gives,
 // and the search starts from the resulting state. If mutant is not "", it names a known bug to
 // plant in all nodes.
-func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*modeldef.Definition, error) {
+func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*modeldef.Definition, error) {
 	if run.Program != nil {
 		return nil, errProgram
 	}
-	wrap, err := l.mutantWrapper(mutant, run.Protocol)
+	wrap, err := r.mutantWrapper(mutant, run.Protocol)
 	if err != nil {
 		return nil, err
 	}
-	codec, err := l.modelCodec()
+	codec, err := r.modelCodec()
 	if err != nil {
 		return nil, err
 	}
-	setup, err := l.newSetup(run, nil)
+	setup, err := r.newSetup(run, nil)
 	if err != nil {
 		return nil, err
 	}
 	subject := search.Subject{Protocol: setup.Protocol, Codec: codec, History: historyChecks(run)}
 	if wrap != nil {
-		subject.Mutant, _ = l.findMutant(mutant) // mutantWrapper has already found the mutant.
+		subject.Mutant, _ = r.findMutant(mutant) // mutantWrapper has already found the mutant.
 	}
-	simulator := searchSimulator{l, Options{Seed: searchSeed, Mutant: mutant, SkipHash: true}, l.suffixProperties(run)}
+	simulator := searchSimulator{r, Options{Seed: searchSeed, Mutant: mutant, SkipHash: true}, r.suffixProperties(run)}
 	return search.ScenarioModel(subject, search.Scenario{
 		Scenario: scenario, Run: run, Setup: setup, SuffixProperties: simulator.properties, Simulator: simulator,
 	}), nil
@@ -102,8 +102,8 @@ func (l *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 // ParseScenarioModel returns the model checker's model of one run of a scenario. It takes the
 // scenario's YAML text and the names of the run and of any planted bug, as a trace file records
 // them.
-func (l *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Definition, error) {
-	scenario, err := l.Parse("scenario", strings.NewReader(document))
+func (r *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Definition, error) {
+	scenario, err := r.Parse("scenario", strings.NewReader(document))
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (l *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Def
 	if err != nil {
 		return nil, err
 	}
-	return l.ScenarioModel(scenario, found, mutant)
+	return r.ScenarioModel(scenario, found, mutant)
 }
 
 // IsCheckSetting reports whether name is a setting for model-checking a scenario, such as "from" or

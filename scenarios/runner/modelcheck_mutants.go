@@ -74,8 +74,8 @@ const maxControlStates = 5_000_000
 
 // CheckableMutants returns the known bugs (mutants) that the model checker should find in the named
 // protocols, or in all protocols if none is named.
-func (l *Runner) CheckableMutants(names ...string) []protocols.Mutant {
-	return slices.DeleteFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool {
+func (r *Runner) CheckableMutants(names ...string) []protocols.Mutant {
+	return slices.DeleteFunc(r.Catalog.Mutants(), func(m protocols.Mutant) bool {
 		return m.Check.SkipReason != "" || len(names) > 0 && !slices.Contains(names, m.CheckedProtocol())
 	})
 }
@@ -84,14 +84,14 @@ func (l *Runner) CheckableMutants(names ...string) []protocols.Mutant {
 // finds no violation within the same bounds without the bug. If progress is not nil, it is called
 // with each mutant's index before that mutant is checked. If ctx ends or a check fails, CheckMutants
 // returns the results so far together with the error.
-func (l *Runner) CheckMutants(ctx context.Context, mutants []protocols.Mutant, options explore.Options, progress func(index int)) ([]*MutantCheck, error) {
+func (r *Runner) CheckMutants(ctx context.Context, mutants []protocols.Mutant, options explore.Options, progress func(index int)) ([]*MutantCheck, error) {
 	options.Workers = cmp.Or(options.Workers, runtime.GOMAXPROCS(0))
 	results, controlCache := []*MutantCheck{}, map[string]*ControlCheck{}
 	for i := range mutants {
 		if progress != nil {
 			progress(i)
 		}
-		result, err := l.checkMutant(ctx, &mutants[i], options, controlCache)
+		result, err := r.checkMutant(ctx, &mutants[i], options, controlCache)
 		if err != nil {
 			return results, err
 		}
@@ -104,10 +104,10 @@ func (l *Runner) CheckMutants(ctx context.Context, mutants []protocols.Mutant, o
 // control experiment, it then repeats the search without the bug. controlCache stores the results of
 // such searches, so that bugs with equal search bounds share one. checkMutant returns an error if
 // ctx ends, or if the simulator cannot repeat a counterexample.
-func (l *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controlCache map[string]*ControlCheck) (*MutantCheck, error) {
+func (r *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controlCache map[string]*ControlCheck) (*MutantCheck, error) {
 	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
 	options.StopAtViolation = true
-	model, result, err := l.searchMutant(ctx, *m, options)
+	model, result, err := r.searchMutant(ctx, *m, options)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func (l *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options e
 	}
 	withoutBug := *m
 	withoutBug.Wrap = nil
-	if _, result, err = l.searchMutant(ctx, withoutBug, options); err != nil {
+	if _, result, err = r.searchMutant(ctx, withoutBug, options); err != nil {
 		return nil, err
 	}
 	e.Control = &ControlCheck{
@@ -145,12 +145,12 @@ func (l *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options e
 
 // searchMutant runs the model checker with the search bounds that expose the known bug m. The bug
 // itself is planted unless m.Wrap is nil.
-func (l *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options explore.Options) (explore.Model, *explore.Result, error) {
-	protocol, err := l.Catalog.Lookup(m.CheckedProtocol())
+func (r *Runner) searchMutant(ctx context.Context, m protocols.Mutant, options explore.Options) (explore.Model, *explore.Result, error) {
+	protocol, err := r.Catalog.Lookup(m.CheckedProtocol())
 	if err != nil {
 		return nil, nil, err
 	}
-	entry, err := l.protocolModel(protocol, m)
+	entry, err := r.protocolModel(protocol, m)
 	if err != nil {
 		return nil, nil, err
 	}

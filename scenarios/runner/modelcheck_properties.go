@@ -61,8 +61,8 @@ func findProperty(descriptions []invariant.Description, name string) explore.Pro
 // suffixProperties returns the properties that the model checker can check only by simulating the
 // rest of a run from an explored state. They are the run's limits on measurements such as latency,
 // and those of its expected properties that depend on timing or on the final state.
-func (l *Runner) suffixProperties(run *spec.Run) (properties []explore.Property) {
-	protocol, _ := l.vocabulary.Protocol(run)
+func (r *Runner) suffixProperties(run *spec.Run) (properties []explore.Property) {
+	protocol, _ := r.vocabulary.Protocol(run)
 	descriptions := append(invariant.All(protocol), property.All()...)
 	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
 		at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name)
@@ -81,17 +81,17 @@ func (l *Runner) suffixProperties(run *spec.Run) (properties []explore.Property)
 // expects, and returns one verdict for each, in order. It appends an inconclusive verdict for each
 // expected property that the search could not check, and another if the search exercised no
 // property.
-func (l *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verdict.Verdict {
-	return checker.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return l.whyNotSearched(run, name) })
+func (r *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verdict.Verdict {
+	return checker.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return r.whyNotSearched(run, name) })
 }
 
 // whyNotSearched explains why the model checker has no result for the named property of a run. It
 // returns the zero Message if there is no particular reason.
-func (l *Runner) whyNotSearched(run *spec.Run, name string) (why i18n.Message) {
-	if slices.ContainsFunc(l.suffixProperties(run), func(p explore.Property) bool { return p.Name == name }) {
+func (r *Runner) whyNotSearched(run *spec.Run, name string) (why i18n.Message) {
+	if slices.ContainsFunc(r.suffixProperties(run), func(p explore.Property) bool { return p.Name == name }) {
 		return i18n.New("model.no-suffixes")
 	}
-	protocol, _ := l.vocabulary.Protocol(run)
+	protocol, _ := r.vocabulary.Protocol(run)
 	if at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name); at >= 0 {
 		why, _ = invariant.WhyUnknown(protocol.Lab.Invariants[at], nodes.MissingEvidence())
 	}

@@ -19,8 +19,8 @@ var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
 // scripted ones. The copy still expects liveness, the properties that were expected to hold, and
 // whatever the command line required (run.Required). All other expectations were written for the
 // scripted faults, so Swarm moves them to run.Unchecked.
-func (l *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
-	protocol, _ := l.vocabulary.Protocol(&run)
+func (r *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
+	protocol, _ := r.vocabulary.Protocol(&run)
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
 	return nemesis.Swarm(run, protocol, seed)
 }
@@ -28,17 +28,17 @@ func (l *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 // SwarmInEpisodes returns a copy of the run with random faults, for execution on real processes.
 // The faults come in episodes of a few seconds. After each episode all faults are repaired, and the
 // cluster gets as long to recover as the scenario's `liveness` limit allows, but at most 5 s.
-func (l *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
+func (r *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
 	run.Episodic = true
-	return l.Swarm(run, seed)
+	return r.Swarm(run, seed)
 }
 
 // SlowSwarm returns a copy of the run whose links and disks are slow, with latencies determined by
 // the seed. Only some seeds have such a run, and for the others it returns false. The copy expects
 // a stable leader. Its clients are busy until the end, so it drops the properties that can be
 // checked only on an idle cluster.
-func (l *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
-	protocol, _ := l.vocabulary.Protocol(&run)
+func (r *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
+	protocol, _ := r.vocabulary.Protocol(&run)
 	hadFaults := nemesis.HasFaults(&run)
 	run, ok := nemesis.SlowSwarm(run, protocol, seed)
 	if !ok {

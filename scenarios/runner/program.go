@@ -20,8 +20,8 @@ import (
 
 // WithPrograms returns a copy of the runner that can run scenarios whose nodes are an external
 // program, as in Maelstrom. The copy calls open to load such a program from its path.
-func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) *Runner {
-	with := *l
+func (r *Runner) WithPrograms(open func(path string) (external.Program, error)) *Runner {
+	with := *r
 	with.open = open
 	return &with
 }
@@ -32,21 +32,21 @@ var errProgram = errors.New("the nodes are a program, which only the simulator c
 
 // openProgram loads the external, Maelstrom-style program that a run uses as its nodes. It returns
 // nil if the run uses none.
-func (l *Runner) openProgram(run *spec.Run) (external.Program, error) {
+func (r *Runner) openProgram(run *spec.Run) (external.Program, error) {
 	switch {
 	case run.Program == nil:
 		return nil, nil
-	case l.open == nil:
+	case r.open == nil:
 		return nil, fmt.Errorf("the program %s cannot be run here\n  hint: `quorumlab run` can", run.Program.Path)
 	}
-	return l.open(run.Program.Path)
+	return r.open(run.Program.Path)
 }
 
 // hostProgram changes a cluster's setup so that its nodes execute the run's external program. It
 // adds one more node, which hosts Maelstrom's built-in services. It returns nil if the run has no
 // program.
-func (l *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
-	program, err := l.openProgram(run)
+func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
+	program, err := r.openProgram(run)
 	if program == nil {
 		return nil, err
 	}
@@ -96,6 +96,6 @@ func programRequest(o *spec.Operation) protocols.Command {
 // SwarmScenario returns a copy of the scenario that has only its first run, with random faults in
 // place of the scripted ones. They are the faults that `quorumlab sweep` generates for the given
 // seed.
-func (l *Runner) SwarmScenario(scenario *spec.Scenario, seed uint64) *spec.Scenario {
-	return SingleRun(scenario, l.Swarm(scenario.Runs[0], seed))
+func (r *Runner) SwarmScenario(scenario *spec.Scenario, seed uint64) *spec.Scenario {
+	return SingleRun(scenario, r.Swarm(scenario.Runs[0], seed))
 }

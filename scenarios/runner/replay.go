@@ -35,8 +35,8 @@ func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 // ReplaySection replays one run from a trace file, which may hold several. header is that run's
 // header, which the caller has just read from reader. It returns the scenario that header contains,
 // and the result of the run.
-func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header trace.Header) (*spec.Scenario, *Result, error) {
-	scenario, err := spec.Parse("the trace's scenario", header.Document, l.vocabulary)
+func (r *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header trace.Header) (*spec.Scenario, *Result, error) {
+	scenario, err := spec.Parse("the trace's scenario", header.Document, r.vocabulary)
 	if err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
@@ -44,7 +44,7 @@ func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header
 	if err != nil {
 		return nil, nil, reader.BadHeader(err)
 	}
-	if _, err := l.openProgram(run); err != nil {
+	if _, err := r.openProgram(run); err != nil {
 		return nil, nil, err // The trace itself is valid.
 	}
 	options := Options{Seed: header.Seed, Mutant: header.Mutant, Interventions: header.Interventions, Refine: header.Refine}
@@ -54,7 +54,7 @@ func (l *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header
 		return nil, nil, reader.BadHeader(errors.New("the names in the header do not match the scenario that it contains"))
 	}
 	options.Trace = reader.Comparer()
-	result, err := l.Execute(ctx, scenario, run, options)
+	result, err := r.Execute(ctx, scenario, run, options)
 	if _, diverged := errors.AsType[*trace.Problem](err); err != nil && !diverged && ctx.Err() == nil {
 		err = reader.BadHeader(err) // For example, the header names an unknown mutant.
 	}

@@ -106,10 +106,10 @@ type Options struct {
 // Run executes and checks all runs of a scenario. It returns an error if the options do not fit the
 // scenario, the trace cannot be written, or ctx ends; the report then holds the runs completed so
 // far. A run that misses its expectations is not an error.
-func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Options) (*Report, error) {
+func (r *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Options) (*Report, error) {
 	report := &Report{Schema: ReportVersion, Scenario: scenario.Name, Seed: options.Seed, Mutant: options.Mutant}
 	for i := range scenario.Runs {
-		result, err := l.Execute(ctx, scenario, &scenario.Runs[i], options)
+		result, err := r.Execute(ctx, scenario, &scenario.Runs[i], options)
 		if err != nil {
 			return report, err
 		}
@@ -122,8 +122,8 @@ func (l *Runner) Run(ctx context.Context, scenario *spec.Scenario, options Optio
 // options do not fit the run, the trace cannot be written, or ctx ends. The run may be a modified
 // copy of one in the scenario, for example with random faults, but its trace can be replayed only
 // if the scenario itself contains the run.
-func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
-	execution, err := l.Prepare(scenario, run, options)
+func (r *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
+	execution, err := r.Prepare(scenario, run, options)
 	if err != nil {
 		return nil, err
 	}
@@ -135,11 +135,11 @@ func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec
 
 // mutantWrapper returns the function that plants the named known bug (a mutant) in a node, or nil
 // if the name is "". It returns an error if the bug is unknown or belongs to another protocol.
-func (l *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
+func (r *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
 	if mutant == "" {
 		return nil, nil
 	}
-	m, err := l.findMutant(mutant)
+	m, err := r.findMutant(mutant)
 	if err != nil {
 		return nil, err
 	}

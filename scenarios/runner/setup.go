@@ -18,8 +18,8 @@ const auditEvery = 4999
 
 // newSetup returns the immutable configuration of the simulated cluster for a run. The optional
 // function wrap is applied to every node, for example to plant a bug in it.
-func (l *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
-	protocol, known := l.vocabulary.Protocol(run)
+func (r *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
+	protocol, known := r.vocabulary.Protocol(run)
 	if !known {
 		return nil, fmt.Errorf("scenarios: there is no protocol %q", run.Protocol)
 	}
@@ -29,7 +29,7 @@ func (l *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Nod
 	}
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
-		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: newClients(run),
+		Wrap: wrap, Links: run.Links.Kind, Codec: r.codec, Clients: newClients(run),
 		NewStateMachine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }

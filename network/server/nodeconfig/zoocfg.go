@@ -114,13 +114,13 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 }
 
 // readFlags returns the -D flags in the environment that are meant for ZooKeeper.
-func (r *zooCfgParser) readFlags() []property {
+func (p *zooCfgParser) readFlags() []property {
 	var all []property
 	for _, variable := range flagVariables {
 		flags, argumentFiles := parseFlags(variable, os.Getenv(variable))
 		all = append(all, slices.DeleteFunc(flags, isForJVM)...)
 		for _, file := range argumentFiles {
-			r.problems = append(r.problems, property{source: variable}.problem("move its -D flags into the variable or the zoo.cfg",
+			p.problems = append(p.problems, property{source: variable}.problem("move its -D flags into the variable or the zoo.cfg",
 				"the argument file %s is not read, and may hold settings that concern security", file))
 		}
 	}
@@ -245,14 +245,14 @@ func (r *zooCfgParser) boolean(key string, byDefault bool) bool {
 
 // number returns the integer value of a zoo.cfg key, or byDefault if the key is not set. It records
 // a configuration error if the value is not an integer or is below minimum.
-func (r *zooCfgParser) number(key string, byDefault, minimum int) int {
-	text := r.text(key)
+func (p *zooCfgParser) number(key string, byDefault, minimum int) int {
+	text := p.text(key)
 	if text == "" {
 		return byDefault
 	}
 	number, err := strconv.ParseInt(text, 0, 32)
 	if err != nil || int(number) < minimum {
-		r.reject(key, key+"="+strconv.Itoa(byDefault), "%s is %q, and must be a whole number from %d", key, text, minimum)
+		p.reject(key, key+"="+strconv.Itoa(byDefault), "%s is %q, and must be a whole number from %d", key, text, minimum)
 		return byDefault
 	}
 	return int(number)
@@ -260,10 +260,10 @@ func (r *zooCfgParser) number(key string, byDefault, minimum int) int {
 
 // port returns the value of a zoo.cfg key that holds a TCP port, or "" if it is not set. yamlPath
 // names the equivalent YAML setting, so that later errors about that setting point to key.
-func (r *zooCfgParser) port(key, yamlPath string) string {
-	text := r.text(key, yamlPath)
+func (p *zooCfgParser) port(key, yamlPath string) string {
+	text := p.text(key, yamlPath)
 	if _, err := strconv.ParseUint(text, 10, 16); text != "" && err != nil {
-		r.reject(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
+		p.reject(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
 	}
 	return text
 }
@@ -271,23 +271,23 @@ func (r *zooCfgParser) port(key, yamlPath string) string {
 // clientPort returns the value of a zoo.cfg key that holds a port for clients. It returns "" if the
 // key is not set or is 0, which in ZooKeeper disables the port. yamlPath names the equivalent YAML
 // setting, so that later errors about that setting point to key.
-func (r *zooCfgParser) clientPort(key, yamlPath string) string {
-	if port := r.port(key, yamlPath); strings.Trim(port, "0") != "" {
+func (p *zooCfgParser) clientPort(key, yamlPath string) string {
+	if port := p.port(key, yamlPath); strings.Trim(port, "0") != "" {
 		return port
 	}
 	return ""
 }
 
 // list returns the value of a key that is a list with commas or blanks between its items.
-func (r *zooCfgParser) list(key string) []string {
-	items := strings.FieldsFunc(r.text(key), func(c rune) bool { return c == ',' || c == ' ' || c == '\t' })
+func (p *zooCfgParser) list(key string) []string {
+	items := strings.FieldsFunc(p.text(key), func(c rune) bool { return c == ',' || c == ' ' || c == '\t' })
 	return append([]string(nil), items...)
 }
 
 // withPrefix returns the zoo.cfg keys that begin with prefix, sorted and with prefix removed.
-func (r *zooCfgParser) withPrefix(prefix string) []string {
+func (p *zooCfgParser) withPrefix(prefix string) []string {
 	var names []string
-	for key := range r.properties {
+	for key := range p.properties {
 		if name, ok := strings.CutPrefix(key, prefix); ok {
 			names = append(names, name)
 		}

@@ -26,22 +26,22 @@ import (
 const ownFolder = "quorumlab"
 
 // readFolders sets the node's data folders from dataDir and dataLogDir.
-func (r *zooCfgParser) readFolders() {
-	c, z := r.config, r.config.ZooCfg
-	if z.DataDir = r.text("dataDir", "data"); z.DataDir == "" {
-		r.reject("dataDir", "dataDir=/var/lib/zookeeper", "dataDir is missing")
+func (p *zooCfgParser) readFolders() {
+	c, z := p.config, p.config.ZooCfg
+	if z.DataDir = p.text("dataDir", "data"); z.DataDir == "" {
+		p.reject("dataDir", "dataDir=/var/lib/zookeeper", "dataDir is missing")
 	}
-	z.DataLogDir = cmp.Or(r.text("dataLogDir", "dataLog"), z.DataDir)
+	z.DataLogDir = cmp.Or(p.text("dataLogDir", "dataLog"), z.DataDir)
 	c.Data = filepath.Join(z.DataDir, ownFolder)
 	if !isSameFolder(z.DataDir, z.DataLogDir) {
 		c.DataLog = filepath.Join(z.DataLogDir, ownFolder)
 	}
-	if r.boolean("datadir.autocreate", true) {
+	if p.boolean("datadir.autocreate", true) {
 		return
 	}
 	for _, key := range []string{"dataDir", "dataLogDir"} {
-		if _, err := os.Stat(r.text(key)); err != nil && r.text(key) != "" {
-			r.reject(key, "create the folder, or mount its disk", "%s must exist, because datadir.autocreate is false: %v", key, err)
+		if _, err := os.Stat(p.text(key)); err != nil && p.text(key) != "" {
+			p.reject(key, "create the folder, or mount its disk", "%s must exist, because datadir.autocreate is false: %v", key, err)
 		}
 	}
 }
@@ -67,19 +67,19 @@ type serverLine struct {
 var serverAddress = regexp.MustCompile(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?(.*)`)
 
 // readServerLine parses the value of the key server.N, and records a Problem if it is malformed.
-func (r *zooCfgParser) readServerLine(key string) serverLine {
+func (p *zooCfgParser) readServerLine(key string) serverLine {
 	line := serverLine{key: key}
-	value, clients, hasClients := strings.Cut(r.text(key), ";")
+	value, clients, hasClients := strings.Cut(p.text(key), ";")
 	if line.clients = strings.TrimSpace(clients); hasClients && !strings.Contains(clients, ":") {
 		line.clients = ":" + line.clients
 	}
 	if _, _, err := net.SplitHostPort(line.clients); hasClients && (err != nil || strings.Contains(clients, ";")) {
-		r.reject(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
+		p.reject(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
 	}
 	for _, address := range strings.Split(value, "|") {
 		parts := serverAddress.FindStringSubmatch(strings.TrimSpace(address))
 		if parts == nil {
-			r.reject(key, key+"=host:2888:3888", "%q is no address of a server", address)
+			p.reject(key, key+"=host:2888:3888", "%q is no address of a server", address)
 			break
 		}
 		line.address = cmp.Or(line.address, net.JoinHostPort(strings.Trim(parts[1], "[]"), parts[2]))
@@ -88,7 +88,7 @@ func (r *zooCfgParser) readServerLine(key string) serverLine {
 			line.observer = true
 		case "participant", "":
 		default:
-			r.reject(key, "write participant or observer", "%s has the unknown role %q", key, parts[3])
+			p.reject(key, "write participant or observer", "%s has the unknown role %q", key, parts[3])
 		}
 	}
 	return line
@@ -96,15 +96,15 @@ func (r *zooCfgParser) readServerLine(key string) serverLine {
 
 // readServers reads the server.N lines, and finds out from myid which of them describes this
 // server.
-func (r *zooCfgParser) readServers() {
-	c := r.config
+func (p *zooCfgParser) readServers() {
+	c := p.config
 	lines := map[protocols.NodeID]serverLine{}
-	for _, number := range r.withPrefix("server.") {
+	for _, number := range p.withPrefix("server.") {
 		key := "server." + number
 		if id, err := strconv.ParseUint(number, 10, 16); err == nil {
-			lines[protocols.NodeID(id)] = r.readServerLine(key)
+			lines[protocols.NodeID(id)] = p.readServerLine(key)
 		} else if lookUpSetting(key) != nil { // Other keys have been refused as unknown.
-			r.reject(key, "use a number up to 65535, here and in the server's myid", "%s is too large as the number of a server", number)
+			p.reject(key, "use a number up to 65535, here and in the server's myid", "%s is too large as the number of a server", number)
 		}
 	}
 	var own serverLine
@@ -113,42 +113,42 @@ func (r *zooCfgParser) readServers() {
 		for _, line := range lines { // The line may have the client port, as in ZooKeeper's Docker image.
 			own = line
 		}
-	} else if c.ID = r.readMyID(lines); c.ID != 0 {
+	} else if c.ID = p.readMyID(lines); c.ID != 0 {
 		own = lines[c.ID]
-		r.setPeers(lines)
+		p.setPeers(lines)
 	}
-	r.text(own.key, "listen.clients", "listen.peers")
+	p.text(own.key, "listen.clients", "listen.peers")
 	c.Listen.Clients = own.clients
-	if _, port, _ := net.SplitHostPort(c.Listen.Peers); r.boolean("quorumListenOnAllIPs", false) && port != "" {
+	if _, port, _ := net.SplitHostPort(c.Listen.Peers); p.boolean("quorumListenOnAllIPs", false) && port != "" {
 		c.Listen.Peers = ":" + port
 	}
-	switch peerType := r.text("peerType"); {
+	switch peerType := p.text("peerType"); {
 	case peerType == "", strings.EqualFold(peerType, "participant"):
 	case !strings.EqualFold(peerType, "observer"):
-		r.reject("peerType", "write participant or observer", "peerType cannot be %q", peerType)
+		p.reject("peerType", "write participant or observer", "peerType cannot be %q", peerType)
 	case !own.observer && c.ID != 0:
-		r.reject("peerType", "add :observer to this server's server.N line on every server, or remove peerType", "peerType is observer, but this server would vote")
+		p.reject("peerType", "add :observer to this server's server.N line on every server, or remove peerType", "peerType is observer, but this server would vote")
 	}
 }
 
 // readMyID returns this server's ID from ZooKeeper's file myid. The ID must be a key of
 // serverLines, the parsed server.N lines of the zoo.cfg. If the ID is missing or invalid, readMyID
 // records an error and returns 0.
-func (r *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) protocols.NodeID {
+func (p *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) protocols.NodeID {
 	if zero, ok := serverLines[0]; ok {
-		r.reject(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
+		p.reject(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
 		return 0
 	}
-	file := filepath.Join(r.config.ZooCfg.DataDir, "myid")
+	file := filepath.Join(p.config.ZooCfg.DataDir, "myid")
 	content, err := tcp.ReadConfigFile(file)
 	if err != nil {
-		r.reject("dataDir", "echo 1 > "+file, "the number of this server is missing: %v", err)
+		p.reject("dataDir", "echo 1 > "+file, "the number of this server is missing: %v", err)
 		return 0
 	}
 	text := strings.TrimSpace(string(content))
 	id, err := strconv.ParseUint(text, 10, 16)
 	if _, listed := serverLines[protocols.NodeID(id)]; err != nil || !listed {
-		r.reject("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
+		p.reject("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
 		return 0
 	}
 	return protocols.NodeID(id)
@@ -156,11 +156,11 @@ func (r *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) pro
 
 // setPeers sets the peers, the initial members and the peer address of the configuration from the
 // server.N lines.
-func (r *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
-	c := r.config
+func (p *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
+	c := p.config
 	c.Peers, c.servers = map[protocols.NodeID]string{}, map[protocols.NodeID]string{}
 	for id, line := range lines {
-		c.servers[id] = r.text(line.key, "peers."+strconv.Itoa(int(id)))
+		c.servers[id] = p.text(line.key, "peers."+strconv.Itoa(int(id)))
 		if !line.observer {
 			c.Members = append(c.Members, id)
 		}
@@ -174,45 +174,45 @@ func (r *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
 }
 
 // readClientAddresses reads where clients reach the server, and how they use TLS.
-func (r *zooCfgParser) readClientAddresses() {
-	c, z := r.config, &r.config.ZooKeeper
+func (p *zooCfgParser) readClientAddresses() {
+	c, z := p.config, &p.config.ZooKeeper
 	// The server's own line may restrict the address, and a plain clientPort must not widen it.
 	host, port, _ := net.SplitHostPort(c.Listen.Clients)
-	if port = cmp.Or(r.clientPort("clientPort", "listen.clients"), port); port != "" {
-		c.Listen.Clients = net.JoinHostPort(cmp.Or(r.host("clientPortAddress"), host), port)
+	if port = cmp.Or(p.clientPort("clientPort", "listen.clients"), port); port != "" {
+		c.Listen.Clients = net.JoinHostPort(cmp.Or(p.host("clientPortAddress"), host), port)
 	}
-	if port := r.clientPort("secureClientPort", "zookeeper.secure"); port != "" {
-		z.Secure = net.JoinHostPort(r.host("secureClientPortAddress"), port)
+	if port := p.clientPort("secureClientPort", "zookeeper.secure"); port != "" {
+		z.Secure = net.JoinHostPort(p.host("secureClientPortAddress"), port)
 	}
 	// ZooKeeper refuses an address without its port, too. The operator may believe that it restricts the other port.
-	if c.Listen.Clients == "" && z.Secure != "" && c.ID != 0 && r.text("clientPortAddress") != "" && r.text("secureClientPortAddress") == "" {
-		r.reject("clientPortAddress", "write secureClientPortAddress instead", "clientPortAddress does not restrict secureClientPort, and clientPort is not set")
+	if c.Listen.Clients == "" && z.Secure != "" && c.ID != 0 && p.text("clientPortAddress") != "" && p.text("secureClientPortAddress") == "" {
+		p.reject("clientPortAddress", "write secureClientPortAddress instead", "clientPortAddress does not restrict secureClientPort, and clientPort is not set")
 	}
-	if z.Secure == "" && r.text("secureClientPortAddress") != "" {
-		r.reject("secureClientPortAddress", "set secureClientPort, or remove this setting to start without TLS", "secureClientPortAddress is set, but secureClientPort is not")
+	if z.Secure == "" && p.text("secureClientPortAddress") != "" {
+		p.reject("secureClientPortAddress", "set secureClientPort, or remove this setting to start without TLS", "secureClientPortAddress is set, but secureClientPort is not")
 	}
-	z.Unified = r.boolean("client.portUnification", false) && c.Listen.Clients != ""
-	r.readClientTLS()
+	z.Unified = p.boolean("client.portUnification", false) && c.Listen.Clients != ""
+	p.readClientTLS()
 	if c.Listen.Clients == "" {
-		r.text("secureClientPort", "listen.clients")
+		p.text("secureClientPort", "listen.clients")
 		c.Listen.Clients, z.Secure = z.Secure, ""
 	}
 	if c.Listen.Clients == "" && c.ID != 0 {
-		r.reject("dataDir", "clientPort=2181", "clientPort is missing")
+		p.reject("dataDir", "clientPort=2181", "clientPort is missing")
 	}
 }
 
 // host returns the value of a key that is a host name or an address, without the brackets of IPv6.
-func (r *zooCfgParser) host(key string) string { return strings.Trim(r.text(key), "[]") }
+func (p *zooCfgParser) host(key string) string { return strings.Trim(p.text(key), "[]") }
 
 // readClientTLS reads the key store, the trust store and ssl.clientAuth for the client ports that
 // use TLS.
-func (r *zooCfgParser) readClientTLS() {
-	z := &r.config.ZooKeeper
-	keys, trusted := r.readStore("ssl.keyStore"), r.readStore("ssl.trustStore")
-	clientAuth := strings.ToLower(r.text("ssl.clientAuth"))
+func (p *zooCfgParser) readClientTLS() {
+	z := &p.config.ZooKeeper
+	keys, trusted := p.readStore("ssl.keyStore"), p.readStore("ssl.trustStore")
+	clientAuth := strings.ToLower(p.text("ssl.clientAuth"))
 	if !slices.Contains([]string{"", "need", "want", "none"}, clientAuth) {
-		r.reject("ssl.clientAuth", "write need, want or none", "ssl.clientAuth cannot be %q", clientAuth)
+		p.reject("ssl.clientAuth", "write need, want or none", "ssl.clientAuth cannot be %q", clientAuth)
 	}
 	if clientAuth == "none" { // No certificate is checked, so no trust store is needed.
 		trusted = keys
@@ -226,7 +226,7 @@ func (r *zooCfgParser) readClientTLS() {
 	}
 	for _, key := range users {
 		if keys == "" || trusted == "" {
-			r.reject(key, "Set both, or remove this setting to start without TLS.", "%s needs ssl.keyStore.location and ssl.trustStore.location in PEM", key)
+			p.reject(key, "Set both, or remove this setting to start without TLS.", "%s needs ssl.keyStore.location and ssl.trustStore.location in PEM", key)
 		}
 		z.TLS, z.ClientAuth = &TLS{Certificate: keys, Key: keys, Authority: trusted}, clientAuth
 	}
@@ -235,41 +235,41 @@ func (r *zooCfgParser) readClientTLS() {
 // readStore returns the file name of the TLS key store or trust store whose zoo.cfg keys begin with
 // keyPrefix, such as ssl.keyStore. It returns "" if the store is not configured. It also returns
 // "", and records an error, if the store is not in PEM format.
-func (r *zooCfgParser) readStore(keyPrefix string) string {
-	file, format := r.text(keyPrefix+".location"), r.text(keyPrefix+".type")
+func (p *zooCfgParser) readStore(keyPrefix string) string {
+	file, format := p.text(keyPrefix+".location"), p.text(keyPrefix+".type")
 	if keyPrefix == "ssl.keyStore" {
-		r.text(keyPrefix+".location", "zookeeper.tls")
+		p.text(keyPrefix+".location", "zookeeper.tls")
 	}
 	if strings.EqualFold(cmp.Or(format, strings.TrimPrefix(filepath.Ext(file), ".")), "pem") {
 		return file
 	}
 	for _, key := range []string{keyPrefix + ".location", keyPrefix + ".type"} {
-		if r.text(key) != "" {
-			r.reject(key, usePEM+" If the file is PEM, set "+keyPrefix+".type=PEM.", "%v is not supported, because the store is not PEM", r.properties[key])
+		if p.text(key) != "" {
+			p.reject(key, usePEM+" If the file is PEM, set "+keyPrefix+".type=PEM.", "%v is not supported, because the store is not PEM", p.properties[key])
 		}
 	}
 	return ""
 }
 
 // readAdmin reads the admin address, and which of its operations are enabled.
-func (r *zooCfgParser) readAdmin() {
-	c := r.config
-	host, port := r.host("admin.serverAddress"), r.port("admin.serverPort", "listen.admin")
-	if r.boolean("admin.enableServer", host != "" || port != "") {
+func (p *zooCfgParser) readAdmin() {
+	c := p.config
+	host, port := p.host("admin.serverAddress"), p.port("admin.serverPort", "listen.admin")
+	if p.boolean("admin.enableServer", host != "" || port != "") {
 		c.Listen.Admin = net.JoinHostPort(cmp.Or(host, "127.0.0.1"), cmp.Or(port, "8080"))
 	}
-	c.HTTP.DisableBackup = !r.boolean("admin.snapshot.enabled", true)
-	c.HTTP.DisableRestore = !r.boolean("admin.restore.enabled", true)
-	if c.HTTP.DisableMembers = !r.boolean("reconfigEnabled", false); !c.HTTP.DisableMembers {
+	c.HTTP.DisableBackup = !p.boolean("admin.snapshot.enabled", true)
+	c.HTTP.DisableRestore = !p.boolean("admin.restore.enabled", true)
+	if c.HTTP.DisableMembers = !p.boolean("reconfigEnabled", false); !c.HTTP.DisableMembers {
 		c.Parameters["reconfigure"] = "yes"
 	}
 }
 
 // readTimes reads the timeouts of a zoo.cfg, which are in milliseconds or in multiples of
 // ZooKeeper's tickTime. It converts them to this server's own unit of time, DefaultTick.
-func (r *zooCfgParser) readTimes() {
-	r.config.Log.FsyncWarning = time.Duration(max(1, r.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
-	tick := r.number("tickTime", 3000, 1)
+func (p *zooCfgParser) readTimes() {
+	p.config.Log.FsyncWarning = time.Duration(max(1, p.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
+	tick := p.number("tickTime", 3000, 1)
 	for _, setting := range []struct {
 		key, parameter  string
 		byDefault, unit int
@@ -280,8 +280,8 @@ func (r *zooCfgParser) readTimes() {
 		{"maxSessionTimeout", "maxSessionTimeout", 20 * tick, 1},
 		{"znode.container.checkIntervalMs", "containerInterval", 60_000, 1},
 	} {
-		r.text(setting.key, "parameters."+setting.parameter)
-		number := r.number(setting.key, setting.byDefault, -1)
+		p.text(setting.key, "parameters."+setting.parameter)
+		number := p.number(setting.key, setting.byDefault, -1)
 		if number < 0 { // ZooKeeper writes -1 for a setting that is not set.
 			number = setting.byDefault
 		}
@@ -289,49 +289,49 @@ func (r *zooCfgParser) readTimes() {
 		if setting.key == "initLimit" { // ClickHouse's manual recommended many hours, which stands for no limit.
 			ours = min(ours, math.MaxUint16)
 		}
-		r.config.Parameters[setting.parameter] = strconv.FormatInt(max(1, int64(ours)), 10)
+		p.config.Parameters[setting.parameter] = strconv.FormatInt(max(1, int64(ours)), 10)
 	}
 }
 
 // readClientLimits reads the allowed four-letter words, read-only mode, quotas, and the limits on
 // connections and requests.
-func (r *zooCfgParser) readClientLimits() {
-	c, z := r.config, &r.config.ZooKeeper
-	z.Words = append(r.list("4lw.commands.whitelist"), "srvr") // zkServer.sh status needs srvr.
-	if r.boolean("readonlymode.enabled", false) {
+func (p *zooCfgParser) readClientLimits() {
+	c, z := p.config, &p.config.ZooKeeper
+	z.Words = append(p.list("4lw.commands.whitelist"), "srvr") // zkServer.sh status needs srvr.
+	if p.boolean("readonlymode.enabled", false) {
 		c.Parameters["readOnly"] = "yes"
 		z.Words = append(z.Words, "isro") // Read-only clients use isro to find a server with a quorum.
 	}
-	if r.boolean("enforceQuota", false) {
+	if p.boolean("enforceQuota", false) {
 		c.Parameters["enforceQuota"] = "yes"
 	}
 	// In ZooKeeper both 0 and -1 stand for any number of connections.
-	z.PerAddress = cmp.Or(r.number("maxClientCnxns", 60, -1), -1)
-	z.Connections = max(0, r.number("maxCnxns", 0, -1))
-	z.Packet = r.number("jute.maxbuffer", 0, 0)
-	z.Requests = r.number("globalOutstandingLimit", 0, 0)
+	z.PerAddress = cmp.Or(p.number("maxClientCnxns", 60, -1), -1)
+	z.Connections = max(0, p.number("maxCnxns", 0, -1))
+	z.Packet = p.number("jute.maxbuffer", 0, 0)
+	z.Requests = p.number("globalOutstandingLimit", 0, 0)
 }
 
 // readAuthentication reads the settings for the audit log, the superuser and enforced
 // authentication.
-func (r *zooCfgParser) readAuthentication() {
-	z := &r.config.ZooKeeper
-	if r.text("audit.enable", "zookeeper.audit"); r.boolean("audit.enable", false) {
-		z.Audit = filepath.Join(r.config.ZooCfg.DataDir, "zookeeper_audit.log")
+func (p *zooCfgParser) readAuthentication() {
+	z := &p.config.ZooKeeper
+	if p.text("audit.enable", "zookeeper.audit"); p.boolean("audit.enable", false) {
+		z.Audit = filepath.Join(p.config.ZooCfg.DataDir, "zookeeper_audit.log")
 	}
-	z.SuperDigest = r.text("DigestAuthenticationProvider.superDigest")
-	if !r.boolean("enforce.auth.enabled", false) {
+	z.SuperDigest = p.text("DigestAuthenticationProvider.superDigest")
+	if !p.boolean("enforce.auth.enabled", false) {
 		return
 	}
 	schemes := "the schemes are " + strings.Join(AuthSchemes, ", ")
-	if z.RequireAuth = r.list("enforce.auth.schemes"); len(z.RequireAuth) == 0 {
-		r.reject("enforce.auth.enabled", "for example enforce.auth.schemes=digest; "+schemes, "enforce.auth.enabled is true, but enforce.auth.schemes is missing")
+	if z.RequireAuth = p.list("enforce.auth.schemes"); len(z.RequireAuth) == 0 {
+		p.reject("enforce.auth.enabled", "for example enforce.auth.schemes=digest; "+schemes, "enforce.auth.enabled is true, but enforce.auth.schemes is missing")
 	}
 	for _, scheme := range z.RequireAuth {
 		if !slices.Contains(AuthSchemes, scheme) {
-			r.reject("enforce.auth.schemes", schemes, "enforce.auth.schemes names %q, which is not supported", scheme)
+			p.reject("enforce.auth.schemes", schemes, "enforce.auth.schemes names %q, which is not supported", scheme)
 		} else if scheme == "x509" && (z.TLS == nil || z.ClientAuth == "none") {
-			r.reject("enforce.auth.schemes", "set secureClientPort, with ssl.clientAuth=need or want", "enforce.auth.schemes names x509, but no client can show a certificate")
+			p.reject("enforce.auth.schemes", "set secureClientPort, with ssl.clientAuth=need or want", "enforce.auth.schemes names x509, but no client can show a certificate")
 		}
 	}
 }
@@ -344,33 +344,33 @@ var reservedParameters = []string{
 
 // readOwnSettings reads the zoo.cfg keys that are specific to this server. Each is "quorumlab."
 // followed by the path of a setting in the YAML configuration, as in quorumlab.http.login.
-func (r *zooCfgParser) readOwnSettings() {
-	c := r.config
-	own := func(path string) string { return r.text(zooCfgKey(path), path) }
+func (p *zooCfgParser) readOwnSettings() {
+	c := p.config
+	own := func(path string) string { return p.text(zooCfgKey(path), path) }
 	c.Cluster = cmp.Or(own("cluster"), c.Cluster)
-	c.AwaitRestore = r.boolean(zooCfgKey("awaitRestore"), false)
-	c.HTTP.Login, c.HTTP.Hosts, c.HTTP.RootACL = own("http.login"), r.list(zooCfgKey("http.hosts")), r.boolean(zooCfgKey("http.rootACL"), false)
-	if _, set := r.properties[zooCfgKey("http.login")]; set && c.HTTP.Login == "" {
-		r.reject(zooCfgKey("http.login"), c.SettingSyntax("http.login", "NAME:PASSWORD"), "%s is empty", zooCfgKey("http.login"))
+	c.AwaitRestore = p.boolean(zooCfgKey("awaitRestore"), false)
+	c.HTTP.Login, c.HTTP.Hosts, c.HTTP.RootACL = own("http.login"), p.list(zooCfgKey("http.hosts")), p.boolean(zooCfgKey("http.rootACL"), false)
+	if _, set := p.properties[zooCfgKey("http.login")]; set && c.HTTP.Login == "" {
+		p.reject(zooCfgKey("http.login"), c.SettingSyntax("http.login", "NAME:PASSWORD"), "%s is empty", zooCfgKey("http.login"))
 	}
 	c.Log.Level, c.Log.Format = own("log.level"), own("log.format")
-	if names := r.withPrefix(zooCfgKey("tls.")); len(names) > 0 {
+	if names := p.withPrefix(zooCfgKey("tls.")); len(names) > 0 {
 		c.TLS = &TLS{Certificate: own("tls.certificate"), Key: own("tls.key"), Authority: own("tls.authority")}
-		if r.text(zooCfgKey("tls."+names[0]), "tls"); c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == "" {
-			r.reject(zooCfgKey("tls."+names[0]), "set all three", "TLS between servers needs quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority")
+		if p.text(zooCfgKey("tls."+names[0]), "tls"); c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == "" {
+			p.reject(zooCfgKey("tls."+names[0]), "set all three", "TLS between servers needs quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority")
 		}
 	}
-	for _, name := range r.withPrefix(zooCfgKey("parameters.")) {
+	for _, name := range p.withPrefix(zooCfgKey("parameters.")) {
 		if c.Parameters[name] = own("parameters." + name); slices.Contains(reservedParameters, name) {
-			r.reject(zooCfgKey("parameters."+name), "quorumlab serve --settings lists ZooKeeper's settings", "the parameter %s is set by a setting of ZooKeeper", name)
+			p.reject(zooCfgKey("parameters."+name), "quorumlab serve --settings lists ZooKeeper's settings", "the parameter %s is set by a setting of ZooKeeper", name)
 		}
 	}
 	limits := yamlKeys(reflect.TypeFor[Limits]())
-	for _, name := range r.withPrefix(zooCfgKey("limits.")) {
+	for _, name := range p.withPrefix(zooCfgKey("limits.")) {
 		if i := slices.Index(limits, name); i >= 0 {
 			reflect.ValueOf(&c.Limits).Elem().Field(i).SetString(own("limits." + name))
 		} else {
-			r.reject(zooCfgKey("limits."+name), hint.For(name, limits), "%s is unknown", zooCfgKey("limits."+name))
+			p.reject(zooCfgKey("limits."+name), hint.For(name, limits), "%s is unknown", zooCfgKey("limits."+name))
 		}
 	}
 }
