@@ -98,8 +98,8 @@ func (r *Runner) LoadBuiltin(name string, overrides ...string) (*spec.Scenario, 
 
 // Parse reads a scenario from YAML text. Each override has the form path=value and replaces a part
 // of the document. The file name is used only in error messages.
-func (l *Runner) Parse(file string, r io.Reader, overrides ...string) (*spec.Scenario, error) {
-	return spec.Load(file, r, l.vocabulary, overrides...)
+func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spec.Scenario, error) {
+	return spec.Load(file, reader, r.vocabulary, overrides...)
 }
 
 // vocabularyOf returns the names of protocols, properties and applications that a scenario may use,

@@ -13,14 +13,14 @@ import (
 // Replay reads a trace file from r, executes the runs recorded in it again, and compares every step
 // with the recorded one. The error is a *trace.Problem if the input is not a valid trace or if a
 // run diverges from it.
-func (l *Runner) Replay(ctx context.Context, r io.Reader) (*Report, error) {
+func (r *Runner) Replay(ctx context.Context, input io.Reader) (*Report, error) {
 	var report *Report
-	reader := trace.NewReader(r)
+	reader := trace.NewReader(input)
 	err := reader.Sections(func(h trace.Header) error {
 		if report == nil {
 			report = &Report{Schema: ReportVersion, Scenario: h.Scenario, Seed: h.Seed, Mutant: h.Mutant}
 		}
-		_, result, err := l.ReplaySection(ctx, reader, h)
+		_, result, err := r.ReplaySection(ctx, reader, h)
 		if err == nil {
 			report.add(*result)
 		}

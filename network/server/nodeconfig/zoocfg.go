@@ -130,24 +130,24 @@ func (p *zooCfgParser) readFlags() []property {
 // checkStartScripts looks at the scripts from which zkServer.sh takes JVM flags. This server does
 // not run them, so it refuses to start if a setting that concerns security, quorums or the location
 // of data appears only there.
-func (r *zooCfgParser) checkStartScripts() {
+func (p *zooCfgParser) checkStartScripts() {
 	const notRun = "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
 	for _, script := range []string{"java.env", "zookeeper-env.sh"} {
-		path := filepath.Join(filepath.Dir(r.config.name), script)
+		path := filepath.Join(filepath.Dir(p.config.name), script)
 		text, err := tcp.ReadConfigFile(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			r.problems = append(r.problems, property{source: path}.problem("make it readable, or move it away",
+			p.problems = append(p.problems, property{source: path}.problem("make it readable, or move it away",
 				"the script may hold settings that concern security, and cannot be read: %v", err))
 		}
-		for _, p := range flagsInScript(path, text) {
-			if _, set := r.properties[p.key]; set {
+		for _, entry := range flagsInScript(path, text) {
+			if _, set := p.properties[entry.key]; set {
 				continue
 			}
-			if setting, _ := classify(p); isUnsafeToIgnore(p) {
-				r.problems = append(r.problems, p.problem(notRun, "%v would have no effect, and concerns security, quorums or where data lives", p))
+			if setting, _ := classify(entry); isUnsafeToIgnore(entry) {
+				p.problems = append(p.problems, entry.problem(notRun, "%v would have no effect, and concerns security, quorums or where data lives", entry))
 			} else if setting.Support == Honoured {
 				setting.Support, setting.Note = Unsupported, notRun
-				r.config.ZooCfg.Settings = append(r.config.ZooCfg.Settings, setting)
+				p.config.ZooCfg.Settings = append(p.config.ZooCfg.Settings, setting)
 			}
 		}
 	}
@@ -177,70 +177,70 @@ func (c *Config) CheckFlags() error {
 // earlier. If a name is repeated within one source, the last value counts, as in Java. Any other
 // conflict between values that concern security, quorums or the location of data is an error,
 // because the operator may be relying on the value that would lose.
-func (r *zooCfgParser) add(properties []property) {
+func (p *zooCfgParser) add(properties []property) {
 	last := map[string]property{}
-	for _, p := range properties {
-		last[p.name] = p
+	for _, entry := range properties {
+		last[entry.name] = entry
 	}
-	for _, p := range properties {
-		if last[p.name] != p {
+	for _, entry := range properties {
+		if last[entry.name] != entry {
 			continue
 		}
-		earlier, repeated := r.properties[p.key]
-		if group := lookUpSetting(p.key); repeated && group != nil && group.concern != noConcern && !strings.EqualFold(earlier.value, p.value) {
-			r.problems = append(r.problems, p.problem("remove one of the two", "%v contradicts %v in %s, and concerns %s", p, earlier, earlier.place(), group.concern))
+		earlier, repeated := p.properties[entry.key]
+		if group := lookUpSetting(entry.key); repeated && group != nil && group.concern != noConcern && !strings.EqualFold(earlier.value, entry.value) {
+			p.problems = append(p.problems, entry.problem("remove one of the two", "%v contradicts %v in %s, and concerns %s", entry, earlier, earlier.place(), group.concern))
 		}
-		r.properties[p.key] = p
+		p.properties[entry.key] = entry
 	}
 }
 
 // classifyAll records for every setting of a zoo.cfg whether it takes effect, can safely be
 // ignored, is unsupported, or is unknown. It records an error for each setting with which the
 // server must not start.
-func (r *zooCfgParser) classifyAll() {
-	for _, p := range slices.SortedFunc(maps.Values(r.properties), func(a, b property) int {
+func (p *zooCfgParser) classifyAll() {
+	for _, entry := range slices.SortedFunc(maps.Values(p.properties), func(a, b property) int {
 		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.line, b.line), cmp.Compare(a.key, b.key))
 	}) {
-		if setting, problem := classify(p); problem != nil {
-			r.problems = append(r.problems, problem)
+		if setting, problem := classify(entry); problem != nil {
+			p.problems = append(p.problems, problem)
 		} else {
-			r.config.ZooCfg.Settings = append(r.config.ZooCfg.Settings, setting)
+			p.config.ZooCfg.Settings = append(p.config.ZooCfg.Settings, setting)
 		}
 	}
 }
 
 // reject records a configuration error with the given hint and formatted message. The error points
 // to where the given key is set, or concerns the whole file if the key is not set.
-func (r *zooCfgParser) reject(key, hint, format string, args ...any) {
-	p := r.properties[key]
-	p.source = cmp.Or(p.source, r.config.name)
-	r.problems = append(r.problems, p.problem(hint, format, args...))
+func (p *zooCfgParser) reject(key, hint, format string, args ...any) {
+	entry := p.properties[key]
+	entry.source = cmp.Or(entry.source, p.config.name)
+	p.problems = append(p.problems, entry.problem(hint, format, args...))
 }
 
 // text returns the value of a zoo.cfg key, or "" if it is not set. yamlPaths name the equivalent
 // settings of a YAML configuration; text records them so that later errors about those settings
 // point to key.
-func (r *zooCfgParser) text(key string, yamlPaths ...string) string {
-	p, set := r.properties[key]
+func (p *zooCfgParser) text(key string, yamlPaths ...string) string {
+	entry, set := p.properties[key]
 	for _, path := range yamlPaths {
 		if set {
-			r.config.ZooCfg.origins["$."+path] = p
+			p.config.ZooCfg.origins["$."+path] = entry
 		}
 	}
-	return p.value
+	return entry.value
 }
 
 // boolean returns the value of a key that is true or false. Java reads any other word as false, which
 // would silently turn a protection off, so other words are refused.
-func (r *zooCfgParser) boolean(key string, byDefault bool) bool {
-	p, set := r.properties[key]
+func (p *zooCfgParser) boolean(key string, byDefault bool) bool {
+	entry, set := p.properties[key]
 	if !set {
 		return byDefault
 	}
-	if !strings.EqualFold(p.value, "true") && !strings.EqualFold(p.value, "false") {
-		r.reject(key, "write true or false, with nothing else on the line", "%s is %q, which is neither true nor false", p.name, p.value)
+	if !strings.EqualFold(entry.value, "true") && !strings.EqualFold(entry.value, "false") {
+		p.reject(key, "write true or false, with nothing else on the line", "%s is %q, which is neither true nor false", entry.name, entry.value)
 	}
-	return strings.EqualFold(p.value, "true")
+	return strings.EqualFold(entry.value, "true")
 }
 
 // number returns the integer value of a zoo.cfg key, or byDefault if the key is not set. It records
