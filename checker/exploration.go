@@ -39,6 +39,10 @@ func (e *Exploration) Expected() map[string]string {
 		if e.HasFaults && bound.Name != property.Lost && bound.Expected == expect.Holds {
 			expected[bound.Name] = expect.Any
 		}
+		// The search lets requests overlap that the scenario keeps apart, so one may meet another's lock.
+		if bound.Name == expect.PropertyName(property.InDoubt, string(expect.Bystanders)) && bound.Expected == expect.Holds {
+			expected[bound.Name] = expect.Any
+		}
 	}
 	return expected
 }

@@ -80,10 +80,11 @@ func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOption
 		return nil, fmt.Errorf("the scenario %s has no run %q", scenario.Name, options.Run)
 	}
 	run := scenario.Runs[at]
-	if from, ok := options.Settings["from"]; ok { // Faults before this time must not count towards the default bounds.
+	// Faults before the start must not count towards the default bounds. The model rejects an invalid time.
+	if from, err := time.ParseDuration(options.Settings["from"]); err == nil && from >= 0 && from <= run.Until {
 		run.Check = map[string]string{}
 		maps.Copy(run.Check, scenario.Runs[at].Check)
-		run.Check["from"] = from
+		run.Check["from"] = options.Settings["from"]
 	}
 	definition, err := l.ScenarioModel(scenario, &run, options.Mutant)
 	if err != nil {

@@ -152,7 +152,7 @@ var brokenBroadcasts = []brokenRun{
 		[]testStep{broadcasts(1, a), broadcasts(2, b), delivers(1, a), boots(1), delivers(1, b)},
 		[]string{"zab-agreement", "prefix"},
 		5,
-		"zab-agreement.diverged(Node=n1, Txn=txn(Slot=slot-of-epoch(Slot=2, Epoch=1), Value=b), Peer=n1, PeerTxn=txn(Slot=slot-of-epoch(Slot=1, Epoch=1), Value=a), Step=3)",
+		"zab-agreement.diverged-from-itself(Node=n1, Txn=txn(Slot=slot-of-epoch(Slot=2, Epoch=1), Value=b), EarlierTxn=txn(Slot=slot-of-epoch(Slot=1, Epoch=1), Value=a), Step=3)",
 	},
 	{
 		"two histories that conflict only after a later delivery",

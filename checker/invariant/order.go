@@ -91,6 +91,11 @@ func (m *zabAgreementMonitor) onNewDelivery(s *Set, d newDelivery) {
 		own, differs := h.firstMissing(d.at, tip)
 		other, both := h.firstMissing(tip, d.at)
 		if differs && both {
+			if other.node == d.node {
+				m.violate(s, i18n.New("invariant.zab-agreement.diverged-from-itself", "Node", s.nodeName(d.node), "Txn", s.describeTxn(own.tx),
+					"EarlierTxn", s.describeTxn(other.tx), "Step", i18n.Step(other.step)))
+				return
+			}
 			m.violate(s, i18n.New("invariant.zab-agreement.diverged", "Node", s.nodeName(d.node), "Txn", s.describeTxn(own.tx),
 				"Peer", s.nodeName(other.node), "PeerTxn", s.describeTxn(other.tx), "Step", i18n.Step(other.step)))
 			return

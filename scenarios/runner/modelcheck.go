@@ -114,9 +114,14 @@ func (r *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Def
 	return r.ScenarioModel(scenario, found, mutant)
 }
 
-// IsCheckSetting reports whether name is a setting for model-checking a scenario, such as "from" or
-// "crashes".
-func IsCheckSetting(name string) bool { return search.IsScenarioSetting(name) }
+// CheckSettingNames returns the names of the settings for model-checking a scenario, such as "from"
+// and "crashes".
+func CheckSettingNames() (names []string) {
+	for _, setting := range search.ScenarioSettings() {
+		names = append(names, setting.Name)
+	}
+	return names
+}
 
 // UnexploredFaults describes the faults of run that the model checker does not inject. searchStart
 // is the virtual time at which the search starts, and must be a valid duration such as "2s".
@@ -197,15 +202,22 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 
 // SettingToInclude returns a setting, such as "crashes=1", that would let the model checker explore
 // gap, a kind of event that a search never reached. settings holds the settings of that search. The
-// result is "" if no setting controls gap.
+// result is "" if no setting controls gap, or if the setting cannot be raised far enough.
 func SettingToInclude(gap nodes.Gap, settings modeldef.Values) string {
 	current, exists := settings[gap.Budget]
 	if !exists {
 		return ""
 	}
 	count, err := strconv.Atoi(current)
-	if err != nil { // The setting is a list of timer names, and the empty list allows all.
-		return gap.Budget + "="
+	if err != nil { // The setting is not a number. For a list of timer names, the empty value allows all.
+		return gap.Budget + "=" + gap.Value
 	}
-	return gap.Budget + "=" + strconv.Itoa(count+1)
+	wanted, err := strconv.Atoi(gap.Value)
+	if err != nil {
+		wanted = count + 1
+	}
+	if slices.ContainsFunc(search.ScenarioSettings(), func(p modeldef.Parameter) bool { return p.Name == gap.Budget && wanted > p.Max }) {
+		return ""
+	}
+	return gap.Budget + "=" + strconv.Itoa(wanted)
 }

@@ -151,6 +151,8 @@ func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 		switch {
 		case item.condition != nil && !item.condition.DecidesLoss():
 			return i18n.New("run.unchecked.model-counts-nothing")
+		case item.boundName != "" && expected[item.boundName] == expect.Any && !exploration.HasFaults:
+			return i18n.New("run.unchecked.model-moves-requests")
 		case item.boundName != "" && expected[item.boundName] == expect.Any:
 			return i18n.New("run.unchecked.model-moves-faults")
 		case item.key == livenessKey && cmp.Or(expected[property.Termination], expect.Any) == expect.Any:

@@ -98,7 +98,7 @@ func In(lang string, m i18n.Message) string {
 // fill returns the text with the given ID in the language lang, or else in English, with values put
 // into its placeholders. It reports false if neither language has the text.
 func fill(lang, id string, values map[string]any) (string, bool) {
-	config := &goi18n.LocalizeConfig{MessageID: id, TemplateData: values}
+	config := &goi18n.LocalizeConfig{MessageID: id}
 	if count, ok := values["Count"].(int64); ok {
 		config.PluralCount = count
 	}
@@ -109,7 +109,15 @@ func fill(lang, id string, values map[string]any) (string, bool) {
 			continue
 		}
 		// For an entry without plural forms, Localize returns its text together with an error.
+		if code == "zh" {
+			config.TemplateData = markSeams(values)
+		} else {
+			config.TemplateData = values
+		}
 		if text, err := localizer().Localize(config); err == nil || text != "" {
+			if code == "zh" {
+				text = spaceSeams(text)
+			}
 			return text, true
 		}
 	}

@@ -5,7 +5,9 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/explain"
@@ -246,6 +248,8 @@ type Gap struct {
 	// Budget names the limit that the user must raise to make the search include the event, spelled
 	// as on the command line. It is "" if no single limit is known to help.
 	Budget string
+	// Value is the value that Budget needs. It is "" if the next higher number will do.
+	Value string
 }
 
 // Unexplored returns the kinds of event and the message types that never occurred in a search of
@@ -256,8 +260,9 @@ type Gap struct {
 func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 	config, b := &m.config, &m.config.Budgets
 	isExhaustive := r.IsComplete() && r.Walks == 0
+	gaps = append(m.ineffectiveBudgetGaps(r), m.scriptGaps()...)
 	if isExhaustive || b.Timers+b.IdleTimers == 0 && !config.CheckLiveness {
-		gaps = m.timerGaps(r)
+		gaps = append(gaps, m.timerGaps(r)...)
 	}
 	never := func(kind int) bool { return r.StepsByKind[kind] == 0 }
 	streams, canRestart := config.Protocol.Links == protocols.Stream, !never(kindRestart)
@@ -266,7 +271,7 @@ func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 		limit        int
 		kind, budget string
 	}{
-		{never(kindInvoke) && never(kindRequest), m.clientCount(), "request", "clients"},
+		{config.Prefix == nil && never(kindInvoke) && never(kindRequest), m.clientCount(), "request", "clients"},
 		{never(kindCrash), b.Crashes, "crash", "crashes"},
 		{canRestart && b.DiskLosses == 0, b.DiskLosses, "disk-loss", "losses"},
 		{canRestart && b.Edits == 0, b.Edits, "upgrade", "edits"},
@@ -279,11 +284,71 @@ func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 		{never(kindTimePasses) && never(kindClockTick), b.Ticks, "time", "ticks"},
 	} {
 		if event.isMissing && (isExhaustive || event.limit == 0) {
-			gaps = append(gaps, Gap{event.kind, i18n.New("model.gap.event." + event.kind), event.budget})
+			gaps = append(gaps, Gap{Kind: event.kind, Text: i18n.New("model.gap.event." + event.kind), Budget: event.budget})
 		}
 	}
 	if isExhaustive {
 		gaps = append(gaps, m.typeGaps()...)
+	}
+	return gaps
+}
+
+// scriptGaps lists the client requests that a search leaves out when it continues a simulated run.
+// It returns nil if the search does not continue one.
+func (m *Model) scriptGaps() (gaps []Gap) {
+	prefix := m.config.Prefix
+	if prefix == nil {
+		return nil
+	}
+	if len(m.omittedClients) > 0 {
+		gaps = append(gaps, Gap{
+			Kind: "request", Text: i18n.New("model.gap.clients", "Names", i18n.List(m.omittedClients...)),
+			Budget: "clients", Value: strconv.Itoa(prefix.MaxClients + len(m.omittedClients)),
+		})
+	}
+	if m.hasOmittedOperations {
+		gaps = append(gaps, Gap{Kind: "operations", Text: i18n.New("model.gap.operations"), Budget: "operations"})
+	}
+	if len(gaps) > 0 || m.clientCount() > 0 {
+		return gaps
+	}
+	// Every script has ended, so only an earlier start helps: just before the first request.
+	first := m.prefixEnd + 1
+	for _, client := range m.setup.Clients {
+		for _, operation := range client.Script {
+			if operation.At >= time.Millisecond && !isAdminCommand(operation.Command) {
+				first = min(first, operation.At)
+			}
+		}
+	}
+	gap := Gap{Kind: "request", Text: i18n.New("model.gap.no-requests")}
+	if first <= m.prefixEnd {
+		gap.Text, gap.Budget, gap.Value = i18n.New("model.gap.earlier-requests"), "from", (first - time.Millisecond).String()
+	}
+	return []Gap{gap}
+}
+
+// ineffectiveBudgetGaps lists the faults that have a budget, but that another setting or the kind
+// of the links kept out of the search r.
+func (m *Model) ineffectiveBudgetGaps(r *explore.Result) (gaps []Gap) {
+	b := &m.config.Budgets
+	if b.DiskLosses+b.Edits > 0 && r.StepsByKind[kindRestart] == 0 {
+		gap := Gap{Kind: "restart", Text: i18n.New("model.gap.needs-restart")}
+		switch {
+		case m.config.Limits.NoRestarts:
+			gap.Budget, gap.Value = "restarts", "any"
+		case b.Crashes == 0:
+			gap.Budget = "crashes"
+		}
+		if gap.Budget != "" {
+			gaps = append(gaps, gap)
+		}
+	}
+	switch streams := m.config.Protocol.Links == protocols.Stream; {
+	case streams && b.Drops+b.Duplicates > 0:
+		gaps = append(gaps, Gap{Kind: "links", Text: i18n.New("model.gap.needs-datagrams")})
+	case !streams && b.Breaks > 0:
+		gaps = append(gaps, Gap{Kind: "links", Text: i18n.New("model.gap.needs-streams")})
 	}
 	return gaps
 }
@@ -316,7 +381,7 @@ func (m *Model) typeGaps() (gaps []Gap) {
 func (m *Model) timerGaps(r *explore.Result) []Gap {
 	names := m.TimerNames()
 	if len(names) > 0 && r.StepsByKind[kindFire]+r.StepsByKind[kindClockTick] == 0 {
-		return []Gap{{"timer", i18n.New("model.gap.no-timer"), "timers"}}
+		return []Gap{{Kind: "timer", Text: i18n.New("model.gap.no-timer"), Budget: "timers"}}
 	}
 	only := m.config.Limits.TimerNames
 	isExcluded := func(name string) bool { return len(only) > 0 && !slices.Contains(only, name) }
@@ -326,7 +391,7 @@ func (m *Model) timerGaps(r *explore.Result) []Gap {
 	if len(names) == 0 {
 		return nil
 	}
-	gap := Gap{"timer", i18n.New("model.gap.timers", "Count", len(names), "Names", i18n.List(names...)), "timers"}
+	gap := Gap{Kind: "timer", Text: i18n.New("model.gap.timers", "Count", len(names), "Names", i18n.List(names...)), Budget: "timers"}
 	if slices.ContainsFunc(names, isExcluded) {
 		gap.Budget = "fires"
 	}

@@ -61,6 +61,11 @@ type prefixRecord struct {
 	prefixFailure *sim.Failure
 	prefixSteps   int           // the number of simulated steps before the search
 	prefixEnd     time.Duration // the simulated time at which the search begins
+	// omittedClients names the clients that have operations left, but may not invoke them because
+	// of Prefix.MaxClients.
+	omittedClients []string
+	// hasOmittedOperations is true if Prefix.MaxOperations cuts the script of a selected client short.
+	hasOmittedOperations bool
 	// pausedNodes lists the nodes that are paused when the search begins.
 	pausedNodes []protocols.NodeID
 	// slowNodes and slowDisks list the nodes whose steps, and whose fsyncs, are slowed down when the
@@ -103,9 +108,12 @@ func (m *Model) selectClients() error {
 		for _, call := range lateCalls(w, c) {
 			first = min(first, int(call.Request)-1)
 		}
-		if clientsLeft > 0 && c.Next < len(c.Script) && !isAdminCommand(c.Script[c.Next].Command) {
+		if hasOperation := c.Next < len(c.Script) && !isAdminCommand(c.Script[c.Next].Command); hasOperation && clientsLeft > 0 {
 			clientsLeft--
 			end = min(c.Next+m.config.Prefix.MaxOperations, len(c.Script))
+			m.hasOmittedOperations = m.hasOmittedOperations || end < len(c.Script) && !isAdminCommand(c.Script[end].Command)
+		} else if hasOperation {
+			m.omittedClients = append(m.omittedClients, c.Name)
 		}
 		client := Client{Name: c.Name, Contacts: c.Contacts, id: c.ID, earlierRequests: first, invokedAtStart: c.Next - first}
 		for _, operation := range c.Script[first:end] {

@@ -139,10 +139,6 @@ func ScenarioSettings() []modeldef.Parameter {
 	return append(scenarioSettings(0), boundSettings(protocols.Protocol{Name: "zab", SupportsReconfigure: true})...)
 }
 
-// IsScenarioSetting reports whether name is a model-checker setting that the `check` section of a
-// scenario may have with any protocol.
-func IsScenarioSetting(name string) bool { return hasSetting(ScenarioSettings(), name) }
-
 // hasSetting reports whether settings contains a model-checker setting called name.
 func hasSetting(settings []modeldef.Parameter, name string) bool {
 	return slices.ContainsFunc(settings, func(p modeldef.Parameter) bool { return p.Name == name })

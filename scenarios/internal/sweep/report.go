@@ -28,6 +28,9 @@ type Failure struct {
 	Seed uint64 `json:"seed"`
 	// Mode says whether the run had the scenario's scripted faults or random ones.
 	Mode Mode `json:"mode"`
+	// IsSlow is true if the run is the extra one with slow links and disks, which some seeds add to
+	// the run with random faults.
+	IsSlow bool `json:"slow,omitempty"`
 	// Mutant is the name of the planted bug, or "" if there was none.
 	Mutant string `json:"mutant,omitempty"`
 	// Trace is the file in which the caller saved the run's trace, or "" if it did not.

@@ -161,9 +161,15 @@ func runSeed(ctx context.Context, r *runner.Runner, options *Options, seed uint6
 	runOptions := runner.Options{Seed: seed, Mutant: options.Mutant, SkipHash: true, Refine: options.Refine}
 	for _, scenario := range options.Scenarios {
 		executed := 0
+		hadSwarm := map[string]bool{} // The slow variant of a run follows the one with random faults.
 		err := executeVariants(ctx, r, scenario, options.Mode, runOptions, func(result *runner.Result, mode Mode) {
 			executed++
+			failedBefore := len(report.Failed)
 			report.addResult(scenario, result, mode, runOptions)
+			if len(report.Failed) > failedBefore {
+				report.Failed[failedBefore].IsSlow = mode == Swarm && hadSwarm[result.Run.Name]
+			}
+			hadSwarm[result.Run.Name] = mode == Swarm
 		})
 		if err != nil {
 			return nil, err

@@ -22,6 +22,7 @@ invariant.total-order.duplicate: "Duplicate delivery: {{.Node}} delivered {{.Txn
 invariant.total-order.skipped: "Skipped transaction: {{.Node}} delivered {{.Txn}} without {{.Earlier}}, but {{.Peer}} had delivered both by step {{.Step}}."
 invariant.total-order.inserted: "Different order: {{.Node}} delivered {{.Txn}} after {{.Earlier}}, but at step {{.Step}} {{.Peer}} delivered it without that predecessor."
 invariant.prefix.diverged: "Logs diverged at position {{.Position}}: {{.Node}} delivered {{.Txn}}, but {{.Peer}} delivered {{.PeerTxn}} at step {{.Step}}."
+invariant.zab-agreement.diverged-from-itself: "Logs diverged: {{.Node}} delivered {{.Txn}}, but its log no longer has {{.EarlierTxn}}, which it had delivered at step {{.Step}}."
 invariant.zab-agreement.diverged: "Logs diverged: {{.Node}} delivered {{.Txn}} but not {{.PeerTxn}}, while {{.Peer}} delivered only the latter, at step {{.Step}}."
 invariant.local-order.gap: "Gap in the log: {{.Node}} delivered {{.Txn}} without {{.Earlier}}, which {{.Primary}} had broadcast before it as primary of epoch {{.Epoch}}."
 invariant.global-order.reversed: "Epoch {{.Epoch}} after epoch {{.PreviousEpoch}}: {{.Node}} delivered {{.Txn}} after {{.Previous}}."

@@ -22,6 +22,7 @@ invariant.total-order.duplicate: "重复交付：{{.Node}} 第二次交付了{{.
 invariant.total-order.skipped: "跳过事务：{{.Node}} 交付了{{.Txn}}，却没有先交付{{.Earlier}}；而 {{.Peer}} 到第 {{.Step}} 步已交付了两者。"
 invariant.total-order.inserted: "顺序不同：{{.Node}} 在{{.Earlier}}之后交付了{{.Txn}}，而 {{.Peer}} 在第 {{.Step}} 步交付后者时并未先交付前者。"
 invariant.prefix.diverged: "日志在第 {{.Position}} 个位置分叉：{{.Node}} 交付了{{.Txn}}，而 {{.Peer}} 在第 {{.Step}} 步交付了{{.PeerTxn}}。"
+invariant.zab-agreement.diverged-from-itself: "日志分叉：{{.Node}} 交付了{{.Txn}}，但它的日志中已没有它在第 {{.Step}} 步交付过的{{.EarlierTxn}}。"
 invariant.zab-agreement.diverged: "日志分叉：{{.Node}} 交付了{{.Txn}}而没有交付{{.PeerTxn}}；{{.Peer}} 在第 {{.Step}} 步只交付了后者。"
 invariant.local-order.gap: "日志有空洞：{{.Node}} 交付了{{.Txn}}，却没有交付{{.Earlier}}，而后者是纪元 {{.Epoch}} 的主节点 {{.Primary}} 更早广播的。"
 invariant.global-order.reversed: "纪元 {{.Epoch}} 排在了纪元 {{.PreviousEpoch}} 之后：{{.Node}} 在{{.Previous}}之后交付了{{.Txn}}。"

@@ -88,7 +88,7 @@ func newCheck(l *lab) *cobra.Command {
 	f.BoolVar(&flags.WideFingerprints, "wide", false, "use fingerprints of 128 bits instead of 64")
 	f.BoolVar(&flags.Audit, "audit", false, "store complete states and verify that no two share a fingerprint (for small models)")
 	cli.CountFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, maxJobs, "number of cores to use")
-	f.Uint64Var(&flags.MaxStates, "max-states", 0, "maximum number of distinct states; 0: unlimited")
+	f.Uint64Var(&flags.MaxStates, "max-states", 0, "stop after the batch of states that reaches this number; 0: unlimited")
 	cli.CountFlag(cmd, &flags.MaxDepth, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
 	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")

@@ -138,15 +138,20 @@ func (l *lab) isModelName(name string) bool {
 // and deleted from settings.
 func (l *lab) loadCheckedScenario(name string, f *checkFlags, settings map[string]string) (*spec.Scenario, error) {
 	var paths scenarioFlags
+	var misspelled error // It replaces the parser's error, which knows only the keys of a scenario.
+	names := runner.CheckSettingNames()
 	for _, argument := range f.sets {
-		if parameter, _, _ := strings.Cut(argument, "="); !runner.IsCheckSetting(parameter) {
+		if parameter, _, _ := strings.Cut(argument, "="); !slices.Contains(names, parameter) {
+			if nearest := hint.Nearest(parameter, names); nearest != "" {
+				misspelled = cli.UsageError(fmt.Sprintf("did you mean %q?", nearest), "--set %s: %q is neither a bound of the search nor a key of the scenario", argument, parameter)
+			}
 			paths.sets = append(paths.sets, argument)
 			delete(settings, parameter)
 		}
 	}
 	scenario, err := l.loadScenario(name, &paths)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(misspelled, err)
 	}
 	at, err := runner.RunIndex(scenario, f.run)
 	if err != nil {

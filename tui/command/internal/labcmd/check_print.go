@@ -31,7 +31,8 @@ type checkPrinter struct {
 // violated properties and those that the scenario is meant to demonstrate.
 func (c *checkPrinter) isBrief() bool { return c.result.Run != nil && !c.lab.Verbose }
 
-// print writes the model checker's report as text.
+// print writes the model checker's report as text: first the verdicts, then what the search did
+// and did not cover, and last a summary.
 func (c *checkPrinter) print(report *checkReport) {
 	l := c.lab
 	var description string
@@ -42,16 +43,6 @@ func (c *checkPrinter) print(report *checkReport) {
 		description = c.result.FormatSettings()
 	}
 	cli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.result.Name, description))
-	if report.Bounds != nil {
-		l.printParagraph(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
-	}
-	l.printUnchecked(report.Unchecked, false)
-	if c.flags.scheduler != "" {
-		c.printWalks(report.Result)
-	} else {
-		c.printSearch(report)
-	}
-	fmt.Fprintln(l.Out)
 	var hidden []verdict.Verdict
 	for i, v := range report.Properties {
 		switch {
@@ -67,13 +58,26 @@ func (c *checkPrinter) print(report *checkReport) {
 	if unknown := slices.DeleteFunc(slices.Clone(hidden), func(v verdict.Verdict) bool { return v.AsExpected }); len(unknown) > 0 {
 		l.printWithSymbol(verdict.SymbolUnknown, verdict.Unknown.Describe(), i18n.List(cli.Map(unknown, func(v verdict.Verdict) i18n.Message { return c.describeProperty(v.Property) })...))
 	}
+	fmt.Fprintln(l.Out)
+	if c.flags.scheduler != "" {
+		c.printWalks(report.Result)
+	} else {
+		c.printSearch(report)
+	}
 	l.printUnexplored(report.Unexplored)
+	if report.Bounds != nil {
+		l.printParagraph(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
+	}
+	l.printUnchecked(report.Unchecked, false)
 	if c.flags.coverage {
 		l.printCoverage(report)
 	}
 	if c.result.Run != nil {
 		l.printHiddenCount(hidden, len(c.result.Verdicts))
 		l.printOutcome(c.result.Verdicts)
+	} else {
+		status := c.result.Status()
+		l.printConclusion(status, i18n.New("command.check.outcome."+string(status)))
 	}
 	if len(report.OmittedFaults) > 0 { // This comes last, because it may be the reason for the exit code.
 		text := i18n.New("command.check.omitted-faults", "Faults", i18n.Clauses(report.OmittedFaults...))
@@ -129,6 +133,7 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 	} else {
 		l.printParagraph(i18n.New("command.check.incomplete", "Limit", describeLimit(string(r.Bound)), "States", distinct,
 			"Generated", generated, "Depth", r.Depth, "Frontier", cli.GroupDigits(r.Frontier)))
+		c.printHigherLimit(r)
 	}
 	if l.Verbose {
 		l.printParagraph(i18n.New("command.check.cost", "Duration", r.Elapsed, "Rate", cli.GroupDigits(uint64(report.PerSecond)),
@@ -148,6 +153,26 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 	if !report.PORIneffective.IsZero() {
 		l.printParagraph(i18n.New("command.check.por-ineffective", "Reason", report.PORIneffective))
 	}
+}
+
+// printHigherLimit names the flag that lets the search r go further, if a limit on states, depth or
+// memory stopped it.
+func (c *checkPrinter) printHigherLimit(r *explore.Result) {
+	var flag string
+	switch r.Bound {
+	case explore.StatesBound:
+		if limit := c.flags.MaxStates; limit > 0 && r.Distinct > limit {
+			c.lab.printParagraph(i18n.New("command.check.limit-exceeded", "Limit", cli.GroupDigits(limit)))
+		}
+		flag = fmt.Sprint("--max-states ", uint64(math.Pow10(len(fmt.Sprint(r.Distinct))+1)))
+	case explore.DepthBound:
+		flag = fmt.Sprint("--max-depth ", 2*c.flags.MaxDepth)
+	case explore.MemoryBound:
+		flag = fmt.Sprintf("--memory %dMB", 2*r.Bytes/1e6+1)
+	default:
+		return
+	}
+	c.lab.printParagraph(i18n.New("command.check.raise-limit", "Flag", flag))
 }
 
 // describeReductions lists the state-space reductions that the flags turned on.
@@ -222,8 +247,12 @@ func (c *checkPrinter) describeStatus(report *checkReport, index int) i18n.Messa
 // violation it also prints the counterexample, unless an earlier property has the same one.
 func (c *checkPrinter) printFinding(report *checkReport, index int) {
 	l, f, v := c.lab, &report.Findings[index], &report.Properties[index]
+	statement := v.Statement
+	if v.Status == verdict.Violated { // Without a label, the statement would read as what was found.
+		statement = i18n.New("command.check.violated-statement", "Statement", statement)
+	}
 	l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
-		i18n.New("verdict.with-detail", "Text", c.describeStatus(report, index), "Detail", v.Statement))
+		i18n.New("verdict.with-detail", "Text", c.describeStatus(report, index), "Detail", statement))
 	if f.Verdict != verdict.Violated {
 		l.printDetail(v.Detail)
 		return

@@ -50,6 +50,9 @@ func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 			return same
 		})
 		text := i18n.New("command.not-checked", "Expectations", i18n.Clauses(group...), "Reason", first.Reason)
+		if first.Reason.Has("run.unchecked.model-moves-faults") || first.Reason.Has("run.unchecked.model-moves-requests") { // These get a verdict, which cannot fail the check.
+			text = i18n.New("command.not-required", "Expectations", i18n.Clauses(group...), "Reason", first.Reason)
+		}
 		if withRuns {
 			text = i18n.New("command.labelled", "Label", first.Run, "Text", text)
 		}

@@ -165,7 +165,8 @@ func (l *lab) saveOptions(folder string) scenarios.SaveOptions {
 }
 
 // showSweep prints the report on simulating many seeds (a sweep), followed by a command line that
-// reproduces one failure, preferably one with a saved trace. shrunk holds the minimized failures by
+// reproduces one failure, preferably one with a saved trace. If no trace was saved, there is one
+// command for the scenario's faults and one for random faults. shrunk holds the minimized failures by
 // their index in report.Failed. arguments maps each scenario's name to the command-line argument
 // that selected it.
 func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
@@ -174,6 +175,15 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 		return
 	}
 	f := &report.Failed[max(0, slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Trace != "" }))]
+	if other := slices.IndexFunc(report.Failed, func(g scenarios.Failure) bool { return g.Mode != f.Mode }); other >= 0 && f.Trace == "" {
+		l.printReproduction(&report.Failed[other], arguments)
+	}
+	l.printReproduction(f, arguments)
+}
+
+// printReproduction prints a command line that reproduces the failure f of a sweep. arguments maps
+// each scenario's name to the command-line argument that selected it.
+func (l *lab) printReproduction(f *scenarios.Failure, arguments map[string]string) {
 	seed, mutant := fmt.Sprint(f.Seed), ""
 	argument, named := arguments[f.Scenario]
 	if !named { // A merged report records no flag but the mutant.

@@ -67,7 +67,11 @@ func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure,
 		if !slices.ContainsFunc(failures[:i], func(earlier scenarios.Failure) bool { return slices.Equal(earlier.Stack, f.Stack) }) {
 			cli.PrintStack(l.Out, f.Stack)
 		}
-		l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", describeMode(f.Mode)))
+		faults := describeMode(f.Mode)
+		if f.IsSlow {
+			faults = i18n.New("command.mode.slow")
+		}
+		l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", faults))
 		if shrunk[i] != nil {
 			l.printDetail(describeShrinking(shrunk[i]))
 		}
