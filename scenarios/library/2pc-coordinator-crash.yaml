@@ -54,7 +54,6 @@ runs:
     title: Head does not crash, and nobody waits
     topics:
       XA: "XA, today Seata's XA mode: as long as nothing fails, a transfer that spans databases costs milliseconds."
-    check: {clients: 3}
     timeline:
       - {at: 0s, say: "Anna's account is at North, John's at South; each holds 100. Head moves money between them."}
       - {at: 5900ms, say: "Head moves 20 from Anna to John. Both branches are in doubt only for one round trip and two forced writes."}

@@ -11,9 +11,10 @@ import (
 const seam = "\uFDD0"
 
 // These patterns match the seams that are spaced wrongly. Chinese text has no space between two
-// Chinese characters, and one space between a Chinese character and a Latin letter or a digit.
+// Chinese characters, and one space between a Chinese character and a Latin letter or a digit. A
+// space before a value is kept, because it separates a label from its text.
 var (
-	spaceBetweenHan = regexp.MustCompile(`(\p{Han})(?:` + seam + `+ ` + seam + `*| ` + seam + `+)(\p{Han})`)
+	spaceBetweenHan = regexp.MustCompile(`(\p{Han})` + seam + `+ (\p{Han})`)
 	hanBeforeLatin  = regexp.MustCompile(`(\p{Han})` + seam + `+([A-Za-z0-9])`)
 	latinBeforeHan  = regexp.MustCompile(`([A-Za-z0-9])` + seam + `+(\p{Han})`)
 )

@@ -328,8 +328,8 @@ func (m *Model) scriptGaps() (gaps []Gap) {
 	return []Gap{gap}
 }
 
-// ineffectiveBudgetGaps lists the faults that have a budget, but that another setting or the kind
-// of the links kept out of the search r.
+// ineffectiveBudgetGaps lists the faults that have a budget, but that another setting
+// kept out of the search r.
 func (m *Model) ineffectiveBudgetGaps(r *explore.Result) (gaps []Gap) {
 	b := &m.config.Budgets
 	if b.DiskLosses+b.Edits > 0 && r.StepsByKind[kindRestart] == 0 {
@@ -343,12 +343,6 @@ func (m *Model) ineffectiveBudgetGaps(r *explore.Result) (gaps []Gap) {
 		if gap.Budget != "" {
 			gaps = append(gaps, gap)
 		}
-	}
-	switch streams := m.config.Protocol.Links == protocols.Stream; {
-	case streams && b.Drops+b.Duplicates > 0:
-		gaps = append(gaps, Gap{Kind: "links", Text: i18n.New("model.gap.needs-datagrams")})
-	case !streams && b.Breaks > 0:
-		gaps = append(gaps, Gap{Kind: "links", Text: i18n.New("model.gap.needs-streams")})
 	}
 	return gaps
 }

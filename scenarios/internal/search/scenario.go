@@ -123,6 +123,14 @@ func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explor
 // over by then do not count.
 func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	plan, defaults := nemesis.PlanSearch(run, from), map[string]string{"clients": "2", "operations": "1"}
+	// Without faults, the search starts just before the first request, so it must include that client.
+	hasFaults := slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() != "" })
+	if !hasFaults && len(run.Script) > 0 {
+		first := slices.MinFunc(run.Script, func(a, b spec.Operation) int { return cmp.Compare(a.At, b.At) })
+		if first.At > from && first.Client > 2 && first.Client <= maxClients {
+			defaults["clients"] = strconv.Itoa(int(first.Client))
+		}
+	}
 	for name, count := range plan.Budgets {
 		defaults[name] = strconv.Itoa(min(count, nodes.MaxBudget))
 	}

@@ -63,8 +63,6 @@ model.bound.timer-names: "only these timers fire: {{.Names}}"
 model.bound.timers:
   one: "up to 1 timer fires at any time"
   other: "up to {{.Count}} timers fire at any time"
-model.gap.needs-streams: "breaks has no effect, because the links carry datagrams"
-model.gap.needs-datagrams: "drops and duplicates have no effect, because the links are streams"
 model.gap.needs-restart: "what losses and edits allow (they have no effect until a node crashes and restarts)"
 model.gap.earlier-requests: "client requests, which all come before this start"
 model.gap.no-requests: "client requests, of which the scenario has none left"
