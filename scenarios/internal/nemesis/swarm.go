@@ -51,6 +51,8 @@ type swarm struct {
 	// nodes is the number of nodes.
 	nodes   int
 	entries []spec.Entry // the timeline so far
+	// messageNames caches spec.MessageNames(protocol), which is slow. It is nil until first needed.
+	messageNames []string
 
 	random      sim.Random // the stream for all draws that have no stream below
 	swapStream  sim.Random // decides whether crashed nodes swap their disks

@@ -58,8 +58,14 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 // partition falls within that fault or the recovery from it. A partition at a random time would
 // hardly ever fall between two phases of an election.
 func (s *swarm) cutAfterMessage(at, duration time.Duration) {
-	names := spec.MessageNames(s.protocol)
-	if !s.cutsAfterMessages || !s.allows(spec.FaultPartition) || s.run.Program != nil || len(names) == 0 || s.nodes < 2 {
+	if !s.cutsAfterMessages || !s.allows(spec.FaultPartition) || s.run.Program != nil || s.nodes < 2 {
+		return
+	}
+	if s.messageNames == nil {
+		s.messageNames = spec.MessageNames(s.protocol)
+	}
+	names := s.messageNames
+	if len(names) == 0 {
 		return
 	}
 	below := func(n int) int { return int(network.Below(&s.cutStream, uint64(n))) }
