@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -43,11 +44,9 @@ func scenarioHead(protocol string, nodes int) string {
 // newTestRun parses a scenario and prepares its first run.
 func newTestRun(t testing.TB, text string, options Options) *testRun {
 	t.Helper()
-	lab, err := New(catalog.All())
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := newTestLab(t)
 	s := &testRun{TB: t, lab: lab}
+	var err error
 	if s.scenario, err = lab.Parse("tiny.yaml", strings.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
@@ -129,9 +128,13 @@ func parseScenario(t testing.TB, lab *Runner, text string) []*spec.Scenario {
 	return []*spec.Scenario{scenario}
 }
 
+// sharedLab makes one runner for all tests, because building its codecs takes milliseconds.
+var sharedLab = sync.OnceValues(func() (*Runner, error) { return New(catalog.All()) })
+
+// newTestLab returns a runner for the built-in protocols, which the caller must not modify.
 func newTestLab(t testing.TB) *Runner {
 	t.Helper()
-	lab, err := New(catalog.All())
+	lab, err := sharedLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -75,7 +75,7 @@ func countSteps(t *testing.T, protocol, kind string, set map[string]string) uint
 // TestCoverageOfWorkers checks that a node step counts once even if two workers compute it at the
 // same time.
 func TestCoverageOfWorkers(t *testing.T) {
-	states := uint64(effort.Of(10_000, 100_000, 100_000))
+	states := uint64(effort.Of(10_000, 30_000, 100_000))
 	covered := func(workers int) []explain.Branch {
 		model := defaultModel(t, "zab", nil)
 		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, MaxStates: states}); err != nil {

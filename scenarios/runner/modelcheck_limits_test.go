@@ -94,7 +94,7 @@ func TestLimitedModelsMatchTheSimulator(t *testing.T) {
 			}
 			model := unlimitedModel(t, protocol.Name, "", set)
 			stepper := explore.NewStepper(model)
-			for walk := range effort.Of(2, 3, 20) {
+			for walk := range effort.Of(1, 1, 20) {
 				random := sim.Stream(uint64(walk), "limited walk", 0)
 				path := &explore.Path{States: stepper.Initial()}
 				for range 100 {
@@ -114,7 +114,7 @@ func TestLimitedModelsMatchTheSimulator(t *testing.T) {
 }
 
 // TestDefaultModels searches the default model of each protocol, and repeats each counterexample in
-// the simulator. Models with more than half a million states need QUORUMLAB_LARGE=1.
+// the simulator. The slowest models need QUORUMLAB_LARGE=1.
 func TestDefaultModels(t *testing.T) {
 	for _, test := range []struct {
 		protocol string
@@ -127,9 +127,9 @@ func TestDefaultModels(t *testing.T) {
 		{protocol: "threepc", violated: "ac1", steps: 13, large: true},
 		{protocol: "threepc", set: map[string]string{"cuts": "0", "crashes": "1", "idle": "3"}},
 		{protocol: "paxoscommit", large: true},
-		{protocol: "quorumstore"},
+		{protocol: "quorumstore", large: true},
 		{protocol: "quorumstore", set: map[string]string{"writeback": "off"}, violated: "linearizable", steps: 9},
-		{protocol: "primarybackup", set: map[string]string{"breaks": "0"}},
+		{protocol: "primarybackup", set: map[string]string{"breaks": "0"}, large: true},
 		{protocol: "zab", set: map[string]string{"breaks": "0"}},
 		{protocol: "paxos", set: map[string]string{"crashes": "0"}},
 	} {

@@ -15,17 +15,27 @@ import (
 )
 
 // TestSearchFindsMutants checks that each mutant is found with a counterexample of the recorded
-// length, which the simulator can repeat, and that the control run violates nothing up to that
-// depth. It covers one mutant in four unless QUORUMLAB_LARGE=1 is set.
+// length, which the simulator can repeat. Unless QUORUMLAB_LARGE=1 is set, it covers only the mutant
+// of each protocol that has the shortest counterexample. For these it also checks that the control
+// run violates nothing up to that depth; `check --mutant all` in .ci/run has all control runs.
 func TestSearchFindsMutants(t *testing.T) {
-	for i, m := range catalog.All().Mutants() {
+	shortest := map[string]protocols.Mutant{} // by protocol
+	var checked []protocols.Mutant
+	for _, m := range catalog.All().Mutants() {
 		if m.Check.Violates == "" {
 			if m.Check.SkipReason == "" {
 				t.Errorf("%s: nothing tells which world shows it", m.Name)
 			}
 			continue
 		}
-		if i%effort.Of(16, 4, 1) != 0 {
+		checked = append(checked, m)
+		if other, ok := shortest[m.CheckedProtocol()]; !ok || m.Check.Steps < other.Check.Steps {
+			shortest[m.CheckedProtocol()] = m
+		}
+	}
+	for _, m := range checked {
+		isShortest := shortest[m.CheckedProtocol()].Name == m.Name
+		if !isShortest && !effort.Long() {
 			continue
 		}
 		model := mutantModel(t, m, m.Name)
@@ -44,6 +54,9 @@ func TestSearchFindsMutants(t *testing.T) {
 		}
 		if err := model.Replay(path); err != nil {
 			t.Errorf("%s: %v", m.Name, err)
+		}
+		if !isShortest {
+			continue
 		}
 		control := mutantModel(t, m, "")
 		r, err = explore.Run(context.Background(), control, explore.Options{Workers: 1, MaxDepth: m.Check.Steps + 1})

@@ -124,7 +124,7 @@ func TestModelsMatchTheSimulator(t *testing.T) {
 		model := unlimitedModel(t, protocol.Name, "", set)
 		stepper := explore.NewStepper(model)
 		kinds := make([]int, len(model.Kinds()))
-		for walk := range effort.Of(4, 6, 30) {
+		for walk := range effort.Of(4, 4, 30) {
 			random := sim.Stream(uint64(walk), "walk", 0)
 			path := &explore.Path{States: stepper.Initial()}
 			for range 120 {

@@ -30,7 +30,7 @@ func loadLongSwarm(t *testing.T) (*Runner, *spec.Scenario) {
 // ten times, and never loses two disks at once.
 func TestLongSwarmsIncludeMaintenance(t *testing.T) {
 	lab, torture := loadLongSwarm(t)
-	for seed := range uint64(effort.Of(2, 8, 40)) {
+	for seed := range uint64(effort.Of(1, 2, 40)) {
 		run := lab.Swarm(WithDuration(torture.Runs[0], 10*time.Minute), seed)
 		jobs := map[string]int{}
 		var restarted, order []protocols.NodeID
@@ -81,7 +81,7 @@ func TestLongSwarmsIncludeMaintenance(t *testing.T) {
 // served in the later phases.
 func TestLongSwarmsServeClients(t *testing.T) {
 	lab, torture := loadLongSwarm(t)
-	for seed := range uint64(effort.Of(1, 3, 10)) {
+	for seed := range uint64(effort.Of(1, 1, 10)) {
 		run := lab.Swarm(WithDuration(torture.Runs[0], 2*time.Minute), seed)
 		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, SkipHash: true})
 		if err != nil {
