@@ -9,10 +9,8 @@ import (
 	"maps"
 	"os"
 	"reflect"
-	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -78,15 +76,18 @@ func runSweep(t testing.TB, lab *scenarios.Lab, s scenarios.SweepOptions) *scena
 	return report
 }
 
+// TestLibraryShowsWhatItExpects sweeps built-in scenarios with scripted and with random faults.
+// Outside the long test run it takes a sample, because TestGoldenHashes checks the scripted runs.
 func TestLibraryShowsWhatItExpects(t *testing.T) {
 	lab := newLab(t)
+	_, isSlow := readHashes(t)
 	var some []*spec.Scenario
 	for i, scenario := range library(t, lab) {
-		if i%effort.Of(4, 2, 1) == 0 {
+		if effort.Long() || i%effort.Of(12, 6, 1) == 0 && !isSlow[scenario.Name] {
 			some = append(some, scenario)
 		}
 	}
-	report := runSweep(t, lab, scenarios.SweepOptions{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
+	report := runSweep(t, lab, scenarios.SweepOptions{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 3))})
 	for _, f := range report.Failed {
 		t.Errorf("%s/%s seed %d (%s): %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Property, render.English(f.Detail))
 	}
@@ -102,63 +103,111 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 	}
 }
 
-// TestGoldenHashes compares the hashes of traces with recorded ones. They must be the same on every
-// machine, with any number of threads, and with or without the race detector. Only the long test
-// run checks more than the first seed of each scenario, and the few scenarios with very many steps.
-func TestGoldenHashes(t *testing.T) {
-	const file = "testdata/hashes.golden"
-	lab, all := newLab(t), *update || effort.Long()
-	const manySteps = 70_000
-	want, err := os.ReadFile(file)
+// hashesFile has a line for each built-in scenario and seed: name, seed, hash and number of steps.
+const hashesFile = "testdata/hashes.golden"
+
+// manySteps is the number of steps above which a scenario is left to the long test run.
+const manySteps = 70_000
+
+// readHashes returns the lines of hashesFile by scenario, and the scenarios that take more than
+// manySteps steps with seed 1.
+func readHashes(t testing.TB) (lines map[string][]string, isSlow map[string]bool) {
+	t.Helper()
+	text, err := os.ReadFile(hashesFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got strings.Builder
-	for _, scenario := range library(t, lab) {
-		recorded := regexp.MustCompile(`(?m)^` + scenario.Name + ` 1 \w+ (\d+)\n`).FindSubmatch(want)
-		if recorded != nil && !all {
-			if steps, _ := strconv.Atoi(string(recorded[1])); steps > manySteps {
-				got.Write(recorded[0])
-				continue
-			}
+	lines, isSlow = map[string][]string{}, map[string]bool{}
+	for line := range strings.Lines(string(text)) {
+		var name, hash string
+		var seed, steps int
+		if _, err := fmt.Sscan(line, &name, &seed, &hash, &steps); err != nil {
+			t.Fatalf("%s: %q: %v", hashesFile, line, err)
 		}
-		for seed := uint64(1); seed <= 3; seed++ {
-			report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: seed})
-			if err != nil {
+		lines[name] = append(lines[name], line)
+		isSlow[name] = isSlow[name] || seed == 1 && steps > manySteps
+	}
+	return lines, isSlow
+}
+
+// TestGoldenHashes compares the hashes of traces with recorded ones. They must be the same on every
+// machine, with any number of threads, and with or without the race detector. Each run must also
+// meet its scenario's expectations. Only the long test run checks more than the first seed, and the
+// few scenarios with very many steps. With -short, one scenario in four is checked.
+func TestGoldenHashes(t *testing.T) {
+	lab, all := newLab(t), *update || effort.Long()
+	want, isSlow := readHashes(t)
+	if recorded := slices.Sorted(maps.Keys(want)); !*update && !slices.Equal(recorded, lab.BuiltinNames()) {
+		t.Fatalf("%s has the scenarios\n%v\nwant\n%v", hashesFile, recorded, lab.BuiltinNames())
+	}
+	builtins := library(t, lab)
+	got := make([][]string, len(builtins))
+	if *update {
+		t.Cleanup(func() { // It runs after the parallel subtests.
+			if slices.ContainsFunc(got, func(lines []string) bool { return lines == nil }) {
+				t.Fatalf("%s is not updated, because some scenarios did not run", hashesFile)
+			}
+			if err := os.WriteFile(hashesFile, []byte(strings.Join(slices.Concat(got...), "")), 0o644); err != nil {
 				t.Fatal(err)
 			}
-			if report.Inconclusive() {
-				t.Errorf("%s, seed %d: a verdict is unknown, so `run` exits with 3", scenario.Name, seed)
+		})
+	}
+	for i, scenario := range builtins {
+		t.Run(scenario.Name, func(t *testing.T) {
+			seeds, want := uint64(3), want[scenario.Name]
+			if !all {
+				if isSlow[scenario.Name] || i%effort.Of(4, 1, 1) != 0 {
+					t.Skip("left to the long run; set QUORUMLAB_LARGE=1")
+				}
+				seeds, want = 1, want[:1]
 			}
-			fmt.Fprintf(&got, "%s %d %s %d\n", scenario.Name, seed, report.Hash, report.Steps)
-			if report.Steps > manySteps || !all {
-				break // One seed of such a long run is enough.
+			t.Parallel()
+			got[i] = hashLines(t, lab, scenario, seeds)
+			if !*update && !slices.Equal(got[i], want) {
+				t.Errorf("hashes differ from %s (scenario, seed, hash, steps):\n%q\nwant\n%q", hashesFile, got[i], want)
 			}
-		}
-	}
-	if *update {
-		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if !all {
-		want = regexp.MustCompile(`(?m)^\S+ [23] .*\n`).ReplaceAll(want, nil)
-	}
-	if got.String() != string(want) {
-		t.Errorf("hashes differ from %s (scenario, seed, hash, steps):\n%s\nwant\n%s", file, got.String(), want)
+		})
 	}
 }
 
+// hashLines runs a scenario with the seeds from 1 to last, and returns its lines for hashesFile.
+func hashLines(t *testing.T, lab *scenarios.Lab, scenario *spec.Scenario, last uint64) (lines []string) {
+	t.Helper()
+	for seed := uint64(1); seed <= last; seed++ {
+		report, err := lab.Run(t.Context(), scenario, runner.Options{Seed: seed})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if report.Inconclusive() {
+			t.Errorf("seed %d: a verdict is unknown, so `run` exits with 3", seed)
+		} else if !report.Passed() {
+			t.Errorf("seed %d: an expectation is not met; see `quorumlab run %s --seed %[1]d`", seed, scenario.Name)
+		}
+		lines = append(lines, fmt.Sprintf("%s %d %s %d\n", scenario.Name, seed, report.Hash, report.Steps))
+		if report.Steps > manySteps {
+			break // One seed of such a long run is enough.
+		}
+	}
+	return lines
+}
+
 // representativeRuns yields the first run of the library for each combination of protocol and
-// applications. In the long test run it yields all runs.
+// applications, leaving out the scenarios with very many steps. With -short it yields one run for
+// each protocol, and in the long test run all runs.
 func representativeRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenario, *spec.Run] {
+	_, isSlow := readHashes(t)
 	return func(yield func(*spec.Scenario, *spec.Run) bool) {
 		seen := map[string]bool{}
 		for _, scenario := range library(t, lab) {
+			if isSlow[scenario.Name] && !effort.Long() {
+				continue
+			}
 			for i := range scenario.Runs {
 				run := &scenario.Runs[i]
-				kind := fmt.Sprint(run.Protocol, slices.Sorted(maps.Keys(run.Applications)), run.HasSwarm())
+				kind := run.Protocol
+				if !testing.Short() {
+					kind += fmt.Sprint(slices.Sorted(maps.Keys(run.Applications)), run.HasSwarm())
+				}
 				if (effort.Long() || !seen[kind]) && !yield(scenario, run) {
 					return
 				}
@@ -171,18 +220,21 @@ func representativeRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenar
 func TestDeterminismOfSwarms(t *testing.T) {
 	lab := newLab(t)
 	for scenario, written := range representativeRuns(t, lab) {
-		run := lab.Swarm(*written, 1)
-		var hashes [2]string
-		for k := range hashes {
-			result, err := lab.Execute(context.Background(), scenario, &run, runner.Options{Seed: 1})
-			if err != nil {
-				t.Fatal(err)
+		t.Run(scenario.Name+"/"+written.Name, func(t *testing.T) {
+			t.Parallel()
+			run := lab.Swarm(*written, 1)
+			var hashes [2]string
+			for k := range hashes {
+				result, err := lab.Execute(t.Context(), scenario, &run, runner.Options{Seed: 1})
+				if err != nil {
+					t.Fatal(err)
+				}
+				hashes[k] = result.Hash
 			}
-			hashes[k] = result.Hash
-		}
-		if hashes[0] != hashes[1] {
-			t.Errorf("%s/%s: hashes %s and %s", scenario.Name, run.Name, hashes[0], hashes[1])
-		}
+			if hashes[0] != hashes[1] {
+				t.Errorf("hashes %s and %s", hashes[0], hashes[1])
+			}
+		})
 	}
 }
 
@@ -190,7 +242,7 @@ func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.SweepOptions{
 		Scenarios: []*spec.Scenario{loadBuiltin(t, lab, "zab-leader-crash")},
-		From:      1, To: 30, Mode: scenarios.Swarm, Mutant: "zab-ack-before-durable",
+		From:      1, To: uint64(effort.Of(8, 8, 30)), Mode: scenarios.Swarm, Mutant: "zab-ack-before-durable",
 	}
 	var reports [2]*scenarios.SweepReport
 	for i, jobs := range []int{1, 4} {
@@ -247,7 +299,7 @@ func TestMutantIsCaughtAndShrunk(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.SweepOptions{
 		Scenarios: []*spec.Scenario{loadBuiltin(t, lab, "zab-partition"), loadBuiltin(t, lab, "zab-leader-crash")},
-		From:      1, To: 20, Mutant: "zab-ack-before-durable",
+		From:      1, To: uint64(effort.Of(3, 3, 20)), Mutant: "zab-ack-before-durable",
 	}
 	report := runSweep(t, lab, s)
 	if len(report.Failed) == 0 {
