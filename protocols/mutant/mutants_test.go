@@ -218,10 +218,14 @@ func TestCrossedAnswers(t *testing.T) {
 		{reply(2, nil, protocols.NoQuorum), reply(3, "c", ""), answer(2), reply(4, "d", "")},
 	}
 	first := protocols.Requested{Client: 1, Request: 1}
+	canary, err := catalog.All().Mutant("canary-1-percent")
+	if err != nil {
+		t.Fatal(err)
+	}
 	crossed := 0
 	const runs = 20_000
 	for now := range time.Duration(runs) {
-		node := wrap(t, "canary-1-percent", &Scripted{Script: script})
+		node := canary.Wrap(&Scripted{Script: script})
 		var out protocols.Effects
 		node.Step(now*time.Microsecond, first, &out)
 		node.Step(now, tick, &out)
@@ -238,7 +242,7 @@ func TestCrossedAnswers(t *testing.T) {
 		t.Errorf("%d of %d runs are crossed, want about one of a hundred", crossed, runs)
 	}
 	for request := range uint64(5_000) { // no other request draws the lot
-		node := wrap(t, "canary-1-percent", &Scripted{})
+		node := canary.Wrap(&Scripted{})
 		var out protocols.Effects
 		node.Step(time.Duration(request), protocols.Requested{Client: 1, Request: request + 2}, &out)
 		node.Step(time.Duration(request), protocols.Requested{Client: 2, Request: 1}, &out)

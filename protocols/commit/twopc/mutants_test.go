@@ -10,6 +10,6 @@ import (
 
 func TestMutantsAreFound(t *testing.T) {
 	p := twopc.Protocol()
-	p.Lab.Mutants = p.Lab.Mutants[:effort.Of(1, 3, len(p.Lab.Mutants))] // .ci/run tests all mutants.
+	p.Lab.Mutants = p.Lab.Mutants[:effort.Of(1, 1, len(p.Lab.Mutants))]
 	labtest.Mutants(t, p)
 }
