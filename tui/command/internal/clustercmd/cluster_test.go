@@ -79,6 +79,9 @@ func (c *testCluster) status() control.Status {
 	return s
 }
 
+// pollInterval paces the loops that wait for a condition, so that they leave the cores to the nodes.
+const pollInterval = 20 * time.Millisecond
+
 // leader waits until one node leads, and returns it.
 func (c *testCluster) leader() control.NodeStatus {
 	c.t.Helper()
@@ -231,7 +234,7 @@ func TestNodeSurvivesSIGHUP(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	for limit := time.Now().Add(20 * time.Second); !strings.Contains(supervisor.LastLines(filepath.Join(c.dir, "n1", "log"), 10), "SIGHUP"); {
+	for limit, tick := time.Now().Add(20*time.Second), time.Tick(pollInterval); !strings.Contains(supervisor.LastLines(filepath.Join(c.dir, "n1", "log"), 10), "SIGHUP"); <-tick {
 		if time.Now().After(limit) {
 			t.Fatal("nothing is said of it")
 		}
@@ -268,7 +271,7 @@ func TestNodesEndWithTheirSupervisor(t *testing.T) {
 	if err := syscall.Kill(supervisor, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	for limit := time.Now().Add(20 * time.Second); syscall.Kill(node, 0) == nil; {
+	for limit, tick := time.Now().Add(20*time.Second), time.Tick(pollInterval); syscall.Kill(node, 0) == nil; <-tick {
 		if time.Now().After(limit) {
 			t.Fatalf("node %d still runs", node)
 		}

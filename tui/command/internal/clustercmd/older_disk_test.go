@@ -188,6 +188,7 @@ func TestDamagedMajority(t *testing.T) {
 // TestMostDisksLost checks that the cluster waits when two of three disks are lost, and that an
 // operator can save the survivor's data with a local backup.
 func TestMostDisksLost(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	c.mustRun("kv", "put", "a", "kept")
 	c.mustRun("cluster", "compare") // all nodes have it

@@ -82,6 +82,7 @@ func TestRollingReplacement(t *testing.T) {
 // TestWritesGoToTheNextLeader checks that a write which was forwarded to a paused leader is
 // answered by its successor, and takes effect once.
 func TestWritesGoToTheNextLeader(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := startCluster(t, "--protocol", protocol)

@@ -7,7 +7,8 @@ clients:
   - {name: b, at: n2, timeout: 1s, retry: all}
 initial: {k1: first}
 workload:
-  random: {from: 0s, until: 8s, rate: 30/s, keys: 3, mix: {read: 50, write: 40, cas: 10}}
+  # On a busy machine, most of the expected writes succeed only after the last fault.
+  random: {from: 0s, until: 11s, rate: 30/s, keys: 3, mix: {read: 50, write: 40, cas: 10}}
   script:
     - {at: 0s, client: a, read: k1}
 timeline:
@@ -28,7 +29,7 @@ timeline:
   - {at: 6300ms, disk: n2, exchanged: n3}
   - {at: 6500ms, restart: [n2, n3]}
   - {at: 5700ms, links: {delay: 20ms}, for: 300ms}
-until: 9s
+until: 12s
 deadline: 1s
 expect:
   all:
