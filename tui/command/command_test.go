@@ -14,6 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"quorumlab/checker/effort"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -26,8 +27,22 @@ func TestMain(m *testing.M) {
 
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	runScripts(t, "testdata/script")
+}
+
+// TestSlowScripts runs the scripts that take many seconds each.
+func TestSlowScripts(t *testing.T) {
+	if !effort.Long() {
+		t.Skip("set QUORUMLAB_LARGE=1")
+	}
+	t.Parallel()
+	runScripts(t, "testdata/script/slow")
+}
+
+// runScripts runs each script of a folder as a parallel subtest.
+func runScripts(t *testing.T, folder string) {
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Dir:                 folder,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Setup: func(env *testscript.Env) error {

@@ -102,9 +102,13 @@ func TestSimultaneousInterruptsCountOnce(t *testing.T) {
 	}
 }
 
+// ignoresInterrupts is true in a shell's background job. It is read at startup, because a test that
+// runs a command in this process makes signal.Ignored report false from then on.
+var ignoresInterrupts = signal.Ignored(os.Interrupt)
+
 // The second interrupt kills a process that is blocked and cannot react to the first.
 func TestInterruptTwice(t *testing.T) {
-	if signal.Ignored(os.Interrupt) {
+	if ignoresInterrupts {
 		t.Skip("this process and its children ignore interrupts")
 	}
 	silent, never, err := os.Pipe()
