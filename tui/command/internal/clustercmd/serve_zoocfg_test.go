@@ -250,6 +250,9 @@ func TestTakeOverZooKeeperData(t *testing.T) {
 		s.start(linesOf(s) + regexp.MustCompile(`quorumlab\.\w+=true`).FindString(refusal))
 	}
 	first.await("GET /readyz", "until a backup has been restored")
+	// If one of two servers dies between voting and joining, the elected leader waits for it until
+	// initLimit has passed, as in ZooKeeper. So the election must be over before the kill.
+	first.await("GET /commands/srvr", "server_state")
 	first.kill()
 	first.start(linesOf(first)) // Without the setting the server must still keep clients away.
 	first.await("GET /commands/srvr", "server_state")
