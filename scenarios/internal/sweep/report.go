@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -108,7 +109,7 @@ type Report struct {
 	Unknown int `json:"unknown"`
 	// Steps is the total number of simulator steps.
 	Steps uint64 `json:"steps"`
-	// VirtualSeconds is the total simulated time.
+	// VirtualSeconds is the total simulated time. Each run's time is rounded to a millisecond.
 	VirtualSeconds float64 `json:"virtual_seconds"`
 	// Seconds is the wall-clock time of the sweep, or of its slowest shard.
 	Seconds float64 `json:"seconds"`
@@ -139,7 +140,7 @@ func newReport() *Report {
 func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
 	run := &result.Run
 	r.Steps += result.Steps
-	r.VirtualSeconds += result.Duration.Seconds()
+	r.addVirtualSeconds(result.Duration.Seconds())
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
 	// Random faults may keep one seed from exercising anything. The sweep is inconclusive only if all do.
 	isIdle := slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
@@ -196,13 +197,20 @@ func (r *Report) merge(other *Report) {
 	}
 	r.addUnchecked("", other.Unchecked)
 	r.Steps += other.Steps
-	r.VirtualSeconds += other.VirtualSeconds
+	r.addVirtualSeconds(other.VirtualSeconds)
 	for key, count := range other.Reached {
 		r.Reached[key] += count
 	}
 	for key, count := range other.Tested {
 		r.Tested[key] += count
 	}
+}
+
+// addVirtualSeconds adds seconds to r.VirtualSeconds. It adds whole milliseconds, which is exact,
+// because a sum of fractions would depend on the order in which the runs finish.
+func (r *Report) addVirtualSeconds(seconds float64) {
+	const perSecond = 1000
+	r.VirtualSeconds = (math.Round(r.VirtualSeconds*perSecond) + math.Round(seconds*perSecond)) / perSecond
 }
 
 // addUnchecked appends to r.Unchecked those of the unchecked expectations that it does not list
