@@ -35,7 +35,7 @@ var upgradeEdits = []struct{ dir, pattern, replacement string }{
 	{"protocols/zab", `(Transaction\{Zxid: .*Command: command)\}`, "$1, Added: Novelty{Text: novelty}}"},
 	{"protocols/zab", `"zab.Ping":`, `"zab.Novelty": Novelty{}, $0`},
 	{"protocols/zab", `(\tn\.\w+\(\w+, )Ping\{Epoch: ([\w.]+)`, "${1}Novelty{$2, novelty}, out)\n$0"},
-	{"protocols/zab", `func \(m Ping\) (\w+\(\) \(Epoch.*)`, "$0\nfunc (m Novelty) $1"},
+	{"protocols/zab", `func \(m Ping\) (\w+\(\) \((?:\w+ )?Epoch.*)`, "$0\nfunc (m Novelty) $1"},
 	{"protocols/zab", `func \(m Ping\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct { Epoch Epoch; Text string }\n$0"},
 
 	{"protocols/paxos", `(?s)(type Vote struct \{.*?)\n\}`, "$1\nAdded any\n}"},
