@@ -162,6 +162,10 @@ func TestShortSessionIsServedFirst(t *testing.T) {
 	s.awaitHeldBack(1)
 	short.write(list(3))
 	s.awaitHeldBack(2)
+	// A request is counted as held back just before the event loop ends its client's turn. Memory
+	// that is freed in between goes to the clients that were already waiting. The loop answers
+	// another client's handshake only after that turn.
+	s.unbuffered(time.Hour)
 	holder.answer(tree.GetChildren)
 	if next := receive(t, s.node.asked); next != 3 {
 		t.Errorf("request %d was executed next, want 3", next)
