@@ -33,6 +33,9 @@ import (
 //go:embed en/*.yaml zh/*.yaml
 var files embed.FS
 
+// Catalogues returns the catalogue files, which have paths such as "en/verdict.yaml".
+func Catalogues() fs.FS { return files }
+
 // Languages returns the codes of the languages in which output is available. The first is the
 // default.
 func Languages() []string { return []string{"en", "zh"} }

@@ -88,6 +88,7 @@ sim pure: protocols/codec network runtime runtime/debug
 sim/trace pure: protocols/codec network sim github.com/cespare/xxhash/v2
 sim/narrate pure reflection: protocols/grayfailure protocols/kv network sim
 sim/render: github.com/nicksnyder/go-i18n/v2 github.com/goccy/go-yaml golang.org/x/text
+sim/render/rendertest tests: sim/render github.com/goccy/go-yaml
 sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/render github.com/rogpeppe/go-internal
 
 # The checkers.
