@@ -86,10 +86,9 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 	return m, err
 }
 
-// countsCostIn reports whether messages and fsyncs are counted in the named phase. A phase is one
-// of the situations, such as a partition, in which a report simulates this protocol configuration.
-// Costs are counted in one designated phase without faults, or in the only phase if there is just
-// one.
+// countsCostIn reports whether messages and fsyncs are counted when this protocol configuration is
+// simulated in the situation named phase, such as "partition". They are counted only in phaseCost,
+// which has no faults, unless the configuration is simulated in just one situation.
 func (r *Row) countsCostIn(phase string) bool { return phase == phaseCost || len(r.Phases) == 1 }
 
 // hasTransactions reports whether clients run list-append transactions in any of the simulations of

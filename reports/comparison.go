@@ -249,9 +249,10 @@ type comparisonClient struct {
 }
 
 // comparisonClients returns the clients of the scenario with which a report compares protocols. The
-// prefix of a name gives the workload: c reads and writes registers, p writes keys once to detect
-// lost writes, t makes bank transfers, and l runs list-append transactions. Register clients pause
-// about as long as their timeout, so an unanswered request delays few later ones.
+// first letter of a client's name gives its workload: c reads and writes registers, p writes keys
+// once to detect lost writes, t makes bank transfers, and l runs list-append transactions. Each c
+// client pauses between requests for about as long as its timeout, so an unanswered request delays
+// few later ones.
 func comparisonClients() []comparisonClient {
 	var clients []comparisonClient
 	for _, group := range []struct {

@@ -162,10 +162,10 @@ func scheduledOperations(result *runner.Result) []measure.Operation {
 // splitsCluster reports whether a fault is a partition that left the nodes in separate groups.
 func splitsCluster(f record.FaultSpan) bool { return f.Kind == record.Partition && len(f.Groups) > 1 }
 
-// availabilityWindows returns the time intervals in which a run's availability is measured, which
-// are those with faults. Partitions get their own intervals, which come first in the result. That
-// is because a response after a partition has healed says nothing about availability during it,
-// even if another fault is still active.
+// availabilityWindows returns the time intervals over which a run's availability is measured: first
+// the intervals of its partitions, and then those of all its faults. Partitions are listed
+// separately so that a response that arrives after a partition has healed does not count as service
+// during it, even if another fault is still active.
 func availabilityWindows(result *runner.Result) []measure.Window {
 	partitions := *result
 	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })

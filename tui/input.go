@@ -82,9 +82,9 @@ func (m *Model) moveInPanel(n int) tea.Cmd {
 	return nil
 }
 
-// next moves the debugger on to the next step with commentary, a fault or a violation, or else to
-// the next run or lesson. At the end of a run, and when it leaves one, it focuses the diagram
-// panel, which then shows the run's summary or the next run's introduction.
+// next moves the debugger on to the next step with commentary, a fault or a violation. From the end
+// of a run it moves to the next run or lesson. If a run's summary or introduction is to be shown
+// then, it gives the focus to the diagram panel, where these appear.
 func (m *Model) next() tea.Cmd {
 	wasAtEnd := m.tree().Step() == m.tree().StepCount()
 	cmd := m.do(stepper.Command{Name: stepper.Next})

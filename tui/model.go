@@ -94,8 +94,8 @@ func (m *Model) open() tea.Cmd { return runTasks(m.controller.Open(m.options.Run
 // command that runs any slow work that remains.
 func (m *Model) do(command stepper.Command) tea.Cmd { return runTasks(m.controller.Do(command)) }
 
-// callback is the message that every Bubble Tea command of this package returns. Update calls
-// it, so unlike the command itself it may change the model.
+// callback is a function that is sent to Model.Update as a Bubble Tea message, and that Update then
+// calls. Background work uses it to apply its result, because only Update may change the model.
 type callback func() tea.Cmd
 
 // runTasks returns the Bubble Tea command that runs the debugger's slow work, such as executing a

@@ -142,9 +142,10 @@ func (e *excerpt) writePage(w io.Writer) error {
 	return page.Write(w)
 }
 
-// makePatch returns a patch that turns one decoded JSON value into another. A patch is either an
-// array that holds the new value, or an object with a patch for each member that differs. As in
-// JavaScript, an array is treated as an object with a member "length".
+// makePatch returns a patch that turns before into after, both of which are decoded JSON values.
+// The patch is either an array whose only element replaces the whole value, or an object that holds
+// a nested patch for each member that differs. Arrays are compared like objects, with their indices
+// and "length" as members.
 func makePatch(before, after any) any {
 	oldMembers, newMembers := jsonMembers(before), jsonMembers(after)
 	_, isArray := after.([]any)

@@ -25,9 +25,11 @@ links: {stream-timeout: 3s, dial-timeout: 100ms, client-delay: {uniform: [50us, 
 clients: [{count: 12}]`
 
 const (
-	// benchmarkKeys is the number of keys that the clients use.
+	// benchmarkKeys is the number of keys that the clients read and write in the benchmark of the
+	// simulator.
 	benchmarkKeys = 16
-	// One step of warm-up is executed for every warmUpDivisor steps that are measured.
+	// warmUpDivisor sets the length of the benchmark's warm-up, which is the number of measured
+	// simulator steps divided by this value.
 	warmUpDivisor = 10
 	// verificationSteps is how many simulator steps follow the timed part of the benchmark, to
 	// verify that client requests succeed.

@@ -131,8 +131,8 @@ func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.No
 	}
 }
 
-// planOf extracts from the definition of a run the facts that the checker needs to know in advance.
-// It leaves the list of clients empty.
+// planOf returns the settings of run that the property checker needs before the run starts, such as
+// its length and the keys' initial values. The caller must fill in the clients.
 func planOf(run *spec.Run) record.Plan {
 	return record.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,

@@ -44,9 +44,10 @@ func (r *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	return entries, nil
 }
 
-// protocolModel returns the model checker's model of protocol. m is a known bug to plant, or the
-// zero value for none. If m belongs to protocol, the model uses the scenario or the search bounds
-// that expose m. If m.Wrap is nil, it uses these without planting the bug.
+// protocolModel returns the model with which the model checker explores protocol. m is a known bug
+// to plant in the nodes, or the zero value for none. If m is a bug of this protocol, the model uses
+// the scenario or the search bounds that are known to expose it. Passing m with a nil Wrap gives
+// that same model without the bug, as a control.
 func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
 		codec, err := r.modelCodec()
@@ -200,9 +201,10 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 	return cmp.Or(err, stepErr)
 }
 
-// SettingToInclude returns a setting, such as "crashes=1", that would let the model checker explore
-// gap, a kind of event that a search never reached. settings holds the settings of that search. The
-// result is "" if no setting controls gap, or if the setting cannot be raised far enough.
+// SettingToInclude suggests a setting, such as "crashes=1", that would make the model checker
+// explore gap, a kind of event that never occurred in a search. settings holds the values that this
+// search used. The result is "" if no setting controls that kind of event, or if the value needed
+// exceeds the setting's maximum.
 func SettingToInclude(gap nodes.Gap, settings modeldef.Values) string {
 	current, exists := settings[gap.Budget]
 	if !exists {

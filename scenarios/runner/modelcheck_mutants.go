@@ -174,6 +174,7 @@ type ReplayError struct {
 	Err error
 }
 
+// Error names the property and says how the model checker and the simulator disagree.
 func (e *ReplayError) Error() string {
 	return fmt.Sprintf("replaying the path for %s: %v", e.Property, e.Err)
 }

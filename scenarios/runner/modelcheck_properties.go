@@ -17,9 +17,9 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// historyChecks returns the consistency models and isolation levels that the model checker verifies
-// on the client history in every state. They depend on the given run of a scenario, which is the
-// zero value if a protocol is checked without a scenario.
+// historyChecks returns the checks, such as linearizability, that the model checker applies to the
+// client history in every state. They follow from the expectations and the workload of run. To
+// check a protocol without a scenario, pass an empty Run.
 func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 	expected := Expectations(run)
 	models, levels := expected.SafetyModels(), []string(nil)

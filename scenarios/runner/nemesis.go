@@ -33,10 +33,10 @@ func (r *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
 	return r.Swarm(run, seed)
 }
 
-// SlowSwarm returns a copy of the run whose links and disks are slow, with latencies determined by
-// the seed. Only some seeds have such a run, and for the others it returns false. The copy expects
-// a stable leader. Its clients are busy until the end, so it drops the properties that can be
-// checked only on an idle cluster.
+// SlowSwarm returns a copy of run whose links and disks have high, random latencies. Only some
+// seeds get such a run, and for the others it returns false. If the protocol has a leader, the copy
+// expects that leader to be stable. It does not expect properties that can be checked only on an
+// idle cluster, because its clients are busy until the end.
 func (r *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	protocol, _ := r.vocabulary.Protocol(&run)
 	hadFaults := nemesis.HasFaults(&run)

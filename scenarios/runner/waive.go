@@ -43,13 +43,13 @@ type expectationItem struct {
 	required bool
 }
 
-// waive stops enforcing some of run's expectations. It calls reasonFor for each expectation. If the
-// result is not empty, waive removes the expectation and lists it with that reason in
+// waive stops enforcing some of the results that run expects. It calls reasonFor with each
+// expectation, and waives those for which it gets a reason. They are listed with that reason in
 // run.Unchecked.
 //
-// A waived property is still checked, but any result is accepted. An event that is no longer
-// required moves to run.Sometimes, so that it is still counted. The run's slices and maps are
-// replaced, not modified.
+// A waived property is still checked, but any verdict is accepted. A waived requirement that an
+// event occurs moves to run.Sometimes, where the event is still counted. waive replaces the slices
+// and maps of run, so copies of run are not affected.
 func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	keeps := func(item expectationItem) bool {
 		item.required = slices.Contains(run.Required, item.text)
@@ -217,10 +217,10 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	}
 }
 
-// ExpectOnly returns a copy of run without the expectations that are not needed to reproduce a
-// violation of failedProperty, for minimizing a failing run. It keeps the expected verdicts on all
-// properties. It keeps the limit on liveness only if termination failed, and the limits on
-// measurements and events only if one of them failed.
+// ExpectOnly returns a copy of run for minimizing a violation of failedProperty. The copy keeps the
+// expected verdicts on all properties, but drops other expectations that are unrelated to the
+// failure. It keeps the time limit for recovery only if failedProperty is termination. It keeps
+// limits on measurements, and required events, only if failedProperty is one of those.
 func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)
 	waive(&run, func(item expectationItem) i18n.Message {

@@ -28,8 +28,8 @@ type Client struct {
 	Timeout time.Duration `yaml:"timeout" above0:"a timeout"`
 }
 
-// clientForm holds those YAML keys of an item in a scenario's section `clients` that have no direct
-// counterpart in the type Client.
+// clientForm holds the YAML keys that describe a client in a scenario file but are not fields of
+// Client, such as `count`. The decoder derives fields of Client from them.
 type clientForm struct {
 	// Count creates several clients and appends 1, 2, … to their name.
 	Count int `yaml:"count,omitempty"`
@@ -75,9 +75,9 @@ func (d *decoder) clients(t *tree) []Client {
 	return clients
 }
 
-// completeClient fills in the name, the nodes to contact and the Side (the group under which
-// availability is reported) of client c. t is the YAML item that declares c, and form holds its
-// decoded keys. One item may declare several clients, and number says which of them c is, from 1.
+// completeClient fills in the fields Name, Nodes and Side of c, a client that the YAML list item t
+// declares. form holds the decoded keys of t. If t declares several clients, number says which of
+// them c is, counting from 1.
 func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int) {
 	switch {
 	case c.Name == "":

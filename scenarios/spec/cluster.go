@@ -186,8 +186,8 @@ func (d *decoder) namesOrCount(t *tree) (names []string, count int) {
 }
 
 // rejectDuplicates reports an error for every item of a YAML list that repeats an earlier one. The
-// error reads "found X, expected Y", where X is foundFormat with the item's text in place of %s,
-// and Y is expected.
+// error reads "found X, expected Y". X is fmt.Sprintf(foundFormat, the item's text), and Y is the
+// argument expected.
 func (d *decoder) rejectDuplicates(items []*tree, foundFormat, expected string) {
 	seen := make(map[string]bool, len(items))
 	for _, item := range items {
@@ -289,9 +289,9 @@ func (d *decoder) reportConfigError(err error) {
 	d.fail(where, "the parameter "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, d.parameterHelp(wrong.Name))
 }
 
-// clusterPosition returns the place in the scenario file at which to report that the protocol
-// rejects the configuration, if no parameter in the file is to blame. It is the first of these keys
-// that the file has: `cluster.members`, `cluster.nodes`, `protocol`.
+// clusterPosition returns where a scenario file describes its cluster, for an error about the
+// cluster as a whole. That is the first of these keys that the file has: `cluster.members`,
+// `cluster.nodes`, `protocol`.
 func (d *decoder) clusterPosition() position {
 	if cluster := child(d.document, "cluster"); cluster != nil {
 		for _, key := range []string{"members", "nodes"} {

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// actionForm is implemented by helper structs that hold the YAML keys of a scheduled action, such
-// as a fault, whose own Go type has a different layout. Its method converts the helper to that
-// Action.
+// actionForm is implemented by helper structs into which the YAML of a scheduled action, such as a
+// flapping partition, is decoded first. They are needed where the YAML keys do not match the fields
+// of the action's own type. The method action converts the helper to that type.
 type actionForm interface{ action() Action }
 
 // healForm holds the YAML key of a scheduled action that ends network partitions.
@@ -185,7 +185,8 @@ func (k *Keep) decode(d *decoder, t *tree) {
 	*k = map[string]Keep{"": Keep(number), "none": KeepNone, "all": KeepAll, "random": KeepRandom}[word]
 }
 
-// encode returns how many unsynced writes survive a crash as a YAML node: a number, all or random.
+// encode returns k, the number of unsynced writes that survive a crash, as a YAML node. The value
+// is a number, "all" or "random".
 func (k *Keep) encode(encoder) *tree {
 	switch *k {
 	case KeepAll:
@@ -196,15 +197,15 @@ func (k *Keep) encode(encoder) *tree {
 	return newInteger(int64(*k))
 }
 
-// decode reads from the YAML node t which data bit rot damages: a number of log records, meta or
-// snapshot.
+// decode reads from the YAML node t which data a simulated disk corruption (bit rot) damages. The
+// value is a number of log records, "meta" for the node's metadata, or "snapshot".
 func (r *Rot) decode(d *decoder, t *tree) {
 	number, word := d.numberOrWord(t, 1, "a number of records from 1, meta or snapshot", toStrings(RotMeta, RotSnapshot))
 	*r = Rot{int(number), word}
 }
 
-// encode returns the data that bit rot damages as a YAML node: a number of log records, meta or
-// snapshot.
+// encode returns a YAML node that says which data a simulated disk corruption (bit rot) damages.
+// The value is a number of log records, "meta" for the node's metadata, or "snapshot".
 func (r *Rot) encode(encoder) *tree {
 	if r.Part == "" {
 		return newInteger(int64(r.Records))

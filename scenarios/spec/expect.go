@@ -94,10 +94,9 @@ type InDoubtExpectation struct {
 }
 
 // Condition describes an event that a scenario requires to occur in a run, so that the run cannot
-// pass vacuously. The event is a note (a milestone that a node reports), a client operation, a
-// fault or a lost write, so exactly one of Note, Operation, Fault and Lost is set. The number of
-// matching events must satisfy Count. The other fields, where not zero, restrict which events
-// match.
+// pass vacuously. Exactly one of the fields Note, Operation, Fault and Lost is set, and says what
+// kind of event is meant. The other fields, where not zero, restrict which events match. The number
+// of matching events must satisfy Count.
 type Condition struct {
 	// Phrase describes the condition in reports. It may be empty.
 	Phrase string
@@ -245,9 +244,9 @@ func (e *Expectation) encode(en encoder) *tree {
 	return t
 }
 
-// merge adds the expected results in override to e. The verdicts of override, and its bounds on
-// availability and in-doubt transactions, replace the corresponding ones of e. Its latency bounds
-// and required events are appended to those of e.
+// merge adds the expected results in override to e. Where both give a verdict for the same
+// property, or the same limit on availability or on in-doubt transactions, override wins. Limits on
+// latency and required events are kept from both.
 func (e *Expectation) merge(override Expectation) {
 	if e.Properties == nil {
 		e.Properties = override.Properties
@@ -308,8 +307,8 @@ func (a *availabilityBounds) encode(encoder) *tree {
 	return t
 }
 
-// decode reads an expected bound on latency from the YAML node t, and checks that the clients and
-// the kinds of event that it names exist.
+// decode reads a scenario's limit on latency from the YAML node t. It reports an error if the limit
+// names an unknown group of clients, or an event that the protocol never reports.
 func (w *WaitExpectation) decode(d *decoder, t *tree) {
 	if !d.decodeStructs(t, w) {
 		return

@@ -165,8 +165,9 @@ func (r *Reordering) decode(d *decoder, t *tree) {
 	d.decodeInto(t, &r.Chance)
 }
 
-// changePointingTo returns a ConditionsChange whose fields point to the fields of c. Decoding into
-// the result therefore updates c.
+// changePointingTo returns a ConditionsChange whose fields are pointers to the fields of c, a
+// link's delay, loss and other conditions. Decoding YAML into the result overwrites the conditions
+// that the YAML mentions, and leaves the rest of c as it is.
 func changePointingTo(c *network.Conditions) ConditionsChange {
 	return ConditionsChange{
 		Delay: &c.Delay, Loss: &c.Loss, Duplicate: &c.Duplicate, Corrupt: &c.Corrupt, Bandwidth: &c.Bandwidth, MTU: &c.MTU,

@@ -52,8 +52,9 @@ type Core struct {
 	Keep Keep `yaml:"keep"`
 }
 
-// writesKey reports whether a YAML key is written when the action is encoded. The key `keep`, which
-// says how many unsynced writes survive, is omitted unless the action crashes nodes.
+// writesKey reports whether the encoder should write the given YAML key for c, an action that cuts
+// off or crashes all nodes outside a healthy majority. It omits `keep`, the number of unsynced
+// writes that survive, unless c crashes nodes.
 func (c *Core) writesKey(key string) bool { return key != "keep" || c.Crash }
 
 // requireReconfigure reports an error at where unless the protocol supports reconfiguration, which
@@ -114,9 +115,10 @@ func (s *joiningNodes) decode(d *decoder, t *tree) {
 	}
 }
 
-// validate checks c, an action that keeps a majority of the nodes healthy and cuts off or crashes
-// the others. c.Order must list all nodes, and c.Size must be from 1 to their number. The YAML node
-// t, from which c was decoded, may have the key `keep` only if the others crash.
+// validate checks c, a scheduled action that keeps a majority of the nodes healthy and cuts off or
+// crashes the others. c.Order must list all nodes, and c.Size must be between 1 and the number of
+// nodes. The key `keep`, which says how many unsynced writes survive, is allowed only if nodes
+// crash. t is the YAML node that c was decoded from.
 func (c *Core) validate(d *decoder, t *tree) {
 	if t.entry("keep") != nil && !c.Crash {
 		d.report(t.at("keep"), "`keep` requires `outside: crash`", "")

@@ -9,8 +9,8 @@ import (
 
 // override is a parsed `--set path=value` argument, which replaces one value in a scenario file.
 type override struct {
-	path []string
 	// path holds the keys and list indexes that lead to the value to replace.
+	path     []string
 	value    *tree
 	position position // of the override's text
 }
@@ -60,9 +60,9 @@ func (t *tree) clone() *tree {
 	return &c
 }
 
-// apply performs the `--set path=value` override o on root, the YAML document of a scenario. An
-// override of a top-level key or of expect.all is meant for every run, so apply also changes the
-// runs that set the same key themselves.
+// apply changes root, the YAML document of a scenario, as the `--set path=value` argument o says.
+// If the path refers to all runs of the scenario, apply also changes each run that has its own
+// value for that path.
 func (o override) apply(root *tree) *Problem {
 	var runs []*entry // the sections that take precedence over the path
 	path := o.path    // the path relative to each of those sections
@@ -159,9 +159,10 @@ func (o override) noFieldsProblem(scalarPath []string, key string) *Problem {
 	return o.position.newProblem(quote(strings.Join(scalarPath, "."))+" has no fields", hint)
 }
 
-// slot returns a pointer to the child of the YAML node t that pathElement, one element of a `--set`
-// path, selects. pathElement is an index if t is a list, and otherwise a key. slot turns a null
-// into a mapping, and creates a missing key.
+// slot takes one step along the path of a `--set path=value` argument. It returns a pointer to the
+// child of the YAML node t that pathElement names, so that the caller can replace that child. If t
+// is a list, pathElement must be an index. Otherwise it is a key, which slot creates if it is
+// missing.
 func (o override) slot(t *tree, pathElement string) (**tree, *Problem) {
 	if t.kind == kindSequence {
 		n, err := strconv.Atoi(pathElement)
@@ -183,13 +184,13 @@ func (o override) slot(t *tree, pathElement string) (**tree, *Problem) {
 // by runs.
 func scenarioKeys() []string { return []string{"name", "title", "about", "source", "runs", "expect"} }
 
-// merge returns a YAML mapping with the entries of override, and those entries of base whose keys
-// override lacks.
+// merge returns a YAML mapping with all entries of override, and with the entries of base whose
+// keys override lacks.
 //
-// If isTopLevel is true, base is a whole scenario and override is the section of one run. Keys that
-// runs do not inherit, such as `name`, are then dropped from base, and a value that is a mapping in
-// both is merged key by key. Deeper values are always replaced whole, because half of a
-// distribution or partition would be meaningless.
+// If isTopLevel is true, base is a whole scenario file and override is the section for one of its
+// runs. Keys that describe the whole scenario, such as `name`, are then left out. Sections that
+// both have, such as `cluster`, are merged key by key. Deeper values are replaced whole, because
+// half of a partition or of a delay distribution would be meaningless.
 func merge(base, override *tree, isTopLevel bool) *tree {
 	merged := &tree{kind: kindMapping, position: override.position}
 	replaced := make(map[string]bool, len(override.entries))

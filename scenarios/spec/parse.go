@@ -209,7 +209,8 @@ func (d *decoder) decodeRun(name string, document *tree, expectEntries []*entry)
 	return run
 }
 
-// resolveProtocol sets d.protocol to the run's protocol and validates its parameters.
+// resolveProtocol looks up the protocol that the scenario's key `protocol` names, stores it in
+// d.protocol, and validates the parameters that the scenario gives it.
 func (d *decoder) resolveProtocol() {
 	found := false
 	known := namesOf(d.vocabulary.Protocols, func(p protocols.Protocol) string { return p.Name })

@@ -285,10 +285,10 @@ func (h *Heal) encode(e encoder) *tree {
 	return t
 }
 
-// Cuts returns the sorted links that the partition cuts in a cluster of nodeCount nodes. resolve
-// turns a node's name, or a role such as `leader`, into a node ID, or into 0 to ignore it. Cuts
-// calls resolve once for each such reference, in order, except for `rest`, which stands for all
-// remaining nodes.
+// Cuts returns the sorted links that the partition cuts in a cluster of nodeCount nodes. The
+// partition may refer to a node by its name or by a role such as `leader`. Cuts calls resolve for
+// each such reference, in order, to get the node's ID, or 0 to ignore the reference. It does not
+// call resolve for `rest`, which stands for all remaining nodes.
 func (p Cut) Cuts(nodeCount int, resolve func(Target) protocols.NodeID) []network.Pair {
 	switch p.Shape {
 	case ShapeRing:

@@ -102,7 +102,8 @@ func mismatch(found, expected string) string { return "found " + found + ", expe
 // excerptWidth is the most characters of a scenario file's line that an error message quotes.
 const excerptWidth = 96
 
-// excerpt returns the source line at the position, with a caret below the column.
+// excerpt returns, for an error message, the line of the scenario file at position p, followed by a
+// line with a caret below p's column.
 func (p position) excerpt() string {
 	if p.line < 1 || p.line > len(p.source.lines) {
 		return ""

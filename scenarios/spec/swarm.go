@@ -88,7 +88,8 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 	}
 }
 
-// validate reports an error if the range of durations starts below one millisecond.
+// validate reports an error if the range of durations s starts below one millisecond. where is the
+// place of s in the scenario file.
 func (s Span) validate(d *decoder, where position) {
 	if s.Min < time.Millisecond {
 		d.fail(where, s.Min.String(), "at least 1ms", "")

@@ -103,16 +103,16 @@ func pointerTo(value any) any {
 	return pointer.Interface()
 }
 
-// forEachFormField calls visit with each pair of fields that have the same name in formStruct and
-// target, so that the caller can copy values between them. Both are pointers to structs. formStruct
-// is a helper that declares YAML keys, and target is the value that is being decoded or encoded.
+// forEachFormField pairs up the fields of two structs by name, and calls visit with each pair so
+// that the caller can copy one to the other. formStruct points to a helper struct that mirrors the
+// keys of a YAML mapping. target points to the struct that the mapping describes.
 func forEachFormField(formStruct, target any, visit func(inForm, inTarget reflect.Value)) {
 	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), visit)
 }
 
-// matchFields calls visit with each pair of fields that have the same name in the structs
-// formStruct and target. A field of formStruct that target lacks must itself be a struct, and its
-// fields are matched in turn.
+// matchFields pairs up the fields of the structs formStruct and target by name, and calls visit
+// with each pair. If target has no counterpart for a field of formStruct, that field must be a
+// nested struct, and its own fields are paired with those of target.
 func matchFields(formStruct, target reflect.Value, visit func(inForm, inTarget reflect.Value)) {
 	for i := range formStruct.NumField() {
 		if f := target.FieldByName(formStruct.Type().Field(i).Name); f.IsValid() {

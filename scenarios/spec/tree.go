@@ -102,8 +102,8 @@ func parseTree(fileName, text string) (*tree, *Problem) {
 	return newSource(fileName, text).parse(text)
 }
 
-// parse parses the given text as one YAML document. Error messages quote their lines from src, so
-// everything in the text must be at the same line and column as in src.
+// parse parses text as one YAML document. text is the content of src, possibly with parts blanked
+// out. Errors quote their lines from src, so lines and columns must be the same in both.
 func (src *source) parse(text string) (*tree, *Problem) {
 	if p := checkCharacters(src); p != nil {
 		return nil, p

@@ -364,7 +364,8 @@ func (k *keyList) decode(d *decoder, t *tree) {
 	*k = d.numberedKeys(min(count, maxKeys))
 }
 
-// numberedKeys returns the keys k1, k2, …, or 1, 2, … if the nodes run an external program.
+// numberedKeys returns count names of keys for random client operations to use: k1, k2 and so on.
+// If the nodes run an external, Maelstrom-style program, the names are 1, 2 and so on.
 func (d *decoder) numberedKeys(count int) keyList {
 	if d.run.Program != nil {
 		return numberedNames("", count)

@@ -28,7 +28,8 @@ type abstractState struct {
 // the model checker computes its next state.
 func (*abstractState) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
-// initialWorld returns a new simulated cluster in the first state of the model checker's run.
+// initialWorld returns a new simulated cluster in the state from which c, a sequence of steps that
+// the model checker found, starts.
 func (c *ModelRun) initialWorld() (*sim.World, error) {
 	if c.nodes != nil {
 		return c.nodes.StartWorld()
@@ -63,8 +64,9 @@ func (c *ModelRun) setAbstractState(w *sim.World, encodedState []uint32) {
 	w.Nodes[0].Node = &abstractState{all}
 }
 
-// abstractReplayer returns a function that replays one step of a sequence that the model checker
-// found. It is for models that have no real protocol nodes, which the simulator cannot replay.
+// abstractReplayer returns a function that moves a cluster to its state after a given step of path,
+// a sequence that the model checker found. The debugger uses it in place of the simulator for
+// models that have no real protocol nodes.
 func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *sim.Step) {
 	return func(w *sim.World, number int, result *sim.Step) {
 		label := path.Steps[number-1]

@@ -24,8 +24,8 @@ type Branch struct {
 	// Name is the name of the scenario's run, or for a branch with a parent "branch N" or a name
 	// that the user chose.
 	Name string
-	// Parent is the run from which this one branches off, through the last of the Interventions. It
-	// is nil for a run as the scenario defines it.
+	// Parent is the run from which this one branches off. The two differ only by the last of this
+	// run's Interventions. Parent is nil for a run as the scenario defines it.
 	Parent *Branch
 	// Fork is the number of steps that this branch shares with Parent.
 	Fork int
@@ -100,9 +100,9 @@ func (b *Branch) Check(ctx context.Context) error {
 	return err
 }
 
-// prepareCheck splits the checking of this run's properties into two parts. The function that it
-// returns does the slow checking, and may be called on any goroutine. Its result, record, stores
-// the verdicts in b, and must be called on the goroutine that owns b.
+// prepareCheck returns a function that checks the properties of this run. That function is slow,
+// and may be called on any goroutine. It returns a second function, record, which stores the
+// verdicts in b and must be called on the goroutine that owns b.
 func (b *Branch) prepareCheck() func(context.Context) (record func(), err error) {
 	running, initial := b.execution, record.InitialWrites(b.Run.Initial)
 	return func(ctx context.Context) (func(), error) {
@@ -227,8 +227,8 @@ func (s stepRecords) search(matches func(*stepRecord) bool) int {
 	return 1 + sort.Search(len(s), func(i int) bool { return matches(&s[i]) })
 }
 
-// stepThatSent returns the number of the step that sent the packet with the ID packet. It returns 0
-// if that ID is 0, as it is in the traces of real nodes.
+// stepThatSent returns the number of the step of a run in which a network packet was sent. packet
+// is the packet's ID. The traces of real nodes have no such IDs; packet and the result are then 0.
 func (s stepRecords) stepThatSent(packet uint64) int {
 	if packet == 0 { // Real nodes do not number their packets.
 		return 0

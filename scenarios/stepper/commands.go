@@ -149,10 +149,9 @@ func (c *Controller) Refuse(reason i18n.Message) {
 	c.Notice = i18n.New("stepper.notice.refused", "Reason", reason)
 }
 
-// Target returns the step of the current run to which command would move the debugger. command must
-// be Next, Previous, NextViolation or PreviousViolation. The two that look for a violation give 0
-// if the run has none. An exported web page stores these results with every step, because it cannot
-// compute them.
+// Target returns the number of the step to which command would move the debugger, without moving
+// it. command must be Next, Previous, NextViolation or PreviousViolation. For the last two, the
+// result is 0 if the run violates no property.
 func (c *Controller) Target(command CommandName) int {
 	t := c.Tree
 	switch command {
@@ -324,9 +323,9 @@ func (c *Controller) applyFilter() []Task {
 	})
 }
 
-// nextBaseline changes the baseline, the state with which the debugger compares the cluster's
-// current state to show what has changed. It cycles through the previous step, the user's bookmarks
-// and the other runs.
+// nextBaseline selects the next state for the debugger to compare with the cluster's current state
+// when it shows what has changed. It cycles through the previous step, the user's bookmarks and the
+// other runs.
 func (c *Controller) nextBaseline() {
 	names := append([]string{""}, slices.Sorted(maps.Keys(c.Tree.Marks))...)
 	for _, b := range c.Tree.Branches() {

@@ -82,10 +82,10 @@ func RunTasks(tasks []Task) {
 	}
 }
 
-// StartTask returns a background task that calls work, and afterwards passes work's result to apply
-// on the controller's goroutine. Meanwhile the debugger shows statusText. Only one such task is
-// active: if another starts or the user cancels it, its context is cancelled and its result
-// discarded.
+// StartTask returns a task that calls work in the background while the debugger shows statusText.
+// The result of work is then passed to apply, on the goroutine that owns c. Only one such task is
+// active at a time. If another starts, or the user cancels, work's context is cancelled and apply
+// is not called.
 func StartTask[T any](c *Controller, statusText i18n.Message, work func(context.Context) (T, error), apply func(T, error) []Task) []Task {
 	c.CancelTask()
 	ctx, cancel := context.WithCancel(c.ctx)
@@ -194,9 +194,9 @@ func (c *Controller) setError(err error) bool {
 	return err != nil
 }
 
-// Intervene returns the background tasks that execute a run again with intervention, a manual
-// change such as a crash, applied at the step that at gives. They then show the resulting run. If
-// they fail, c.Err is set and the debugger stays where it was.
+// Intervene applies a user's manual change, such as a crash, to the run at.Branch after step
+// at.Step. It returns the background tasks that execute the changed run and then show it. If they
+// fail, c.Err is set and the debugger stays where it was.
 func (c *Controller) Intervene(at Position, intervention trace.Intervention) []Task {
 	return StartTask(c, i18n.New("stepper.activity.branching"), c.Tree.NewBranch(at, intervention).Execute, c.enterBranch)
 }
@@ -235,10 +235,10 @@ func (c *Controller) checkBranch(b *Branch) []Task {
 	}}
 }
 
-// onChecked is called when the verdicts of run b are known, and acts only if the user is still
-// viewing b. It moves to the first violation if the run was opened with that request. Otherwise, if
-// the user has changed the run by hand, for example with a crash, it reports how that affected the
-// verdicts.
+// onChecked updates the debugger once the properties of run b have been checked. If the user asked
+// to open b at its first violation, it moves there. Otherwise it tells the user whether their last
+// manual change, such as a crash, has caused or prevented a violation. It does nothing if the user
+// has left b.
 func (c *Controller) onChecked(b *Branch) {
 	switch {
 	case c.Tree == nil || c.Tree.Branch() != b:

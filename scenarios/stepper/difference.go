@@ -59,8 +59,8 @@ func (t *Tree) Difference(baseline Position) []codec.Change {
 	return all
 }
 
-// MayHaveChanged reports whether the step that the user is viewing may have changed the state of
-// the given node.
+// MayHaveChanged reports whether node took part in the step that the user is viewing. If not, the
+// node's state is the same as before that step, and callers need not compare or format it again.
 func (t *Tree) MayHaveChanged(node protocols.NodeID) bool {
 	result := t.LastStep()
 	return node == result.Node || node == result.Stopped || node == result.Choice.Node || result.Fault != nil && node == result.Fault.Node

@@ -182,9 +182,9 @@ func (t *Tree) findNextSteps(items []InboxItem) {
 	}
 }
 
-// eventKey returns a map key for the pending event that the simulator's choice c consumes.
-// Delivering a packet and losing it give the same key. The ID of an fsync, which is not known in
-// advance, is ignored.
+// eventKey returns a map key that identifies the pending event, such as a packet in flight, on
+// which the simulator step c acts. For example, delivering a packet and dropping it give the same
+// key. All fsyncs of a node share a key, because their IDs are not known in advance.
 func eventKey(c sim.Choice) sim.Choice {
 	switch c.Kind {
 	case sim.Sync:

@@ -145,10 +145,9 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 	return presets
 }
 
-// PreventLastFault finds the last of the scenario's scheduled faults that happened by step maxStep,
-// so that the user can see this run without it. at is the point just before that fault,
-// intervention is the change that cancels it, and faultStep is its step number. faultStep is 0 if
-// there is no such fault.
+// PreventLastFault prepares a replay of this run without its latest scheduled fault up to step
+// maxStep. It returns the position just before that fault, the change that cancels the fault, and
+// the number of the fault's step. faultStep is 0 if there is no such fault.
 func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.Intervention, faultStep int) {
 	for _, state := range slices.Backward(b.faultStates) {
 		for i, entry := range b.Run.Timeline {

@@ -58,10 +58,9 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace)
 	return &Source{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Model: c}, nil
 }
 
-// execute fills in the steps and verdicts of run b from the model checker's trace, and returns b.
-// If the user has not changed the run by hand, b gets the whole trace. Otherwise it gets the steps
-// up to the user's last action, such as a crash, followed by the model's step that matches that
-// action.
+// execute replays the sequence of steps that the model checker found, stores the steps and the
+// verdicts in b, and returns b. If the user has intervened in b, for example by crashing a node,
+// the replay stops at that point and ends with the model's step for that intervention.
 func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	w, err := c.initialWorld()
 	if err != nil {
@@ -110,9 +109,9 @@ func (c *ModelRun) check(b *Branch) {
 	b.result.Verdicts = checker.CheckPath(path)
 }
 
-// recordHistory adds the clients' operations and their linearization points to the result of run b,
-// in the same form as for a simulated run. It returns that client history, preceded by writes of
-// the keys' initial values.
+// recordHistory stores in b, a run that the model checker found, the clients' operations and their
+// linearization points. It returns these operations, preceded by a write of each key's initial
+// value.
 func (c *ModelRun) recordHistory(b *Branch) history.History {
 	initial, ops := c.nodes.History(b.path)
 	for _, op := range ops {

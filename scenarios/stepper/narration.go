@@ -23,10 +23,10 @@ type Cue struct {
 	Answer string
 }
 
-// Cues returns the scenario's commentary and questions for this run, joining those that fall on the
-// same step. If the user has changed the run by hand, for example with a crash, the scenario's
-// statements may no longer be true. Cues then omits all questions, and everything from the first
-// such change on.
+// Cues returns the commentary and the questions that the scenario shows to the reader during this
+// run, with at most one Cue per step. A manual change by the user, such as a crash, may make these
+// texts untrue. For a changed run, Cues therefore omits all questions, and all commentary from the
+// first change on.
 func (b *Branch) Cues() []Cue {
 	var cues []Cue
 	for _, entry := range b.Run.Timeline {
@@ -95,9 +95,9 @@ func (t *Tree) DescribeLastStep() i18n.Message {
 	return t.Row(t.at.Step).Text
 }
 
-// maxKeyResponses is the most client operations that a run may have for the debugger's Next command
-// to stop at responses to clients. Next does so only after the user has changed the run by hand, to
-// show the effect of the change.
+// maxKeyResponses keeps the debugger's Next command from stopping too often. After a manual change
+// to a run, such as a crash, Next stops at each response to a client, but only if the run has at
+// most this many client operations.
 const maxKeyResponses = 40
 
 // KeySteps returns the notable steps of this run, at which the debugger's Next and Previous
@@ -128,9 +128,10 @@ func (b *Branch) KeySteps() []int {
 	return slices.Compact(steps)
 }
 
-// DecisiveStep returns the step that best represents this run in a single picture. That is its
-// first violation if it has one, or else the commentary that follows its last question, or else the
-// last step at which a link is cut or a node is down. The run's properties must have been checked.
+// DecisiveStep returns the step to show if there is room for only one picture of this run. In order
+// of preference, that is the first violation of a property, the commentary that follows the
+// scenario's last question to the reader, or the last step at which a link is cut or a node is
+// down. The run's properties must have been checked.
 func (b *Branch) DecisiveStep() int {
 	if violations := b.Violations(); len(violations) > 0 {
 		return violations[0].ViolatedAt

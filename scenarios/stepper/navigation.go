@@ -63,9 +63,10 @@ func (t *Tree) IsFinished() bool {
 	return t.Step() == t.StepCount() && t.at.Branch.runIndex == len(t.plannedRuns)-1
 }
 
-// Origin returns the run and step that the user is viewing, if that run is as the scenario defines
-// it. If the user has changed the run by hand, for example with a crash, Origin returns the last
-// step that it shares with the unchanged run, up to the one being viewed.
+// Origin returns the position being viewed, traced back to a run that the user has not changed by
+// hand. For example, if the user crashed a node after step 10 and is now viewing step 25, Origin
+// returns step 10 of the run without that crash. In an unchanged run it returns the position being
+// viewed.
 func (t *Tree) Origin() Position {
 	p := t.at
 	for b := p.Branch; b.Parent != nil; b = p.Branch {
@@ -74,9 +75,9 @@ func (t *Tree) Origin() Position {
 	return p
 }
 
-// Branches returns the executed runs that the user can switch between, in the order of their
-// creation. Two interventions in a row, such as two crashes at one step, count as one branch. The
-// intermediate run is listed only while the user is viewing it.
+// Branches returns the executed runs that the user can switch between, oldest first. Each manual
+// change, such as a crash, creates a run. If the user makes two changes in a row, the run that has
+// only the first is left out, unless it is being viewed.
 func (t *Tree) Branches() []*Branch {
 	return slices.DeleteFunc(slices.Clone(t.branches), func(b *Branch) bool { return b.replaced && b != t.at.Branch })
 }

@@ -65,10 +65,10 @@ func (b *Branch) Properties(step int) []PropertyProgress {
 	return all
 }
 
-// violationStep returns the step of this run at which the debugger shows a verdict's violation, or
-// 0 if the property is not violated. Violations of limits on availability, latency or how long
-// transactions stay undecided have no step of their own, and are shown at the end of the outage
-// that caused them. Other properties of the whole run are shown at its last step.
+// violationStep returns the step of this run at which the debugger shows the violation that v
+// reports, or 0 if v reports none. Some violations name no step. An exceeded limit on availability,
+// latency or blocked transactions is then shown at the end of the last outage, and any other
+// violation at the end of the run.
 func (b *Branch) violationStep(v *verdict.Verdict) int {
 	switch {
 	case v.Status != verdict.Violated:

@@ -135,7 +135,8 @@ func (r *RecordedRun) replayStep(w *sim.World, number int, result *sim.Step) {
 	}
 }
 
-// save writes the original trace. It returns an error if the run was merged from several traces.
+// save writes to w a copy of the trace file from which this run of a real node was loaded. It
+// returns an error if the run was merged from the traces of several nodes.
 func (r *RecordedRun) save(w io.Writer) error {
 	if len(r.files) > 1 {
 		return errors.New("a run of several real nodes cannot be saved as one trace; use the traces in the cluster's folder")

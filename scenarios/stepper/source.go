@@ -115,9 +115,10 @@ func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// locateFork sets b.Fork to the step at which the newly executed run b departs from its parent.
-// That is where the user's last manual change, such as a crash, was actually applied. results holds
-// the results of all such changes in b. It returns ErrImpossible if the last one had no effect.
+// locateFork sets b.Fork, the number of steps that run b shares with the run that it was derived
+// from. b differs from that run by one manual change, such as a crash. results says when each of
+// b's manual changes was applied. locateFork returns ErrImpossible if the last change had no
+// effect.
 func (b *Branch) locateFork(results []nemesis.InterventionResult) error {
 	switch {
 	case b.Parent == nil: // A trace may contain interventions that had no effect.

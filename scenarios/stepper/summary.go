@@ -107,8 +107,8 @@ func (t *Tree) summaryRow(name i18n.Message, valueOf func(protocols.Node) i18n.M
 	return row
 }
 
-// waitingRow returns the row, in the table of node states, that shows what each node is waiting
-// for. A value in it is highlighted as changed only when the node crashes.
+// waitingRow returns the row of the debugger's table of nodes that says what each node is waiting
+// for, such as an fsync or a timer. A cell is marked as changed only if its node has just crashed.
 func (t *Tree) waitingRow() SummaryRow {
 	w, previous := t.World(), t.PreviousWorld()
 	row := SummaryRow{Name: i18n.New("stepper.waiting.title"), Changed: make([]bool, len(w.Nodes))}
@@ -151,8 +151,8 @@ func summaryKeys(w *sim.World) []string {
 	return keys[:min(len(keys), limit)]
 }
 
-// IsCrashed reports whether node is down at the step that the user is viewing. A node that is only
-// waiting for its first start does not count: a run begins by starting node i in step i.
+// IsCrashed reports whether node is down at the step that the user is viewing. It returns false
+// during the first steps of a run for a node that has simply not been started yet.
 func (t *Tree) IsCrashed(node protocols.NodeID) bool {
 	start := int(node)
 	awaitsStart := t.Step() < start && start <= t.StepCount() && t.Branch().outline(start) == Outline{Kind: StepStart, Node: node}

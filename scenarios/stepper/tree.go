@@ -84,9 +84,9 @@ func (t *Tree) Enter(b *Branch) {
 	t.GoTo(Position{b, b.resumeStep})
 }
 
-// addBranch adds the run b to t, and names it if it has no name. A run that the user created by
-// changing another one by hand gets the first free name "branch N". The exception is a change that
-// directly follows the previous one, with no later step viewed: b then replaces its parent and
+// addBranch adds the executed run b to those that the user can switch between. If b has no name, it
+// gets the first free name of the form "branch N". If b results from the second of two manual
+// changes in a row, such as two crashes, it instead replaces the run with only the first change and
 // takes its name.
 func (t *Tree) addBranch(b *Branch) {
 	switch p := b.Parent; {

@@ -40,9 +40,9 @@ func (c *Controller) Summary() []SummaryRow { return c.summary.get(c.Tree.Positi
 // and the numbers of the matching steps. The query is "" if all steps are shown.
 func (c *Controller) Filter() (query string, steps []int) { return c.filter, c.filteredSteps }
 
-// Baseline returns the run and step with which the debugger compares the cluster's current state to
-// show what has changed, and a heading that names them. By default that is the previous step, whose
-// number is -1 at the start of a run. The user may instead choose a bookmark, or another run at the
+// Baseline returns the position with which the debugger compares the cluster's current state to
+// show what has changed, and a heading for that comparison. By default the position is the previous
+// step (-1 at the start of a run). The user may instead choose a bookmark, or another run at the
 // same virtual time.
 func (c *Controller) Baseline() (Position, i18n.Message) {
 	here := c.Tree.Position()
@@ -184,10 +184,10 @@ func (b *Branch) describeOutcome() i18n.Message {
 // to the user at the end of a run.
 const maxExperiments = 2
 
-// Ending returns what the debugger shows at the end of a simulated run. givenUp says which
-// guarantees, such as availability, the protocol gave up. suggestions lists what the user might try
-// next, such as crashing a node, without saying which node. Both are empty unless the user is
-// viewing the last step of a simulated run that has been checked.
+// Ending returns the summary that the debugger shows after the last step of a simulated run.
+// givenUp names the guarantees, such as availability, that the protocol did not keep. suggestions
+// lists what the user might try next, such as crashing a node. Both are empty at any other step,
+// and until the run's properties have been checked.
 func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	t := c.Tree
 	if !t.IsSimulated() || t.Step() < t.StepCount() || t.Branch().Result() == nil {

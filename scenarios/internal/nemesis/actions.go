@@ -228,10 +228,11 @@ func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 	return err
 }
 
-// scheduleDiskReplacement schedules fault f for time at. f replaces a node's disk with an empty one
-// or an older copy. entryNumber is f's position in the scenario's timeline, from 1. For an older
-// copy it also schedules a backup of all disks, because a target such as "leader" is resolved to a
-// node only at the time of the replacement.
+// scheduleDiskReplacement schedules fault f, which replaces a node's disk with an empty one or an
+// older copy, for time at. entryNumber is f's position in the scenario's list of faults, from 1.
+//
+// If f needs an older copy, all disks are backed up f.Older earlier. All are needed because f may
+// name a role such as "leader", whose node is not known until f is due.
 func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entryNumber int) {
 	backups := make([]protocols.Disk, len(n.world.Nodes))
 	if f.Older > 0 {

@@ -125,9 +125,9 @@ func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 	n.operator.changeMembers(members)
 }
 
-// keepOnlyCore leaves a group of nodes healthy, which must then make progress on its own, and
-// crashes or cuts off all others. The group is the shortest prefix of c.Order that has at least
-// c.Size nodes and contains a quorum of nodes with intact disks.
+// keepOnlyCore tests liveness: it leaves one group of nodes healthy, and crashes or cuts off all
+// others. Nodes join the group in the order of c.Order, until it has at least c.Size nodes and
+// those with intact disks form a quorum.
 func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	if n.operator != nil {
 		n.operator.wanted = nil
@@ -158,9 +158,9 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	return nil
 }
 
-// restartUntilQuorum restarts the members of nodes that are down, in order, until the running ones
-// form a quorum under every set of voters in memberships. It restarts even a node that the scenario
-// meant to stay down.
+// restartUntilQuorum goes through nodes in order and restarts those that are down, until the
+// running ones form a quorum of every set of voters in memberships. It restarts even a node that
+// the scenario meant to stay down.
 func (n *Nemesis) restartUntilQuorum(nodes []protocols.NodeID, memberships [][]protocols.NodeID) error {
 	isDown := func(id protocols.NodeID) bool { return !n.world.Nodes[id-1].Up }
 	running := slices.DeleteFunc(slices.Clone(nodes), isDown)

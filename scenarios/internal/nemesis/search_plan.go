@@ -102,10 +102,10 @@ func recursAfter(entry spec.Entry, at time.Duration) bool {
 	return false
 }
 
-// addLaterEntry accounts for entry, a scheduled fault that begins or recurs after the time at which
-// model checking starts. It raises the model checker's limit for that kind of fault or, if the
-// model checker cannot inject that kind, lists the fault in p.Omitted. It reports whether the
-// simulator must still inject the fault when it finishes the run from an explored state.
+// addLaterEntry accounts for entry, a scheduled fault of run that begins or recurs after model
+// checking starts. A crash, for example, allows the model checker one more crash. A fault that the
+// search cannot cover is listed in p.Omitted. The result is true if the simulator must still inject
+// the fault when it continues the run from a state that the model checker reached.
 func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated bool) {
 	isOmitted := false
 	switch a := entry.Action.(type) {
@@ -148,10 +148,10 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 	return isSimulated
 }
 
-// addLinkFaults lets the model checker inject one more fault of each kind that the link conditions
-// c cause: a lost message, a duplicate or a broken connection. The model checker cannot limit the
-// size of messages, so an MTU in c is listed in p.Omitted, with startTime as the time from which it
-// applies.
+// addLinkFaults allows the model checker one more fault of each kind that the link conditions c can
+// cause: a lost message, a duplicate or a broken connection. The model checker cannot imitate an
+// MTU, so if c sets one, a remark is added to p.Omitted. startTime, the time from which c applies,
+// appears in that remark.
 func (p *SearchPlan) addLinkFaults(run *spec.Run, startTime time.Duration, c spec.ConditionsChange) {
 	countIfPossible := func(budget string, chances ...*network.Probability) {
 		if slices.ContainsFunc(chances, func(chance *network.Probability) bool { return chance != nil && *chance > 0 }) {

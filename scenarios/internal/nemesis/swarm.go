@@ -13,12 +13,13 @@ import (
 	"quorumlab/sim"
 )
 
-// Swarm returns a copy of run with random faults in place of its scheduled ones. The cluster size,
-// parameters and timing may differ as well. seed determines all of it.
+// Swarm returns a copy of run with random faults in place of its scheduled ones, for swarm testing
+// (Groce et al., ISSTA 2012). The cluster's size, parameters and timing may change too. The same
+// seed gives the same result.
 //
-// At first, faults are drawn from a random subset of the kinds that the scenario allows (Groce et
-// al., "Swarm testing", ISSTA 2012), and only safety is required. Then a random majority is healed
-// for good while the other nodes may stay faulty, and the cluster must make progress.
+// In the first part of the new run, faults come from a random subset of the kinds that the scenario
+// allows, and only safety is required. In the second part, a random majority is healthy and must
+// make progress, while the other nodes may stay faulty.
 func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	s := &swarm{run: &run, protocol: protocol, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
 	s.swapStream, s.extraStream = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
@@ -111,8 +112,8 @@ func (s *swarm) drawGap(speedup time.Duration) time.Duration {
 }
 
 // drawPhase generates the random faults for one period of the run, from time at until s.until.
-// isLong means that the run has several such periods. Each then also includes every kind of
-// maintenance job, such as a rolling restart, once.
+// isLong is true if the run has several such periods. In that case the period also gets each kind
+// of maintenance job, such as a rolling restart, once.
 func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	settings := s.run.Swarm
 	s.victim = s.toServer(s.drawNode())
@@ -168,10 +169,10 @@ func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
 	return chosen
 }
 
-// endFaults schedules the end of the random faults for time at. From then on a random majority is
-// healthy, with as many more nodes as the protocol needs. The other nodes may be cut off, down or
-// suffering from a gray failure for good. It restarts the nodes, which also cancels any crash that
-// is waiting for an fsync.
+// endFaults schedules the end of a run's random faults for time at. It heals the network and
+// restarts the nodes, which also cancels any crash that is waiting for an fsync. To test liveness,
+// it may then leave a minority of the nodes cut off, down or with a gray failure for the rest of
+// the run.
 func (s *swarm) endFaults(at time.Duration) {
 	order := s.shuffleNodes()
 	if i := slices.Index(order, s.victim); s.victimLostData || s.victimStaysDown {
@@ -290,8 +291,9 @@ func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration)
 }
 
 // drawDiskFault schedules a random disk fault of node for time at: the disk becomes slow or full,
-// fails an fsync, or loses data. If the fault stops the node, a restart follows after duration.
-// Data loss may be moved to s.victim, the one node that is allowed to lose data for good.
+// fails an fsync, or loses data. If the fault stops the node, a restart follows after duration. A
+// loss of data that the protocol cannot repair hits s.victim instead of node, so that only one node
+// loses data for good.
 func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
 	switch kind := s.below(4); kind {
 	case 0:
@@ -346,9 +348,9 @@ func (s *swarm) drawDataLoss(node spec.Target, ifRecoverable bool, at time.Durat
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
 }
 
-// drawPartition schedules a partition of a random shape: a ring in which nodes reach only their
-// neighbors, two groups that one node bridges, one link in one or both directions, or two separate
-// groups, which may be flapping.
+// drawPartition schedules a network partition that starts at time at and lasts for duration. Its
+// shape is chosen at random: a ring in which nodes reach only their neighbors, two groups that one
+// node bridges, a single cut link, or two separate groups. A split into two groups may flap.
 func (s *swarm) drawPartition(at, duration time.Duration) {
 	if s.nodes < 2 {
 		return
@@ -376,7 +378,8 @@ func (s *swarm) drawPartition(at, duration time.Duration) {
 	s.add(at, p)
 }
 
-// drawKeep draws how many unsynced writes survive a crash.
+// drawKeep chooses at random how many of a node's unsynced writes survive its crash: none, 1, 2, 3
+// or all.
 func (s *swarm) drawKeep() spec.Keep {
 	return []spec.Keep{spec.KeepNone, spec.KeepNone, 1, 2, 3, spec.KeepAll}[s.below(6)]
 }

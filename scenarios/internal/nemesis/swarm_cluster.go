@@ -83,9 +83,9 @@ func keysOf(o *spec.Operation) []string {
 	return []string{o.Key}
 }
 
-// drawClusterSize draws the number of nodes, if the scenario allows more than it lists. The added
-// nodes vote if all nodes do, except that for half of the seeds they start as learners if the
-// protocol supports that.
+// drawClusterSize adds a random number of nodes to the run's cluster, up to the maximum that the
+// scenario allows. If the scenario names its voters, the new nodes do not vote. Otherwise they
+// vote, except that half of the seeds add them as learners if the protocol has learners.
 func (s *swarm) drawClusterSize() {
 	cluster, scenarioNodes := &s.run.Cluster, s.nodes
 	if s.run.Swarm.MaxNodes <= scenarioNodes || len(s.run.Applications) > 0 {
@@ -116,8 +116,9 @@ func (s *swarm) toServer(id protocols.NodeID) protocols.NodeID {
 	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab.Applications) + 1
 }
 
-// drawParameters chooses random values for the protocol's parameters that list values to try
-// (SwarmValues) and that the scenario does not set.
+// drawParameters gives some of the protocol's parameters random values for this run. Each value
+// comes from the list that the protocol suggests for random testing (Parameter.SwarmValues).
+// Parameters that the scenario sets keep their values.
 func (s *swarm) drawParameters() {
 	drawn := map[string]string{}
 	for _, p := range s.protocol.Parameters {
@@ -164,9 +165,9 @@ func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
 	})
 }
 
-// othersGuarantee reports whether the cluster can do without node in some respect, such as making
-// progress. It returns the result of calling guarantee with the protocol, its parameters, the
-// voters, and all nodes except node.
+// othersGuarantee reports whether the nodes other than node are enough for one of the protocol's
+// guarantees, such as making progress. The function guarantee decides that, given the protocol, its
+// parameters, the voters (members) and those other nodes.
 func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)

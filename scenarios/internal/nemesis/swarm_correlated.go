@@ -54,9 +54,9 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 }
 
 // cutAfterMessage may schedule a partition that isolates a random node right after a message of a
-// random type is delivered. at and duration are the start and length of another fault, and the
-// partition falls within that fault or the recovery from it. A partition at a random time would
-// hardly ever fall between two phases of an election.
+// random type is delivered. This hits moments that a random time would almost always miss, such as
+// the one between two phases of an election. The partition is placed during or just after another
+// fault, which starts at time at and lasts for duration.
 func (s *swarm) cutAfterMessage(at, duration time.Duration) {
 	if !s.cutsAfterMessages || !s.allows(spec.FaultPartition) || s.run.Program != nil || s.nodes < 2 {
 		return

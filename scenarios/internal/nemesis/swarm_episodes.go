@@ -56,10 +56,10 @@ func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 	}
 }
 
-// isSimulatorOnly reports whether a generated fault must be left out of a run on real processes,
-// where it is not possible to edit configurations or to see single messages. Swapped disks are left
-// out because a real disk gets its identity when its node first meets a peer, at an unpredictable
-// time.
+// isSimulatorOnly reports whether a randomly generated fault must be left out of a run on real
+// processes. That applies to edits of a configuration file, to faults that depend on a single
+// message, timer or fsync, and to swapped disks. A swap is not reliably detected, because a real
+// disk is labeled only when its node first meets a peer.
 func isSimulatorOnly(entry spec.Entry) bool {
 	disk, _ := entry.Action.(spec.DiskFault)
 	return disk.Exchanged != spec.Target{} || needsSimulator(entry) || entry.Action.Kind() == spec.FaultEdit

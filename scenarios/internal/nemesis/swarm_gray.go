@@ -16,9 +16,9 @@ import (
 // Ethernet's MTU.
 const swarmMTU = 1500
 
-// grayRecoveryTicks is the least time, in ticks, that a scenario must allow for recovery (its
-// `liveness` limit) for its random faults to include permanent gray failures. Nodes need several
-// timeouts in a row to tell a gray failure from an ordinary one.
+// grayRecoveryTicks is the time, in ticks, that a cluster may need to recover from a permanent gray
+// failure, such as a hung disk. Nodes need several timeouts in a row to detect one. A scenario that
+// demands faster recovery gets no such failures among its random faults.
 const grayRecoveryTicks = 60
 
 // grayBelow returns a random number from 0 to n-1. It uses a separate random stream for gray
@@ -38,11 +38,10 @@ func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
 	}
 }
 
-// drawPermanentGrayFailure schedules a gray failure, such as a hung disk, for a minority of the
-// servers until the run ends, and reports whether it did. It does so for three seeds in four, if
-// the scenario allows. The servers are the first ones in shuffledNodes, and half of the time
-// include the leader. The failure begins shortly before faultsEnd, while other faults still cause
-// elections.
+// drawPermanentGrayFailure may give a minority of the servers a gray failure, such as a hung disk,
+// that lasts until the run ends. It reports whether it did. It picks the first servers in
+// shuffledNodes, and half of the time replaces one of them with the leader. The failure begins
+// shortly before faultsEnd, the time at which all other faults end.
 func (s *swarm) drawPermanentGrayFailure(shuffledNodes []protocols.NodeID, faultsEnd time.Duration) bool {
 	settings := &s.run.Swarm
 	minority := (len(s.run.Cluster.Voters()) - s.protocol.Lab.Applications - 1) / 2

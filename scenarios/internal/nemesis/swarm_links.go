@@ -29,9 +29,9 @@ func (s *swarm) drawLinks() []spec.TargetPair {
 	return pairs
 }
 
-// drawConditions returns a random change of the delay, corruption, bandwidth or loss of network
-// links. A new uniform delay ranges from a fraction of a round trip up to maxDelay, which can span
-// several leader terms.
+// drawConditions returns a random change that makes network links worse: more delay, corrupted or
+// lost messages, or less bandwidth. If it chooses a uniformly distributed delay, that delay is at
+// most maxDelay.
 func (s *swarm) drawConditions(maxDelay time.Duration) spec.ConditionsChange {
 	share := func(high int) *network.Probability { return new(network.Probability(s.below(high + 1))) }
 	var c spec.ConditionsChange

@@ -122,9 +122,10 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 	return all
 }
 
-// replaceDisk schedules, for time at, a disk replacement of s.victim, the one node that may lose
-// data, and its restart after duration. The node gets a backup of age backupAge, or an empty disk
-// if backupAge is 0. It returns false if the node cannot be stopped at that time.
+// replaceDisk schedules a disk replacement for time at, and a restart of the node after duration.
+// The node is s.victim, the only one that is allowed to lose data. It gets a backup that is
+// backupAge old, or an empty disk if backupAge is 0. replaceDisk returns false if the node cannot
+// be stopped at that time.
 func (s *swarm) replaceDisk(at, duration, backupAge time.Duration) bool {
 	if !s.reserveDowntime(s.victim, at, duration) {
 		return false
@@ -186,12 +187,13 @@ func (s *swarm) drawMembershipChange() spec.Reconfigure {
 }
 
 // drawEdit schedules, for time at, a restart of node with a randomly edited configuration file. The
-// edit may bring a newer version, fewer peers, a tick between half and twice the cluster's, and
-// other values for parameters that the run does not set. If the node would refuse to boot or lacks
-// peers, the edit is undone after duration.
+// edit may give the node a newer software version, fewer peers, another tick length, or other
+// protocol parameters. If the node then lacks peers or would refuse to boot, the edit is undone
+// after duration.
 //
-// The tick changes only if the scenario lists `edit` among its random faults, because its time
-// limits depend on the tick. Parameters do not change if applications rely on them.
+// The tick length changes only if the scenario lists `edit` among its random faults, because the
+// scenario's time limits depend on it. Parameters do not change if the run has application nodes,
+// which rely on them.
 func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	if !s.reserveDowntime(node.Node, at, duration) {
 		return

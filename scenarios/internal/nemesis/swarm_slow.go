@@ -35,14 +35,13 @@ const (
 	slowOperations = 40
 )
 
-// SlowSwarm returns a copy of original whose links and disks have high, random latencies. It
-// returns false for most seeds, and if the protocol does not say how its timeouts depend on latency
-// (protocols.Timeouts.Latencies).
+// SlowSwarm returns a copy of original whose links and disks have high, random latencies, to expose
+// code that assumes a fast network. It raises the protocol's timeouts to suit these latencies, but
+// keeps the length of a tick. The only fault is a crash halfway through the run, if the scenario
+// allows crashes.
 //
-// Timeouts that are too short for the new latencies are raised to the protocol's minimum. The tick
-// stays the same, which exposes any other code that counts ticks and so assumes a fast network. The
-// first half of the run has no faults. If the scenario allows crashes, the second half begins with
-// one.
+// drawn is false for most seeds, which get no such run. It is also false if the protocol does not
+// say how its timeouts depend on latency (protocols.Timeouts.Latencies).
 func SlowSwarm(original spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
 	s := &swarm{run: &original, protocol: protocol, random: sim.Stream(seed, "slow", 0)}
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
@@ -81,8 +80,9 @@ func (s *swarm) slowDown() time.Duration {
 	return 2*delay.Max + 2*fsync.Max
 }
 
-// slowDelay returns a random distribution of delays that do not exceed the given limit. A quarter
-// of the distributions reach the limit, and half of them are narrow.
+// slowDelay returns a uniform distribution of delays whose range is chosen at random and does not
+// exceed limit. In a quarter of the cases the range ends exactly at limit. In half of the cases it
+// is narrow, with ends at most 10% apart.
 func (s *swarm) slowDelay(limit time.Duration) network.Distribution {
 	longest := limit
 	if s.below(4) != 0 {
@@ -94,9 +94,10 @@ func (s *swarm) slowDelay(limit time.Duration) network.Distribution {
 	return network.UniformDelay(s.between(longest/100, longest), longest)
 }
 
-// raiseTimeouts lengthens each of the protocol's timeout parameters that is too short for
-// commitLatency. parameters holds their current values in ticks, and minimums holds the least value
-// of each, as a multiple of commitLatency. It returns the largest of these least values.
+// raiseTimeouts lengthens the protocol's timeouts that are too short for a cluster in which a
+// commit takes commitLatency. Both maps are keyed by parameter name: parameters gives the current
+// timeouts in ticks, and minimums says how many commit latencies each must cover. It returns the
+// longest of these minimum timeouts.
 func (s *swarm) raiseTimeouts(parameters map[string]string, minimums map[string]int, commitLatency time.Duration) (longest time.Duration) {
 	tick := s.run.Cluster.Tick
 	raised := map[string]string{}
@@ -112,8 +113,9 @@ func (s *swarm) raiseTimeouts(parameters map[string]string, minimums map[string]
 	return longest
 }
 
-// stretchWorkload makes the run end at newEnd, and spreads a subset of its operations evenly over
-// that time. It makes the clients wait for at least twice protocolTimeout.
+// stretchWorkload adapts a run's clients to slow links and disks. It makes the run end at newEnd,
+// and spreads a subset of its operations evenly over that time. It also raises the clients'
+// timeouts to at least twice protocolTimeout, the protocol's longest timeout.
 func (s *swarm) stretchWorkload(newEnd, protocolTimeout time.Duration) {
 	run := s.run
 	run.Until, run.Deadline = newEnd, max(run.Deadline, protocolTimeout)
@@ -131,9 +133,10 @@ func (s *swarm) stretchWorkload(newEnd, protocolTimeout time.Duration) {
 	run.Script = script
 }
 
-// crashOnce schedules the only fault of a run with slow links and disks: a crash of the leader, if
-// the protocol tolerates that. If some nodes are applications that use the cluster, half of the
-// seeds crash all of those instead, and their sessions must then expire.
+// crashOnce schedules the only fault of a run with slow links and disks, for time at. Normally that
+// is a crash of the leader, if the protocol tolerates one. If the run has application nodes, such
+// as users of a lock, half of the seeds crash all of those instead, to test that their sessions
+// expire.
 func (s *swarm) crashOnce(at time.Duration) {
 	run := s.run
 	if s.protocol.Lab.Applications > 0 && s.below(2) == 0 {
@@ -147,8 +150,9 @@ func (s *swarm) crashOnce(at time.Duration) {
 	run.Timeline = s.entries
 }
 
-// CrashesApplications reports whether a run crashes an application node, which uses the cluster as
-// a service. In a run with slow links and disks, the sessions of such nodes must then expire.
+// CrashesApplications reports whether run schedules the crash of an application node, a client of
+// the cluster such as the user of a lock. Callers use it to decide whether to expect that a session
+// expires.
 func CrashesApplications(run *spec.Run) bool {
 	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool {
 		crash, ok := entry.Action.(spec.Crash)

@@ -42,9 +42,10 @@ func (s *Subject) config() nodes.Config {
 	}
 }
 
-// mutantDefaults returns the model checker's settings that have other defaults when a bug is
-// planted. Comparison with the specification is off, so that the counterexample shows the bug's
-// effect and not its first deviation from the specification.
+// mutantDefaults returns the default settings to use when the model checker looks for a
+// deliberately planted bug (a mutant), or nil if none is planted. They turn off the comparison with
+// the protocol's formal specification. The counterexample then shows the harm that the bug does,
+// and not just its first deviation from the specification.
 func (s *Subject) mutantDefaults() map[string]string {
 	if s.Mutant.Wrap == nil {
 		return nil
@@ -157,8 +158,9 @@ func newClient(i int, values modeldef.Values) nodes.Client {
 	return c
 }
 
-// newCommand returns operation number n of a model-checked client. workload is a value of the
-// setting "asks", such as "writes". Both n and the index client count from 0.
+// newCommand returns the n-th operation of the client with index client, for model checking. Both
+// numbers count from 0. workload names the mix of operations: for example, "writes" gives only
+// writes, and "swaps" only compare-and-swaps.
 func newCommand(workload string, client, n int) protocols.Command {
 	value := fmt.Sprintf("c%d.%d", client+1, n+1)
 	isReader := client%2 == 1
@@ -171,8 +173,9 @@ func newCommand(workload string, client, n int) protocols.Command {
 	return kv.Command{Op: kv.Put, Key: "x", Value: value}
 }
 
-// useTransactions replaces each command of a client with a transaction that writes keyCount keys, so
-// that most participants of a commit protocol take part.
+// useTransactions replaces each command of c, a client in a model-checked cluster, with a
+// transaction that writes the keys k1, k2 and so on, keyCount in all. This makes an atomic commit
+// protocol involve several participants.
 func useTransactions(c *nodes.Client, keyCount int) {
 	for n := range c.Commands {
 		var writes []kv.Command

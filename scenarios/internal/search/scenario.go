@@ -50,9 +50,10 @@ type Scenario struct {
 	Simulator Simulator
 }
 
-// ScenarioModel returns the model checker's model of one run of a scenario. The simulator executes
-// the run up to the time in the setting "from". Starting from that state, the model has every order
-// of events, and each later fault of the scenario may occur at any time and at any node.
+// ScenarioModel returns a model with which the model checker explores one run of a scenario. The
+// run is first simulated up to the time in the setting "from". From that state on, the model
+// checker tries every order of events, and may inject each of the scenario's later faults at any
+// time and at any node.
 func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	run, protocol := s.Run, &subject.Protocol
 	protocol.Links = run.Links.Kind

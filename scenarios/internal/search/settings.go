@@ -127,8 +127,9 @@ func protocolSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	return settings
 }
 
-// AllSettings returns the settings for checking a protocol without a scenario, including the
-// protocol's own parameters. Their defaults allow no faults and leave out no order of events.
+// AllSettings returns all settings that a user can give when model-checking protocol without a
+// scenario, including the protocol's own parameters. With their default values, no faults are
+// injected and every order of events is explored.
 func AllSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	return slices.Concat(clusterSettings(protocol), boundSettings(protocol), protocolSettings(protocol))
 }

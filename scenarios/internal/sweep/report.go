@@ -183,7 +183,8 @@ func countIf(counts map[string]uint64, key string, occurred bool) {
 	counts[key] = count
 }
 
-// merge adds the results of a report on other seeds to r.
+// merge adds to r the failures and counts in other, a report on the same scenarios with different
+// seeds.
 func (r *Report) merge(other *Report) {
 	r.Done += other.Done
 	r.Failed = append(r.Failed, other.Failed...)

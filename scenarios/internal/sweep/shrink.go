@@ -147,7 +147,8 @@ type item struct {
 	operation *spec.Operation
 }
 
-// removableItems returns the faults and the operations of a run.
+// removableItems returns the scheduled faults and the client operations of a failing run.
+// Minimizing the run means removing as many of them as possible.
 func removableItems(run spec.Run) []item {
 	var items []item
 	for i := range run.Timeline {

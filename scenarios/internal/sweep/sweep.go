@@ -81,9 +81,9 @@ type Progress struct {
 	Steps uint64
 }
 
-// Run executes the scenarios with every seed that the options select. It returns an error if the
-// options are invalid. If ctx ends, it returns the results so far, with Report.Complete false and
-// no error.
+// Run simulates each of options.Scenarios with each seed that options selects, in parallel, and
+// reports the failures. It returns an error if the options are invalid. If ctx ends, it returns the
+// results so far, with Report.Complete false and no error.
 func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error) {
 	if err := options.normalize(); err != nil {
 		return nil, err

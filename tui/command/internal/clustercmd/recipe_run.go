@@ -35,14 +35,13 @@ type turn struct {
 	number uint64
 }
 
-// turns runs client, a ZooKeeper client that competes for a lock or a scheduled job. It yields once
-// for each turn, a period in which the client holds the lock or runs the job. The values are a
-// context that is canceled when the turn ends, and the turn's number: its fencing token or due
-// time.
+// turns runs client, a ZooKeeper client that competes for a lock or a scheduled job, and iterates
+// over its turns. A turn is a period in which the client holds the lock or runs the job. Each
+// iteration yields a context that is canceled when the turn ends, and the turn's number: the lock's
+// fencing token or the job's due time. The session is closed when the loop ends.
 //
-// turnNumber must return the number of the current turn, or 0 between turns. If the first turn has
-// not begun after two seconds, the user is shown the result of waitMessage. The session is closed
-// when the loop ends.
+// turnNumber must return the number of the current turn, or 0 between turns. waitMessage returns
+// the text to show the user if no turn has begun after two seconds.
 func (a *app) turns(ctx context.Context, client *zkclient.Application, session *zookeeper.Session, waitMessage func() string, turnNumber func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		current, next := turn{end: func() {}}, make(chan turn, 1)
@@ -128,13 +127,13 @@ func (a *app) runCommand(ctx context.Context, args []string, grace time.Duration
 	return cli.ExitWith(status.ExitStatus())
 }
 
-// killIfOrphaned arranges for the child process pid to be killed if this process dies, for example
-// by SIGKILL. If wholeGroup is true, the child's process group is killed. The child must not
-// outlive this process, whose ZooKeeper lock will pass to someone else. Calling release cancels the
-// arrangement.
+// killIfOrphaned arranges for the child process pid to be killed if this process dies, even by
+// SIGKILL. Otherwise the child would keep working after this process's ZooKeeper lock has passed to
+// someone else. If wholeGroup is true, the child's whole process group is killed. Calling release
+// cancels the arrangement.
 //
-// A helper shell detects the death through a pipe, which closes however this process exits. Without
-// a shell, the lock's fencing token is the only protection.
+// A helper shell does the killing when its pipe from this process closes. If no shell can be
+// started, killIfOrphaned does nothing.
 func killIfOrphaned(pid int, wholeGroup bool) (release func()) {
 	if wholeGroup {
 		pid = -pid

@@ -110,9 +110,9 @@ const (
 	porSleep      = "sleep"
 )
 
-// options converts the flags of `check` into the library's options for model checking, apart from
-// the checkpoint to resume. It also sets the process's memory limit, and returns an error if an
-// output file cannot be written.
+// options converts the flags of the command `check` into options for the model checker, except that
+// it does not load a saved search to continue. It also sets the process's memory limit. It returns
+// an error if a flag is invalid or an output file cannot be written.
 func (f *checkFlags) options() (scenarios.CheckOptions, error) {
 	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
 	f.walk.Scheduler = randomwalk.Scheduler(f.scheduler)
@@ -127,8 +127,9 @@ func (f *checkFlags) options() (scenarios.CheckOptions, error) {
 	return options, err
 }
 
-// isModelName reports whether `check` looks its argument name up as a model. Otherwise name is the
-// path of a scenario file, or a built-in scenario that shares its name with no model.
+// isModelName reports whether name, the argument of the command `check`, is to be treated as the
+// name of a model and not of a scenario. A file path is always a scenario. A name that both a model
+// and a built-in scenario have, or that neither has, counts as a model.
 func (l *lab) isModelName(name string) bool {
 	return !isPath(name) && (slices.Contains(l.modelNames(), name) || !slices.Contains(l.BuiltinNames(), name))
 }
@@ -185,9 +186,9 @@ func parseSettings(sets []string) (map[string]string, error) {
 	return set, nil
 }
 
-// limitMemory sets the search's memory limit to --memory, or to three quarters of the free memory,
-// and sets the garbage collector's limit a third higher. The search makes little garbage, so a
-// tighter limit would only cost time.
+// limitMemory limits the model checker's memory to the value of --memory, or by default to three
+// quarters of the free memory. It sets Go's soft memory limit a third higher than that, because a
+// search makes little garbage and collecting more often would only cost time.
 func (f *checkFlags) limitMemory() (err error) {
 	if f.MaxMemory = freeMemory() / 4 * 3; f.memory != "" {
 		f.MaxMemory, err = parseSize(f.memory)

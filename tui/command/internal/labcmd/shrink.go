@@ -93,8 +93,9 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	return nil
 }
 
-// explainSaveError gives the error of saving a failure's trace the exit code for internal errors if
-// the failure did not recur. Any other error is returned unchanged.
+// explainSaveError takes the error from repeating a failing run in order to save its trace. If the
+// run did not fail again, which means that something is nondeterministic, it gives the error the
+// exit code ExitInternal. Any other error is returned unchanged.
 func explainSaveError(err error) error {
 	if errors.Is(err, runner.ErrNotRepeated) {
 		return cli.InternalError(err)

@@ -140,10 +140,10 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 	return model, cli.WithFileName(name, explainParameterError("", err))
 }
 
-// selectRuns chooses the runs of a scenario or trace that the debugger offers, as indices into
-// s.Scenario.Runs. all holds the run called name, or every available run if name is "". first is
-// the run to open. If start is stepper.AtViolation, first is the earliest run in all that expects a
-// violation, if there is one.
+// selectRuns chooses which runs of a scenario or trace the debugger offers (all), and which of them
+// it opens (first). Both are indices into s.Scenario.Runs. If name is not "", only the run with
+// that name is offered. If start, the step to open at, is stepper.AtViolation, a run that expects a
+// violation is preferred for first.
 func (s *openedSource) selectRuns(name string, start int) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.Scenario.Runs {

@@ -165,10 +165,12 @@ func (l *lab) saveOptions(folder string) scenarios.SaveOptions {
 }
 
 // showSweep prints the report on simulating many seeds (a sweep), followed by a command line that
-// reproduces one failure, preferably one with a saved trace. If no trace was saved, there is one
-// command for the scenario's faults and one for random faults. shrunk holds the minimized failures by
-// their index in report.Failed. arguments maps each scenario's name to the command-line argument
-// that selected it.
+// reproduces a failure. It prefers a failure whose trace was saved. If there is none, it prints one
+// command for a failure under scripted faults and one for a failure under random faults, as far as
+// these exist.
+//
+// shrunk holds the minimized failures by their index in report.Failed. arguments maps each
+// scenario's name to the command-line argument that selected it.
 func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
 	l.PrintResult(report, func() { l.printSweep(report, shrunk) })
 	if len(report.Failed) == 0 {
