@@ -56,6 +56,7 @@ type SearchError struct {
 	Err error
 }
 
+// Error returns the text of e.Err.
 func (e *SearchError) Error() string { return e.Err.Error() }
 
 // Unwrap returns e.Err.

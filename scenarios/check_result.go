@@ -87,10 +87,13 @@ type PropertyResult struct {
 	Stack []sim.StackFrame `json:"stack,omitempty"`
 }
 
-// Status sums up the check. For a scenario it is Violated if a result contradicts the scenario's
-// expectations, and Unknown if an expectation is undecided or the search omitted a fault. For a named
-// model it is Violated if a property fails, and Unknown if the search is incomplete. Otherwise it is
+// Status returns the overall outcome of model checking: Violated, Unknown or, if neither applies,
 // Holds.
+//
+// If a scenario was checked, Violated means that a result contradicts the scenario's expectations.
+// Unknown means that an expectation is undecided, or that the search left out one of the scenario's
+// faults. If a model was checked without a scenario, Violated means that a property fails, and
+// Unknown that the search is incomplete.
 func (r *CheckResult) Status() verdict.Status {
 	failed, undecided := r.Search.HasFailure(), !r.Search.IsComplete()
 	if r.Run != nil {
@@ -129,8 +132,9 @@ func (r *CheckResult) FormatSettings() string {
 	return strings.Join(pairs, ", ")
 }
 
-// describeSearch fills in the fields of r that explain the finished search r.Search, which ran with
-// the given options.
+// describeSearch fills in the fields of r that explain a finished model-checking search to the
+// user, such as its bounds and what it left unexplored. r.Search must hold the result of that
+// search, and options the options that it ran with.
 func (r *CheckResult) describeSearch(options explore.Options) {
 	if cluster, ok := r.Model.(*nodes.Model); ok {
 		r.Bounds, r.Unexplored = cluster.Bounds(), cluster.Unexplored(r.Search)
@@ -155,8 +159,9 @@ func (r *CheckResult) describeSearch(options explore.Options) {
 	}
 }
 
-// addVerdicts stores verdicts, which compare the model checker's findings with a scenario's
-// expectations, and gives each element of r.Properties the status of its verdict.
+// addVerdicts stores in r the verdicts on whether the model checker's findings match a scenario's
+// expectations. It copies the status of verdicts[i] to r.Properties[i], and extends r.Properties if
+// there are more verdicts than findings.
 func (r *CheckResult) addVerdicts(verdicts []verdict.Verdict) {
 	r.Verdicts = verdicts
 	for i, v := range verdicts {

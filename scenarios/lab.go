@@ -24,7 +24,8 @@ type RunOptions = runner.Options
 // Report holds the verdicts and measurements of all runs of a scenario with one seed.
 type Report = runner.Report
 
-// Result holds the recording, the verdicts and the event log of one run.
+// Result is the outcome of one run of a scenario: the recorded client history and faults, the
+// verdicts on its properties, and a human-readable log.
 type Result = runner.Result
 
 // Seed returns the options for a simulated run with the given seed.

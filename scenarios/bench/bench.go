@@ -89,8 +89,8 @@ func ModelChecker(ctx context.Context, options Options) ([]Measurement, error) {
 	return b.figures, b.err
 }
 
-// session is the state of one series of measurements. After the first error or the end of ctx, its
-// methods measure nothing more.
+// session collects the results of one series of benchmarks. After the first error, or once ctx has
+// ended, its methods measure nothing more.
 type session struct {
 	ctx     context.Context
 	runner  *runner.Runner // It is nil when the model checker is measured.
@@ -99,9 +99,9 @@ type session struct {
 	err     error
 }
 
-// measure calls runRound as often as Options.Rounds says, and adds the results to b.figures. figures
-// describes the measured quantities. The i-th number that runRound returns is a sample of
-// figures[i]; surplus numbers are ignored.
+// measure runs one benchmark Options.Rounds times, by calling runRound, and appends the results to
+// b.figures. figures names the quantities that the benchmark measures. Each call of runRound must
+// return a value for each of them, in the same order; further values are ignored.
 func (b *session) measure(runRound func(round int) ([]float64, error), figures ...Measurement) {
 	for round := 0; round < b.options.Rounds && b.err == nil; round++ {
 		if b.options.Progress != nil {
@@ -219,9 +219,10 @@ func (b *session) measureModelChecker() {
 	b.measureModel("register-abd network=ordered", 500)
 }
 
-// measureModel benchmarks the model checker on one model: with one worker, with two workers, and as
-// two independent searches. title is a reference model's name followed by its parameters, as in "twophase
-// rms=8". repetitions is the number of searches in each sample.
+// measureModel benchmarks the model checker on one built-in model. It measures one search with one
+// worker, one search with two workers, and two independent searches at once. title is the model's
+// name followed by its parameters, as in "twophase rms=8". Each measurement repeats the search as
+// often as repetitions says.
 func (b *session) measureModel(title string, repetitions int) {
 	name, set, _ := strings.Cut(title, " ")
 	all := reference.All()

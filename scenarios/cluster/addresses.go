@@ -43,9 +43,10 @@ func (b *backend) serverParameters() map[string]string {
 	return parameters
 }
 
-// applyToApplicationLinks handles the part of a network fault that affects links to or from a
-// client program, such as a lock holder. If the fault changes the delay or other qualities of such
-// links, it applies that change. It returns the fault's remaining links, which connect two servers.
+// applyToApplicationLinks divides the links of the network fault f into two sets. Those between two
+// servers are returned, for the caller to handle. The others lead to or from a client program, such
+// as a lock holder. If f changes delay, loss or other link conditions, the change is applied to
+// those links here.
 func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 	pairs := f.Pairs
 	if pairs == nil && f.Kind != sim.CutLinks {

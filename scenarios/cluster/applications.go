@@ -45,9 +45,9 @@ type applicationNote struct {
 	Slot uint64
 }
 
-// watchApplications starts checking mutual exclusion and fencing on the events that the scenario's
-// lock clients report. It does not start their processes. As in a simulation, each is started later
-// by an injected restart.
+// watchApplications sets up the checks of mutual exclusion and fencing for the scenario's lock
+// clients, which run as separate processes and report when they hold the lock. It does not start
+// these processes.
 func (b *backend) watchApplications() (err error) {
 	setup := b.config.Table.World.Setup()
 	var invariants []protocols.Invariant
@@ -150,9 +150,9 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 const ephemeralGrace = 5 * time.Second
 
 // checkEphemeralsExpire kills the scenario's lock client processes, and checks that their ephemeral
-// znodes disappear in time. The time limit starts again with each new leader, which resets all
-// session timeouts. If the servers no longer answer, the verdict says that nothing was checked. The
-// result is nil if the scenario has no such processes.
+// znodes disappear soon after their sessions time out. The time limit starts again whenever the
+// leader changes, because a new leader resets all session timeouts. If the servers do not answer,
+// the verdict says that nothing was checked. The result is nil if the scenario has no lock clients.
 func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	if len(b.applications.running) == 0 {
 		return nil
@@ -183,9 +183,10 @@ func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	return v
 }
 
-// sortSteps sorts the recorded events of clients by time. Writes that a resource has accepted after
-// checking their fencing token are ordered by the resource's version instead, because a client may
-// report them late.
+// sortSteps sorts the recorded events of clients by time, in place, and returns them. One kind of
+// event is an exception: writes to the resource that a lock protects. Clients may report these
+// late, so they are put into the order in which the resource accepted them, which its version
+// numbers give.
 func sortSteps(steps []sim.Step) []sim.Step {
 	slices.SortStableFunc(steps, func(a, b sim.Step) int { return cmp.Compare(a.Time, b.Time) })
 	var indexes []int

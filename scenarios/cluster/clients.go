@@ -109,10 +109,10 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 	}
 }
 
-// isOverdue reports whether a client operation is so far behind its scheduled time that it should
-// be skipped. That is so once half of the time allowed for its answer has passed. A client that
-// worked off its backlog after a fault would otherwise be late with every further request, however
-// well it was served.
+// isOverdue reports whether a client should skip an operation because it is too far behind
+// schedule. That is the case once half of the time allowed for the response has passed. Without
+// skipping, a client with a backlog from a fault would stay late even after the cluster has
+// recovered.
 func (b *backend) isOverdue(operation *sim.Operation) bool {
 	return b.now()-operation.At > b.config.Run.Deadline/2
 }

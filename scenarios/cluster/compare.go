@@ -13,9 +13,9 @@ import (
 	"quorumlab/sim"
 )
 
-// compareTimeout is how long the nodes may take to hash their data for the final comparison of
-// replicas. A run may end during an election or a node's recovery, so the comparison is tried
-// several times.
+// These constants limit the comparison of the replicas' data at the end of a run: how long the
+// nodes may take to hash their data, and how often the comparison is tried. It may need several
+// tries, because a run can end during an election or a node's recovery.
 const (
 	compareTimeout     = 5 * time.Second
 	maxCompareAttempts = 4
@@ -49,8 +49,9 @@ func (b *backend) endsWithQuorum() bool {
 	})
 }
 
-// canCooperate reports whether neither of two nodes is disabled by a fault, and messages of any
-// size get through between them.
+// canCooperate reports whether nodes x and y can work together despite the faults now in effect.
+// Neither may be down, paused or have a hung disk, and messages of any size must get through in
+// both directions.
 func (b *backend) canCooperate(x, y protocols.NodeID) bool {
 	table := b.config.Table
 	works := func(cell *sim.Machine) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }

@@ -112,10 +112,10 @@ func requestedChecks() int {
 	return checks
 }
 
-// bankLimits returns two limits for tests with the bank-transfer workload: the most steps that the
-// linearizability checker may take, and the most runs whose verdict may be unknown. The checker's
-// default limit takes a minute to reach for one or two histories in a hundred, so it is used only
-// if at least 100 random runs are requested.
+// bankLimits returns two limits for tests whose clients transfer money: the most steps that the
+// linearizability checker may take for one run, and the most runs that it may leave undecided. A
+// few such histories take a minute to check, so tests with fewer than 100 random runs get fewer
+// steps and may leave a larger share undecided.
 func bankLimits() (maxSearchSteps, maxUndecided int) {
 	checks := requestedChecks()
 	if checks >= 100 {

@@ -30,9 +30,9 @@ func (p *propertyTest) scenarioFile() string { return filepath.Join(p.folder, "s
 // traceFile returns the path at which the trace of the smallest failing run is saved.
 func (p *propertyTest) traceFile() string { return filepath.Join(p.folder, "smallest.trace.jsonl") }
 
-// saveFailure minimizes the failing run of the named test further than the library rapid has, and
-// writes its trace and its scenario to p.folder. The scenario has the format of the files in
-// scenarios/regressions. It does nothing if there was no failure.
+// saveFailure writes the scenario and the trace of the failing run to p.folder, in the format of
+// the files in scenarios/regressions. It first removes as many faults and operations from the run
+// as it can. test is the name of the Go test. It does nothing if no run failed.
 func (p *propertyTest) saveFailure(test string) error {
 	if p.failure == nil {
 		return nil

@@ -32,8 +32,8 @@ func (c Cluster) SetMembers(ctx context.Context, members []protocols.NodeID) err
 // reconfigureTimeout is how long a membership change may take.
 const reconfigureTimeout = 15 * time.Second
 
-// reconfigure makes the given nodes the voting members. It does not take the file lock against
-// concurrent membership changes.
+// reconfigure asks the cluster to make members its voting nodes, and waits for the answer. It does
+// not guard against concurrent changes by other processes; callers use lockMembers for that.
 func (c Cluster) reconfigure(ctx context.Context, members []protocols.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
 	defer cancel()

@@ -97,7 +97,8 @@ func (c Cluster) awaitReady(ctx context.Context, supervisorExited <-chan error, 
 	}
 }
 
-// exitedNodes returns the IDs of those nodes that have exited, and an error with the end of their logs.
+// exitedNodes returns the IDs of the nodes whose processes have exited, according to the statuses
+// in nodes. The error quotes the last lines of each such node's log, and is nil if none has exited.
 func (c Cluster) exitedNodes(nodes []supervisor.ProcessStatus) (ids []protocols.NodeID, err error) {
 	for _, node := range nodes {
 		if node.State == supervisor.Exited {

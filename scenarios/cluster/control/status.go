@@ -77,9 +77,10 @@ func (c Cluster) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// MembersAndLeader returns the voting members and the leader, according to the nodes with the
-// highest epoch. Either is nil if no node reports it. A node that is recovering from a lost disk
-// may have forgotten membership changes, so any other node is believed first.
+// MembersAndLeader returns the voting members and the leader, as reported by the nodes with the
+// highest epoch. Either result is nil if no node reports it. For the members it prefers nodes that
+// are not recovering from a lost disk, because a recovering node may have forgotten membership
+// changes.
 func (s *Status) MembersAndLeader() (members []protocols.NodeID, leader *NodeStatus) {
 	epoch := uint64(0)
 	for i := range s.Nodes {

@@ -78,8 +78,9 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 	}
 }
 
-// drawDelays returns the delay of each copy in which a packet of the given size in bytes crosses a
-// one-way link: none if the packet is lost, and two if it is duplicated.
+// drawDelays decides at random what happens to a packet of the given size on the one-way link
+// direction. It returns one delay for each copy that arrives: normally one, none if the packet is
+// lost, and two if it is duplicated.
 func (m *Mesh) drawDelays(direction network.Pair, bytes int) []time.Duration {
 	transit := m.drawTransit(direction, bytes)
 	switch {

@@ -103,8 +103,8 @@ func (m *Mesh) Address(from, to protocols.NodeID) (address string) {
 	return address
 }
 
-// Cut blocks the traffic in the given directions until they are healed. Like the other methods, it
-// ignores a pair that names an unknown node.
+// Cut blocks the traffic on the one-way links in pairs until Heal is called for them. It ignores a
+// pair that names an unknown node.
 func (m *Mesh) Cut(pairs ...network.Pair) {
 	if len(pairs) > 0 {
 		m.forEachLink(pairs, func(w *link) { w.healed = cmp.Or(w.healed, make(chan struct{})) })
@@ -121,9 +121,9 @@ func (m *Mesh) Heal(pairs ...network.Pair) {
 	})
 }
 
-// Set applies link conditions, such as delay and loss, to the given directions, or to all if none
-// is given. On a stream, the data of each read by the proxy counts as one packet, and no packet
-// overtakes another.
+// Set gives the one-way links in pairs new conditions, such as delay and loss. If pairs is empty,
+// it changes all links. On stream links, the conditions apply to each chunk of bytes that the proxy
+// reads, and the chunks stay in order.
 func (m *Mesh) Set(conditions network.Conditions, pairs ...network.Pair) {
 	m.forEachLink(pairs, func(w *link) {
 		if w.changed != nil {

@@ -12,9 +12,10 @@ import (
 )
 
 // An Injector runs inside a node's process, and applies the faults that cannot be caused from
-// outside: those of the node's clock, disk and speed. It implements server.FaultInjector. Killing a
-// process loses only the writes that are still in its memory, so a slow disk is imitated by holding
-// writes there.
+// outside: those of the node's clock, disk and speed. It implements server.FaultInjector.
+//
+// It imitates a slow disk by delaying writes before they reach the operating system. If the process
+// is killed meanwhile, those writes are lost, as unsynced writes are in a power failure.
 type Injector struct {
 	// startTime is when the node's clock showed 0.
 	startTime time.Time
@@ -127,10 +128,10 @@ func (i *Injector) AfterSync() {
 	i.crashIfDue(false, 0)
 }
 
-// crashIfDue kills the process with SIGKILL if an injected crash is due now. Each such crash is
-// scheduled for just before or just after a later fsync, and its Count is the number of fsyncs that
-// have yet to complete. A crash is due if its Before equals beforeFsync and its Count equals
-// remaining.
+// crashIfDue kills this process with SIGKILL if an injected crash is scheduled for this moment.
+// Such a crash waits for a certain fsync, and counts down as fsyncs complete. beforeFsync says
+// whether the caller is just before or just after an fsync, and remaining is the value of the
+// countdown at which a crash is due there.
 func (i *Injector) crashIfDue(beforeFsync bool, remaining uint64) {
 	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == beforeFsync && f.Count == remaining }) {
 		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)

@@ -38,8 +38,9 @@ type Layout struct {
 	Token string `json:"token,omitempty"`
 }
 
-// NodeLayout holds the addresses of a node, as host:port. In a network namespace the node is not on
-// loopback and needs a login, so its HTTP addresses begin with NAME:PASSWORD@.
+// NodeLayout holds the addresses of one node of a local cluster, each as host:port. A node in its
+// own network namespace does not listen on loopback and therefore requires a login. Its HTTP
+// addresses then begin with NAME:PASSWORD@.
 type NodeLayout struct {
 	// ID is the node's ID.
 	ID protocols.NodeID `json:"id"`

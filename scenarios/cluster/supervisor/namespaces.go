@@ -76,11 +76,13 @@ func newNamespaces(nodes int) (*namespaces, error) {
 // name returns the name of a node's namespace.
 func (n *namespaces) name(id protocols.NodeID) string { return fmt.Sprintf("%sn%d", n.prefix, id) }
 
-// hostOf returns the IP address of a node in its namespace. The bridge has the address for the ID
-// 254.
+// hostOf returns the IP address that node id has in its Linux network namespace. hostOf(254) is the
+// address of the bridge that joins the namespaces.
 func hostOf(id protocols.NodeID) string { return fmt.Sprintf("10.213.87.%d", id) }
 
-// injectLinkFault cuts, heals, delays or resets the links in the fault's Pairs.
+// injectLinkFault makes the kernel cut, heal, delay or reset the one-way links in f.Pairs, between
+// nodes that run in their own network namespaces. A delay applies to all packets of a link's
+// sender, whatever their destination.
 func (n *namespaces) injectLinkFault(f sim.Fault) (err error) {
 	for _, pair := range f.Pairs {
 		switch sender, receiver := n.name(pair.From), hostOf(pair.To); f.Kind {

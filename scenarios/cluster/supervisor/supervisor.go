@@ -273,7 +273,8 @@ func (s *Supervisor) Layout() Layout {
 	return s.layout
 }
 
-// checkNodesExist returns an error for the first of the IDs that is above the number of nodes.
+// checkNodesExist returns an error if one of ids is greater than the highest node ID in the
+// cluster.
 func (s *Supervisor) checkNodesExist(ids ...protocols.NodeID) error {
 	nodes := len(s.Layout().Nodes)
 	for _, id := range ids {

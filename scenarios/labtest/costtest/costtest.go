@@ -82,8 +82,9 @@ type Price struct {
 	Delays int
 }
 
-// Check fails the test unless the measurement o covers the given number of operations, each of
-// which cost p. It does not compare message delays if no operation was answered.
+// Check fails the test unless the measured costs in o are exactly those of the given number of
+// operations at the price p each. It compares messages and fsyncs and, if any operation was
+// answered, message delays.
 func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	t.Helper()
 	if sent := o.MessageCount(); sent != p.Messages*operations {
