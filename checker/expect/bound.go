@@ -76,9 +76,10 @@ func (b Bound) Ideal() int64 {
 	return 0
 }
 
-// Expected returns "holds" if the bound allows a perfect result (100% available, no waiting), and
-// "violated" otherwise. For example, a scenario that bounds availability by "0%" is meant to show
-// that availability is lost.
+// Expected restates the bound as the verdict that a scenario expects for a property such as "always
+// available". It returns "holds" if the bound allows a perfect result (100% available, no waiting),
+// and "violated" otherwise. For example, a scenario that expects an availability of "0%" is meant
+// to show a violation.
 func (b Bound) Expected() string {
 	if b.Allows(b.Ideal()) {
 		return Holds

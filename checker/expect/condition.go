@@ -72,14 +72,14 @@ type Condition struct {
 	Count Bound
 }
 
-// DecidesLoss reports whether c counts lost writes and tells zero from one, so that it expects
-// either that an acknowledged write is lost or that none is. The model checker can check only such
-// conditions, because it does not count events.
+// DecidesLoss reports whether c is a yes-or-no expectation about lost writes: either that no
+// acknowledged write is lost, or that some are. It is false for "at most 3 are lost", which allows
+// both. The model checker does not count events, so it can check only yes-or-no expectations.
 func (c Condition) DecidesLoss() bool { return c.Lost && !(c.Count.Allows(0) && c.Count.Allows(1)) }
 
-// RequiresProgress reports whether the condition merely demands a minimum number of successful
-// operations, or of events that nodes report, over the entire run. Such a demand still makes sense
-// if the injected faults differ from the planned ones.
+// RequiresProgress reports whether the condition only demands a minimum of activity over the entire
+// run, such as "at least 10 successful writes" or "a leader is elected at least once". Unlike other
+// conditions, such a demand still makes sense if random faults replace the planned ones.
 func (c Condition) RequiresProgress() bool {
 	isMinimum := c.Count.Relation == AtLeast || c.Count.Relation == Above
 	return isMinimum && c.During == Always && (c.Note != "" || c.Operation != "" && c.Outcome == history.OK)

@@ -71,10 +71,10 @@ func (e *Expectations) HasBounds() bool {
 	return len(e.Availability)+len(e.Waits)+len(e.InDoubt)+len(e.Happens) > 0
 }
 
-// SafetyModels returns the names of the consistency models to check on every prefix of the history.
+// SafetyModels returns the names of the consistency models that must hold at every point of a run.
 // Linearizability is always included. The session guarantees, sequential consistency and causal
-// consistency are included if the scenario lists them. It returns nil for a Maelstrom workload that
-// has no registers.
+// consistency are included if the scenario lists them. The result is nil if the clients run a
+// Maelstrom workload other than the key-value store, lin-kv.
 func (e *Expectations) SafetyModels() []string {
 	if e.Workload != "" && e.Workload != workloads.Registers {
 		return nil

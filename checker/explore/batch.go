@@ -123,9 +123,9 @@ func (b *Batch) reset() {
 	b.count, b.isSorted, b.parent, b.nextIndex = 0, false, 0, 0
 }
 
-// beginParent declares that the states added next are successors of a new parent state. One buffer
-// receives the successors of several parents, and parentIndex is the new parent's index among those
-// parents.
+// beginParent tells the buffer that the states added next are the successors of another state,
+// their parent. A buffer collects the successors of several parents in turn, and parentIndex counts
+// these parents from 0.
 func (b *Batch) beginParent(parentIndex int) { b.parent, b.nextIndex = uint32(parentIndex), 0 }
 
 // Reserve returns the slice into which the caller writes the next successor state. The caller must

@@ -88,11 +88,12 @@ func (s *search) saveCheckpoint(unexpanded []*block) {
 	})
 }
 
-// archive saves the search's progress and the model's interned values to the checkpoint file a. If
-// a is open for reading, it loads them instead.
+// archive saves a search to the checkpoint file a, or loads it if a is open for reading. It covers
+// the search's progress and the tables of values to which the model's states refer by number.
 //
-// unexpanded holds the states of the current search depth that still wait to be expanded. reexpand
-// holds the states that must be expanded a second time, without partial-order reduction.
+// Two sets of states at the current search depth are included. unexpanded holds those whose
+// successors have not been generated yet. reexpand holds those whose successors must be generated
+// again, without partial-order reduction.
 func (s *search) archive(a *intern.Archive, unexpanded *[]*block, reexpand *provisoQueue) {
 	if kept, ok := s.model.(intern.Archivable); ok {
 		kept.Archive(a)

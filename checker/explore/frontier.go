@@ -29,8 +29,8 @@ type stateQueue struct {
 	_         intern.CacheLinePad
 }
 
-// at returns the n'th group of states in this search queue, or nil if it has fewer groups. The
-// queue stores its states in groups of a fixed maximum size, each a unit of work for one goroutine.
+// at returns the n'th block of the queue, or nil if there are fewer. A block is a group of queued
+// states that one goroutine expands together.
 func (l *stateQueue) at(n int) *block {
 	if n < len(l.blocks) {
 		return l.blocks[n]

@@ -9,12 +9,12 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// stateGraph stores a model's reachable states in full, without reductions. Two checks need it
-// after the main search: the check of liveness properties, and the check that runs a simulation
-// onward from explored states.
+// stateGraph stores all reachable states of a model in full, whereas the main search keeps only
+// their hashes. It is built after the main search, for two checks.
 //
-// As edges it keeps only the transitions between two states in which the goal of the liveness
-// property being checked is false.
+// The liveness check looks for a cycle on which a goal is never reached, so the graph keeps only
+// the edges between states that miss the goal. The other check starts simulations from the stored
+// states, to test properties that need a clock.
 type stateGraph struct {
 	stepper *Stepper
 	// fair is nil if the model declares no fairness.

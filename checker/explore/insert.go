@@ -31,9 +31,9 @@ type insertOutcome uint64
 // id returns the ID that the inserted state has in the visited set. The outcome must not be 0.
 func (k insertOutcome) id() stateID { return stateID(k) &^ 1 }
 
-// insertShard inserts into one shard of the visited set, s.shards[shardIndex], those successor
-// states in batches that belong to that shard. In batches, it overwrites the hash of each such
-// state with an insertOutcome, which says whether the state must be expanded.
+// insertShard fills one shard of the visited set, s.shards[shardIndex], with the successor states
+// in batches that belong there. It returns its results in batches, by overwriting each state's hash
+// with a value that says whether the state must be expanded.
 func (s *search) insertShard(shardIndex int, batches []*Batch) {
 	g := &s.shards[shardIndex]
 	if len(s.workers) > 1 {
@@ -62,11 +62,13 @@ func (g *shard) prefetch(shardIndex int, batches []*Batch) {
 	}
 }
 
-// insertEach inserts state hashes into this shard of the visited set, whose index is shardIndex. If
-// hashes[i] is new, it stores parentLinks[i], the reference to that state's parent, and overwrites
-// hashes[i] with the state's ID plus 1. It overwrites a known hash with 0.
+// insertEach adds the hashes of successor states to g, the shard of the visited set with the index
+// shardIndex. It is the fast path for 64-bit hashes without partial-order reduction or collision
+// checks.
 //
-// This is the fast path for 64-bit hashes without partial-order reduction or collision checks.
+// It returns its results in hashes: a hash that was already present becomes 0, and a new one
+// becomes the state's ID plus 1. For a new hashes[i] it also stores parentLinks[i], which says from
+// which state that one was reached.
 func (g *shard) insertEach(shardIndex int, hashes, parentLinks []uint64) {
 	g.newIndexes = g.table.insertEach(hashes, g.newIndexes[:0])
 	for _, i := range g.newIndexes {

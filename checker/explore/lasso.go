@@ -8,14 +8,15 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Fair is implemented by a model's successor generator to declare up to 64 fairness constraints,
-// called obligations, such as "this message must be delivered". A behavior is unfair if some
-// obligation stays in force from some point on and no step fulfills it (see Batch.SetDischarged).
-// Only fair behaviors can violate a liveness property.
+// Fair is implemented by a model's successor generator to rule out unfair runs, such as one in
+// which a message is never delivered. Such runs do not count as violations of liveness.
 //
-// For weak fairness, an obligation is in force while one of its steps is enabled. It may also be in
-// force longer: a timer that fires only when nothing else can happen is an obligation as long as it
-// is set. Without Fair, the only assumption is that a behavior continues while a step is enabled.
+// The model declares up to 64 obligations, such as "this message must be delivered". Obligations
+// says which are in force in a state, and Batch.SetDischarged says which ones a step fulfills. A
+// run is unfair if an obligation stays in force forever and is never fulfilled. For weak fairness,
+// keep an obligation in force while a step that fulfills it is enabled.
+//
+// Without Fair, the only assumption is that a run continues while some step is enabled.
 type Fair interface {
 	Expander
 	// Obligations returns the obligations that are in force in a state, with obligation i as bit i.
@@ -61,12 +62,12 @@ func (g *stateGraph) findFairLasso() *Path {
 }
 
 // buildLasso returns a counterexample to a liveness property: a path from an initial state to the
-// state numbered loopStart, followed by a fair cycle back to that state. outEdges[i] lists the
-// edges from state i that the cycle may use. constraintMask has a bit for each fairness constraint
-// that the cycle must meet.
+// state numbered loopStart, followed by a cycle back to that state. outEdges[i] lists the edges
+// from state i that the cycle may use.
 //
-// The cycle repeatedly takes a shortest path to a transition that fulfills a remaining constraint
-// or makes it lapse.
+// constraintMask has a bit for each fairness constraint, such as "this message must be delivered",
+// that the cycle must meet. For each, the cycle includes a step that fulfills the constraint, or a
+// state in which it does not apply.
 func (g *stateGraph) buildLasso(outEdges [][]edge, loopStart uint32, constraintMask uint64) *Path {
 	path := g.pathTo(loopStart)
 	path.Loop = len(path.States)

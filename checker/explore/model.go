@@ -6,11 +6,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Model is a transition system that can be explored. Every state is a vector of Width 32-bit words.
-// The model interns any part of a state that is larger than a word, and stores the part's number in
-// the state.
-//
-// A Model must be safe for concurrent use by several workers.
+// Model is a transition system that the model checker can explore. Every state is a vector of
+// uint32 values, all of the same length. A model with larger data, such as a node's log, keeps it
+// in a table of its own (interns it) and stores only the index in the state. A Model must be safe
+// for concurrent use.
 type Model interface {
 	// Width returns the number of words of a state.
 	Width() int

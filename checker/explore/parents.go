@@ -8,13 +8,13 @@ type wordLog struct {
 	count  int
 }
 
-// These constants give the chunk sizes of the append-only array that holds one value per visited
-// state. They also give the layout of a parent link, the 64-bit value from which a counterexample
-// is rebuilt.
+// These constants describe how the search stores a parent link for each visited state. A parent
+// link is a 64-bit value that says how the state was reached, so that a counterexample can be
+// rebuilt. Links are stored in arrays of chunkWords entries.
 //
-// A state's link holds three fields: its parent's shard of the visited set, the parent's number in
-// that shard, and the state's index among the parent's successors. Their widths limit the states
-// per shard and the successors per state.
+// A link has three fields. The first two identify the parent: its shard of the visited set, and its
+// number within that shard (numberBits). The third says which of the parent's successors the state
+// is (indexBits).
 const (
 	chunkWords      = 1 << 9
 	firstChunkWords = 1 << 4 // The first chunk starts small, for small models.

@@ -44,9 +44,10 @@ func (s *search) replayIndexes(indexes []int) *Path {
 	return path
 }
 
-// successor returns the successor of state that has the given index in the order of generation. If
-// index has the bit reducedFlag set, it comes from partial-order reduction: it then holds the
-// number of one process, and an index among that process's successors only.
+// successor returns the index'th successor of state, in the order in which the model generates
+// them. If the bit reducedFlag is set in index, partial-order reduction had generated the steps of
+// only one process. index then packs two numbers: that process, and the position among that
+// process's successors.
 func (s *Stepper) successor(state []uint32, index int) []uint32 {
 	if index&reducedFlag == 0 {
 		next, _ := s.Successors(state)
@@ -56,12 +57,11 @@ func (s *Stepper) successor(state []uint32, index int) []uint32 {
 	return next[index&(1<<actorShift-1)]
 }
 
-// Demonstrates reports whether a path is a counterexample to the model's property with the given
-// index. For a condition that should be reachable, it reports whether the path reaches it.
+// Demonstrates reports whether path is valid evidence for the verdict on m.Properties()[property].
 //
-// An invariant must be violated in the path's last state, or in a simulation that continues from
-// there. The goal of a liveness property must be false throughout the cycle at the end of the path,
-// or in a last state that has no successor.
+// For an invariant, the last state must violate it, or a simulation that continues from that state
+// must. For a reachability goal, the path must reach the goal. For a liveness property, the path
+// must end in a cycle or a dead end in which the goal is never true.
 func Demonstrates(m Model, path *Path, property int) bool {
 	expander := m.Expander()
 	matches := func(state []uint32) bool { return expander.Matches(state)>>property&1 != 0 }

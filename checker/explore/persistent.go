@@ -9,16 +9,16 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Reducible is implemented by a model's successor generator to support partial-order reduction.
-// Each step belongs to an actor, such as a node, and the steps of different actors often commute.
-// Where it can, the search explores only the enabled steps of one actor. These form a persistent
-// set if, until that actor moves, no other actor can enable a new step of it or take a step that
-// does not commute with its steps.
+// Reducible is implemented by a model's successor generator to support partial-order reduction,
+// which skips orders of steps that lead to the same result.
 //
-// For sleep sets, Expand and ExpandActor declare each step's actor with Batch.SetActor.
+// Each step belongs to an actor, such as a node. Suppose that, while one actor waits, no other
+// actor can enable, disable or conflict with its steps. Those steps are then called a persistent
+// set, and the search explores only them in that state. Expand and ExpandActor should also name
+// each step's actor with Batch.SetActor, which lets the search skip more steps (sleep sets).
 //
-// Properties must be stable under reordering. If a state violates an invariant or reaches a goal,
-// either its successors do so too, or the step that caused this causes it wherever it is taken.
+// Reordering steps must not hide a violation or a reached goal. So either it persists in all later
+// states, or the step that causes it does so in every order.
 type Reducible interface {
 	Expander
 	// ActorCount returns the number of actors.
@@ -37,9 +37,9 @@ type Reducible interface {
 	ExpandOthers(state []uint32, actor int, batch *Batch) (affected bool)
 }
 
-// Irreducible is a model to which partial-order reduction may not apply, because with some
-// parameter values every transition may depend on every other. The search then ignores a request
-// for that reduction, and the model need not support it.
+// Irreducible is implemented by a model for which partial-order reduction can be useless, because
+// no two of its steps commute. That may depend on the model's parameters. If the model says that it
+// is so, the search runs without the reduction even if it was requested.
 type Irreducible interface {
 	Model
 	// WhyIrreducible explains why partial-order reduction cannot skip any step. It returns the zero
@@ -51,9 +51,9 @@ type Irreducible interface {
 // say which process takes each step.
 var ErrNotReducible = errors.New("explore: this model does not support partial-order reduction")
 
-// These constants give the layout of the index that says which successor of its parent a state is.
-// They apply when partial-order reduction generated the transitions of only one process. The bit
-// reducedFlag is then set, and the 6 bits starting at actorShift hold the number of that process.
+// For each state, the search records which successor of its parent it is. If partial-order
+// reduction generated the steps of only one process, that index has the bit reducedFlag set, and
+// holds the process's number in the 6 bits from actorShift on.
 const (
 	reducedFlag = 1 << (indexBits - 1)
 	actorShift  = indexBits - 7
@@ -80,10 +80,12 @@ type reducer struct {
 	visited map[string]bool
 }
 
-// These constants limit the look-ahead that decides whether other processes can affect a given one.
-// It visits at most maxLookahead states, and then assumes that they can. Its result must not depend
-// on earlier queries, or the state counts would depend on how work is split among workers. At most
-// maxCachedAnswers results are cached for each process.
+// Partial-order reduction runs a small side search to decide whether other processes can affect a
+// given one. After maxLookahead states, the side search gives up and assumes that they can. Each
+// worker caches up to maxCachedAnswers of these answers per process.
+//
+// An answer must not depend on earlier queries, or the state counts would vary with the number of
+// workers.
 const (
 	maxLookahead     = 16
 	maxCachedAnswers = 1 << 14
@@ -230,17 +232,21 @@ type provisoQueue struct {
 	ids   []stateID
 }
 
-// markNewSuccessor records that a parent of the states in this buffer has a successor at the next
-// search depth, so partial-order reduction need not expand that parent again in full. parentIndex
-// is its index among the buffer's parents. Workers may call markNewSuccessor concurrently.
+// markNewSuccessor records that an expanded state has a successor at the next search depth.
+// Partial-order reduction then need not expand that state a second time with all its steps.
+// parentIndex is the state's position among those whose successors b holds. It is safe for
+// concurrent use.
 func (b *Batch) markNewSuccessor(parentIndex uint32) {
 	atomic.StoreUint32(&b.hasNewSuccessor[parentIndex], 1)
 }
 
-// trackProviso implements the cycle proviso of partial-order reduction for the successor
-// batch.state(stateIndex). If that state lies at the next depth of the breadth-first search, it
-// records that the state's parent need not be expanded again in full. g is the state's shard of the
-// visited set, and isNew says whether the state was unvisited.
+// trackProviso helps to keep partial-order reduction from postponing a step forever along a cycle.
+// The rule (the cycle proviso) is that a state is expanded again with all its steps, unless it has
+// a successor at the next search depth.
+//
+// trackProviso checks whether batch.state(stateIndex) is such a successor, and if so marks its
+// parent. g is the successor's shard of the visited set, and isNew is true if the successor had not
+// been visited before.
 func (s *search) trackProviso(g *shard, batch *Batch, stateIndex uint32, isNew bool) {
 	if isNew {
 		g.nextLevel[batch.fingerprints[stateIndex]] = struct{}{}

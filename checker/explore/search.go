@@ -12,16 +12,14 @@ import (
 
 // search holds the state of one parallel breadth-first search of a model.
 //
-// The states of one depth are stored in fixed-size groups (blocks), and expanded in rounds. In each
-// round, the worker goroutines first expand up to roundBlocks blocks, each into its own buffer of
-// successors. They then insert the successors into the visited set shard by shard, in block order
-// within a shard. Finally they append the new states to the queue for the block's position in the
-// round. The states, their order and their parents are therefore the same for any number of
-// workers. A single worker does all this block by block, while the block is in its cache. Resource
-// limits are checked between rounds.
+// The states of one depth are stored in fixed-size groups (blocks). The workers process up to
+// roundBlocks blocks at a time, in three phases. First they generate the successors of each block.
+// Then they insert the successors into the visited set, which is sharded by hash. Finally they
+// queue the new states for the next depth. Every phase keeps the order of the blocks, so the
+// results are the same for any number of workers.
 //
 // A state stays with the worker that generated it, because reading another core's data can cost as
-// much as computing it. Only hashes, references to parents and the outcomes of insertion move
+// much as computing it. Only hashes, references to parents and the results of insertion move
 // between cores.
 type search struct {
 	model   Model

@@ -43,10 +43,10 @@ func (b *Batch) takeFootprint() footprint {
 	return owner
 }
 
-// admitStep reports whether a transition must be explored under partial-order reduction with sleep
-// sets, and if so records the successor's sleep set. step names the process that takes the
-// transition and the processes that it affects. The transition is skipped if its process is in the
-// sleep set, or was already explored from this state.
+// admitStep reports whether partial-order reduction must explore a step from the state that is
+// being expanded. It need not if another path covers the steps of the process step.Actor, or if
+// they were explored from this state before. For an admitted step, it records which processes can
+// be skipped in the successor (the successor's sleep set).
 func (b *Batch) admitStep(step footprint) bool {
 	if b.actorsToExpand>>step.Actor&1 == 0 {
 		return false
@@ -56,14 +56,18 @@ func (b *Batch) admitStep(step footprint) bool {
 	return true
 }
 
-// These constants give the layout of the 64-bit record that is stored for each state when
-// partial-order reduction uses sleep sets. From the lowest bit, it holds: the sleep set; the
-// processes that left the sleep set and must be explored at the next even search depth, and at the
-// next odd one; the processes whose steps have been explored; whether the state is queued for an
-// even depth, and for an odd one; and whether it has been expanded at all.
+// These constants give the layout of the 64-bit record that partial-order reduction keeps for each
+// state. From the lowest bit, the record holds:
 //
-// A change made at the depth at which the state is expanded takes effect at the next depth, so the
-// order of expansion within one depth does not matter.
+//   - the sleep set, a bit mask of the processes whose steps can be skipped in this state;
+//   - at recordWoken, two masks of the processes that have left the sleep set and must still be
+//     explored, one for the next even search depth and one for the next odd depth;
+//   - at recordDone, a mask of the processes whose steps have been explored;
+//   - at recordQueued, two flags that say that the state is queued for an even or an odd depth;
+//   - recordExpanded, which is set once the state has been expanded.
+//
+// Keeping even and odd depths apart delays each change until the next depth, so the order of
+// expansion within one depth does not matter.
 const (
 	recordWoken    = maxSleepActors
 	recordDone     = 3 * maxSleepActors
@@ -73,10 +77,10 @@ const (
 	realActors = 1<<maxSleepActors - 1
 )
 
-// wokenShift returns the bit position of a field in the 64-bit record that partial-order reduction
-// keeps for each state. The field holds the processes that were removed from the state's sleep set,
-// so that their transitions must still be explored. There are two such fields: for the next even
-// search depth (parity 0) and the next odd one (parity 1).
+// wokenShift returns the bit offset of a field in the 64-bit record that partial-order reduction
+// keeps for each state. The field lists the processes whose steps were to be skipped in that state,
+// but must now be explored after all. parity selects the field for the next even (0) or odd (1)
+// search depth.
 func wokenShift(parity int) int { return recordWoken + parity*maxSleepActors }
 
 // queuedBit returns the flag that marks a state as queued for expansion at an even (parity 0) or
@@ -84,12 +88,12 @@ func wokenShift(parity int) int { return recordWoken + parity*maxSleepActors }
 // reduction keeps the state's sleep set.
 func queuedBit(parity int) uint64 { return 1 << (recordQueued + parity) }
 
-// mergeSleepSet stores the sleep set of the successor batch.state(stateIndex), for partial-order
-// reduction. If the state was visited before (isNew is false), it intersects that set with the
-// stored one. g is the state's shard of the visited set, and slot is the state's position in g's
-// hash table.
+// mergeSleepSet stores the sleep set of the successor batch.state(stateIndex): the processes whose
+// steps partial-order reduction may skip there. If the state was visited before (isNew is false),
+// only the processes that are in both the old and the new set remain.
 //
-// It returns the state's sequence number in g, and whether the caller must queue the state for
+// g is the state's shard of the visited set, and slot is its position in g's hash table. The
+// results are the state's sequence number in g, and whether the caller must queue the state for
 // expansion.
 func (s *search) mergeSleepSet(g *shard, batch *Batch, stateIndex uint32, slot int, isNew bool) (number int, mustQueue bool) {
 	asleep, next := uint64(batch.sleepSets[stateIndex]), 1-s.parity
@@ -111,10 +115,12 @@ func (s *search) mergeSleepSet(g *shard, batch *Batch, stateIndex uint32, slot i
 	return number, mustQueue
 }
 
-// expandAwake adds the successors of state to batch, skipping the transitions of the processes in
-// the state's sleep set. If usePersistentSets is true, it adds only a persistent set, if there is
-// one. If isSecondPass is true, it adds the transitions that an earlier persistent set left out. It
-// reports whether it used a persistent set, and whether the state has no successor.
+// expandAwake adds the successors of state to batch, under partial-order reduction. It skips the
+// steps of the processes in the state's sleep set, because other paths cover them.
+//
+// If usePersistentSets is true, it tries to add the steps of just one process and postpone the
+// rest; reduced says whether it did. If isSecondPass is true, it adds the steps that were postponed
+// earlier. terminal is true if the state has no successor.
 func (s *search) expandAwake(w *worker, state []uint32, id stateID, batch *Batch, usePersistentSets, isSecondPass bool) (reduced, terminal bool) {
 	record := s.shards[id.shard()].sleepRecords.ref(id.number())
 	asleep := uint32((*record | *record>>wokenShift(1-s.parity)) & realActors) // This is the sleep set at the start of the level.

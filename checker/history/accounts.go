@@ -96,14 +96,14 @@ func parseBalance(v Value) (int64, bool) {
 	return n, err == nil
 }
 
-// searchLazily looks for a linearization of a history of bank transfers, and reports whether it
-// found one. It is fast but incomplete. It places operations with an unknown outcome only where
-// they are needed: a few at a time, directly before an operation on the same key whose response is
-// impossible without them.
+// searchLazily is a fast but incomplete search for a linearization of bank transfers. It reports
+// whether it found one. ops and operations are the same history, the latter in the form that the
+// checker Porcupine takes.
 //
-// Transfers commute unless an account runs out of money, so a linearizable history nearly always
-// has such a linearization. The complete search, by contrast, may try all 2^k subsets of k
-// operations with an unknown outcome.
+// With k operations of unknown outcome, the complete search may try all 2^k subsets of them. This
+// search assumes that such an operation took effect only when it must: directly before an operation
+// on the same key whose response is otherwise impossible. That nearly always suffices, because
+// transfers commute unless an account runs out of money.
 func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b *budget) bool {
 	numOK := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
 	for maxRun := 1; maxRun < len(ops)-numOK && !b.exhausted(); maxRun *= 2 {
@@ -133,9 +133,10 @@ type lazyState struct {
 	remainingOK int
 }
 
-// lazyModel returns the Porcupine model for a fast but incomplete search for a linearization of
-// bank transfers. numOK is the number of successful operations in the history. At most maxRun
-// operations with an unknown outcome may be placed before each of them.
+// lazyModel returns the model of the accounts with which the checker Porcupine does a fast but
+// incomplete search for a linearization. The model allows at most maxRun operations with an unknown
+// outcome in a row before each successful operation. numOK is the number of successful operations
+// in the history.
 func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	step := func(at lazyState, in accountsInput) (bool, lazyState) {
 		if at.remainingOK == 0 { // All responses are explained, so the remaining order is irrelevant.

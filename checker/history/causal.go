@@ -167,10 +167,12 @@ func (c *causalChecker) findContradiction() *contradiction {
 	return nil
 }
 
-// checkSession returns a violation of causal consistency in the reads of one session, or nil. If a
-// write w causally precedes a read that returned another write v of the same key, the session must
-// have seen w before v. checkSession adds such edges in rounds, until it finds a cycle or no new
-// edge.
+// checkSession returns a violation of causal consistency in the reads of one client session, or nil
+// if there is none.
+//
+// Suppose that a read returned the write v, although another write w to the same key causally
+// precedes that read. Then the session must order w before v. checkSession keeps adding such
+// constraints until they form a cycle, which is a violation, or until no new one follows.
 func (c *causalChecker) checkSession(reads []readFrom) *contradiction {
 	o := newPartialOrder(c.edges)
 	for round := 1; ; round++ {

@@ -20,9 +20,9 @@ const DefaultMaxSteps = 5_000_000
 // Every key gets that quick search before the full limit is spent on any.
 const firstPassDivisor = 50
 
-// lazySearchDivisor limits the fast, incomplete search for a linearization that is tried first on
-// bank transfers. That search may take 1/lazySearchDivisor of the remaining search steps, which are
-// not deducted from those of the complete search.
+// lazySearchDivisor limits a fast but incomplete search for a linearization, which is tried on bank
+// transfers before the complete one. The fast search may take the remaining step limit divided by
+// this number. Its steps are not charged to the complete search.
 const lazySearchDivisor = 4
 
 // Options configures [Check], [CheckSequential] and [LinearizationPoints]. The zero value

@@ -60,9 +60,9 @@ func compareReturns(a, b *Operation) int {
 	return cmp.Or(cmp.Compare(a.Return, b.Return), cmp.Compare(a.ID, b.ID))
 }
 
-// prefixUntil returns the history ops as it was known at the moment when the operation last
-// returned. Operations that were still in flight get an unknown outcome. Later and failed
-// operations are omitted.
+// prefixUntil cuts the history ops off at the return of the operation `last`. Operations that were
+// still in flight at that moment get an unknown outcome. Operations that were invoked later, and
+// failed ones, are omitted.
 func prefixUntil(ops History, last Operation) History {
 	var part History
 	for _, op := range ops {
@@ -175,10 +175,13 @@ func withoutGroups(ops History, groups [][]int, offenderID int) History {
 	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return removed[op.ID] })
 }
 
-// isSoundReduction reports whether ops, a counterexample to linearizability, may be shrunk to
-// subset. It may if no remaining operation depends on a removed one, because a violation in subset
-// then proves one in ops. A read can always be removed. A write can be removed if subset never
-// observes its value and has no append or failed CAS; see the lemma at dropUnobservedWrites.
+// isSoundReduction reports whether a linearizability violation in subset would prove one in ops,
+// the history from which subset was taken. That is so if no remaining operation depends on a
+// removed one.
+//
+// A read can always be removed. A write can be removed if no operation in subset observes its
+// value, and subset has no append and no CAS with a failed comparison. The proof is at
+// dropUnobservedWrites.
 func isSoundReduction(ops, subset History) bool {
 	if isQueueOrLock(ops) {
 		return isSoundQueueOrLockReduction(ops, subset)

@@ -195,9 +195,9 @@ func (v Value) describe() i18n.Message {
 	return i18n.Plain(v.Text)
 }
 
-// describeState returns the value as the subject or object of a sentence about the order of a key's
-// values. An absent value is "the empty state" there, because "nothing must be newer than 1" would
-// be misread.
+// describeState formats the value for an explanation that compares the ages of a key's values. It
+// calls an absent value "the empty state" instead of "nothing", because "nothing must be newer than
+// 1" would be misread.
 func (v Value) describeState() i18n.Message {
 	if !v.Present {
 		return i18n.New("history.value.empty-state")

@@ -177,8 +177,8 @@ func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// revertedValue explains a linearizability violation in which clients saw the value observed, then
-// a different value, and then observed again, although it was written at most once. It returns the
+// revertedValue explains a linearizability violation in which a value came back: clients saw A,
+// then B, then A again, although A was written at most once. The argument is A. It returns the
 // empty message if that is not what happened.
 func (e *explainer) revertedValue(observed Value) i18n.Message {
 	if len(writersOf(e.ops, observed)) > 1 {

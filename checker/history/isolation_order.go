@@ -15,13 +15,13 @@ import (
 // reveal the order of all versions, it builds a polygraph and searches for an order without a
 // forbidden cycle.
 
-// checkLevel checks whether some order of each key's versions satisfies an isolation level, and
-// returns an anomaly if none does. level is an index into the result of [Levels].
+// checkLevel checks whether the writes to each key can be ordered so that the transactions satisfy
+// an isolation level. If they cannot, it also returns an anomaly. level is an index into the result
+// of [Levels], and committed[i] says whether transaction i committed.
 //
-// The transactions of a real database mostly take effect in real-time order, and an order that
-// respects real time is quick to find, so checkLevel tries that first. It ignores the times of the
-// transactions in outOfOrder, which are known to contradict real time. Each failed attempt adds
-// more transactions to that set.
+// For speed, it first tries to order the writes by real time, which nearly always works for a real
+// database. That attempt ignores the times of the transactions in outOfOrder, which are already
+// known to contradict real time.
 func (g *dependencyGraph) checkLevel(level int, committed []bool, outOfOrder History, b *budget) (verdict.Status, *finding) {
 	kinds, fallback := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
 	switch level {
@@ -63,9 +63,10 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, outOfOrder His
 // real time, which is fast, before it falls back to the general search.
 const maxRealTimeRounds = 5
 
-// solve searches for an order of each key's versions in which the dependencies of the given kinds
-// form no cycle. If every order has a cycle, it returns Violated and an anomaly. The anomaly is
-// named fallback if no single cycle is common to all orders.
+// solve searches for an order of the writes to each key in which the transactions' dependencies of
+// the given kinds form no cycle. If every order has a cycle, it returns Violated and an anomaly.
+// The anomaly is named after a cycle that all orders share. If there is no such cycle, it gets the
+// name in the argument `fallback`.
 func (g *dependencyGraph) solve(kinds dependencyKind, fallback Anomaly, b *budget) (verdict.Status, *finding) {
 	if found := g.findCycle(kinds); found != nil {
 		return verdict.Violated, found
@@ -99,10 +100,12 @@ func (g *dependencyGraph) indicesOf(txns History) []int {
 	return places
 }
 
-// explainUnsolvable describes why the transactions with the indices in part violate isolation under
-// every order of the keys' versions. It prefers to show one dependency cycle that exists under
-// every order. If there is none, it shows a small subset of the transactions, and names the anomaly
-// fallback.
+// explainUnsolvable returns the anomaly for transactions that violate isolation however their
+// writes are ordered. part holds their indices, and kinds says which dependencies must not form a
+// cycle.
+//
+// If one cycle exists in every order, the anomaly shows that cycle. Otherwise it shows a small
+// subset of the transactions, and gets the name in the argument `fallback`.
 func (g *dependencyGraph) explainUnsolvable(part []int, kinds dependencyKind, fallback Anomaly, b *budget) *finding {
 	if found := g.findCycle(kinds); found != nil {
 		return found
@@ -237,9 +240,12 @@ func (g *dependencyGraph) independentParts() [][]int {
 	return parts
 }
 
-// buildPolygraph turns the vertices in part, renumbered from 0, into a polygraph: a graph with
-// fixed edges, plus open choices of how to order the versions of a key. Dependencies of the given
-// kinds become its edges. Each other dependency only forbids a path in the opposite direction.
+// buildPolygraph states the search for an order of each key's writes as a polygraph: a graph with
+// fixed edges, plus open choices between edges. It covers the vertices of g that part lists, and
+// part[i] becomes vertex i.
+//
+// A dependency from a to b becomes a fixed edge if its kind is in kinds. Otherwise it only forbids
+// a path from b to a.
 func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *polygraph {
 	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: kinds&rw != 0}
 	local := make(map[int]int, len(part))

@@ -316,13 +316,13 @@ func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 	return orders
 }
 
-// elementVersionOrders models each element of the set named key as a key of its own, with the two
-// versions "absent" and "present", and records which reads saw each version. reads must be sorted
-// by the size of their results. added holds the elements that committed transactions added to the
-// set, and is modified.
+// elementVersionOrders lets the isolation check treat a set like a group of registers. Each element
+// of the set named key becomes a register with two versions, "absent" and then "present". The
+// result records, for each element, which reads saw which version.
 //
-// If two reads each contain an element that the other lacks, it stops after those two elements,
-// because they already form a dependency cycle.
+// added holds the elements that committed transactions added, and is modified. reads must be sorted
+// by the size of their results. If two reads each contain an element that the other lacks, the
+// function stops early, because these two elements already prove a violation.
 func (t *isolationChecker) elementVersionOrders(key string, added map[string]bool, reads []txnRead) []versionOrder {
 	var orders []versionOrder
 	link := func(text string, without, with []int) {

@@ -11,18 +11,18 @@ import (
 // passes would still be correct, but would slow the search.
 const maxNarrowPasses = 8
 
-// narrowIntervals speeds up the search on a register by shortening the intervals of ops in place,
-// where their values reveal their order. It does not change whether ops is linearizable. It applies
-// two rules.
+// narrowIntervals speeds up the search for a linearization of a register's operations. Where the
+// values reveal the order of two operations, it shortens their time intervals in place. This does
+// not change whether ops is linearizable. Let w be the only write of a value v that is not the
+// initial value. Two rules apply.
 //
-// First, if w is the only writer of a value v that is not the initial value, then w precedes every
-// operation that certainly observes v. So w can be taken to have returned when the first of those
-// observers returned, and the observers to have been invoked no earlier than w. If w is an
-// indeterminate CAS, it did swap.
+// First, w precedes every operation that certainly observes v. So w's return moves up to the
+// earliest return of these operations, and none of them starts before w. If w is a CAS with an
+// unknown outcome, it must have swapped.
 //
-// Second, w and the reads of v form a block that no other write interrupts. So if one operation of
-// a block certainly precedes one operation of another block, all of them do. (Gibbons and Korach,
-// "Testing Shared Memories", 1997, check registers by this rule alone.)
+// Second, no other write can come between w and the reads of v, so they form a block. If one
+// operation of block A certainly precedes one of block B, then all of A precedes all of B (Gibbons
+// and Korach, "Testing Shared Memories", 1997).
 //
 // An append may produce any value, so a history with appends is left unchanged.
 func narrowIntervals(ops History) {
@@ -65,6 +65,7 @@ type valueWriters struct {
 	writer int // writer is the index of one of them.
 }
 
+// These constants take the place of an index where there is nothing to refer to.
 const (
 	// noWriter is used in place of the index of the operation that wrote a value, if the value does
 	// not have exactly one writer.
@@ -182,9 +183,9 @@ func (n *narrower) narrowBlocks() bool {
 	return changed
 }
 
-// latestBefore returns, for each block (a value's only write with all its reads), the latest
-// invocation time in any other block that certainly precedes it. It sweeps the blocks in order of
-// their earliest return, and tracks the two latest times so that it can exclude the block itself.
+// latestBefore returns, for each block, a time before which none of its operations can take effect.
+// A block is a value's only write together with all reads of that value. The time is the latest
+// invocation in any other block that certainly comes earlier, or math.MinInt64 if there is none.
 func latestBefore(blocks []block) []int64 {
 	byReturn, byInvoke := make([]int, len(blocks)), make([]int, len(blocks))
 	for i := range blocks {

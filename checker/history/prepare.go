@@ -97,17 +97,16 @@ func dropIneffective(ops History) History {
 	})
 }
 
-// dropUnobservedWrites removes the indeterminate operations that write a value which no operation
-// observes, unless dependsOnUnobservedWrites(ops) is true. It modifies ops in place.
+// dropUnobservedWrites speeds up the search for a linearization. It removes from ops, in place,
+// each write with an unknown outcome whose value no operation observes. It does nothing if ops has
+// an append or a CAS with a failed comparison, because those can depend on a value without
+// revealing it.
 //
-// The following lemma shows that this preserves linearizability; isSoundReduction uses it too. Let
-// D be a set of operations that write values which no operation outside D observes, and let no
-// other operation be an append or a failed comparison. Take a linearization of all operations.
-// Wherever the latest effective write is in D, the next operation outside D observes nothing: it is
-// a Write, or an indeterminate CAS that expects another value and so has no effect. Move every such
-// CAS to the end, which is allowed because it is indeterminate, and remove D. Every observing
-// operation still follows the same write as before, so the rest is a linearization. Conversely, a
-// linearization without some indeterminate operations can be extended by putting them at its end.
+// Lemma: removing a set D of unobserved writes keeps a history linearizable. In a linearization,
+// the first remaining operation after a write in D observes nothing. So it is either a Write, or a
+// CAS with an unknown outcome that had no effect and can move to the end. Without D, every read
+// therefore still follows the same write. Conversely, writes with an unknown outcome can be added
+// back at the end of any linearization.
 func dropUnobservedWrites(ops History) History {
 	unsure := slices.ContainsFunc(ops, func(op Operation) bool { return op.Outcome == Info })
 	if !unsure || dependsOnUnobservedWrites(ops) {

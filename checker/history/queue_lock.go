@@ -18,14 +18,13 @@ func isQueueOrLock(ops History) bool {
 	return len(ops) > 0 && slices.Contains([]Kind{Enqueue, Dequeue, Acquire, Release}, ops[0].Kind)
 }
 
-// prepareQueueOrLock returns the queue or lock operations that the search needs, each with a finite
-// return time. It drops failed operations, and indeterminate ones that cannot matter.
+// prepareQueueOrLock returns the queue or lock operations that the search for a linearization
+// needs, each with a finite return time. It drops failed operations, and two kinds of operation
+// with an unknown outcome.
 //
-// An indeterminate enqueue cannot matter if no dequeue returned its element: the enqueue and any
-// indeterminate dequeue that removed the element can move to the end of the order. An indeterminate
-// acquire cannot matter unless its session certainly releases the lock later: another session could
-// get the lock only after an indeterminate release, and without both operations the lock is just as
-// free.
+// The first is an enqueue whose element no dequeue returned. The second is an acquire that no
+// successful release by the same session follows. No response depends on either, so the search may
+// assume that they never took effect.
 func prepareQueueOrLock(ops History) History {
 	dequeued, released := map[string]bool{}, map[uint64]int64{}
 	for i := range ops {
@@ -223,10 +222,12 @@ func queueOrLockGroups(ops History) [][]int {
 	return slices.Concat(elements.ids, pairs, sessions.ids)
 }
 
-// keepDequeuesUnknown keeps a shrunk counterexample from seeming to dequeue an element that was
-// never enqueued. restored holds its operations with their real outcomes, and shrunk holds them
-// with the outcomes used while shrinking, which may be unknown. It returns restored, with a dequeue
-// replaced by its version in shrunk if the matching enqueue was removed.
+// keepDequeuesUnknown keeps a shrunk counterexample from showing a dequeue of an element whose
+// enqueue was removed, which would look like a different bug.
+//
+// shrunk is the counterexample as the shrinker saw it, in which operations still in flight have an
+// unknown outcome. restored holds the same operations with their real outcomes. The result is
+// restored, except that each such dequeue is taken from shrunk.
 func keepDequeuesUnknown(restored, shrunk History) History {
 	for i := range restored {
 		op := &restored[i]

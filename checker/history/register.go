@@ -60,6 +60,8 @@ type registerInput struct {
 	swapped bool
 }
 
+// newRegister returns the sequential specification of a register, for checking linearizability. The
+// values of a history's operations are added to it later.
 func newRegister() *register {
 	return &register{
 		values:      []Value{absentID: {}, unobservableID: {}}, // unobservableID has no entry in ids

@@ -236,9 +236,10 @@ func (s *sessionChecker) onWrite(state *sessionState, i, written int, observed [
 	}
 }
 
-// addImplication records that a session which sees the value s.values[written] also counts as
-// having seen the value earlier. i is the index of the writing operation. If both values belong to
-// one key, it also records which is older.
+// addImplication records that any session which reads the value s.values[written] has thereby also
+// seen the value `earlier`, as monotonic writes and writes-follow-reads require. i is the index of
+// the operation that wrote s.values[written]. If both values belong to the same key, it also
+// records that `earlier` is the older one.
 func (s *sessionChecker) addImplication(earlier seenValue, i, written int) {
 	if s.writer[earlier.value] == initialWriter {
 		return // The initial value is the oldest anyway.
@@ -328,9 +329,10 @@ func (s *sessionChecker) addConstraint(set constraintSet, older, newer int, from
 	}
 }
 
-// isWeakerThan reports whether c would explain a violation less well than a constraint on the same
-// two values with the given fromGuarantee and evidence. A constraint that follows from the checked
-// session guarantee is better. Among equals, one that rests on fewer operations is better.
+// isWeakerThan reports whether c should be replaced by another proof that the same value is older
+// than the same other value, because that proof explains a violation better. The arguments describe
+// the other proof. A proof is better if it follows from the session guarantee being checked
+// (fromGuarantee) or, in a tie, if it needs fewer operations (evidence).
 func (c constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
 	return fromGuarantee && !c.fromGuarantee || fromGuarantee == c.fromGuarantee && len(evidence) < len(c.evidence)
 }

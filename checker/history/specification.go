@@ -23,12 +23,12 @@ type specification interface {
 	input(op *Operation) any
 }
 
-// toPorcupine converts op to the form that the linearizability checker Porcupine takes. The times
-// of op may have been tightened for the search; original is the operation as it was recorded, and
-// row is its row in the HTML timeline.
+// toPorcupine converts op to the form that the linearizability checker Porcupine takes. original is
+// op as it was recorded, before its times were tightened for the search. row is its row in the HTML
+// timeline.
 //
-// Porcupine's input field gets both request and response, so its output field is free to carry
-// original for display. Porcupine's time intervals are closed, like those of this package.
+// In the result, Input holds both the request and the response, and Output holds original, for
+// display. The times are copied unchanged, because both packages treat intervals as closed.
 func toPorcupine(s specification, op, original *Operation, row int) porcupine.Operation {
 	return porcupine.Operation{ClientId: row, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
 }

@@ -62,8 +62,9 @@ func checkTotals(ctx context.Context, history History, model Model, options Opti
 	return result, err
 }
 
-// counterBound is the change, at one time, of the lowest and highest value that a counter can have.
-// Once a list of them has been accumulated, each holds the sum of all changes up to its time.
+// counterBound says by how much the lowest and the highest possible value of a counter change at
+// one time. For example, invoking an add of 5 raises upper by 5, and its success raises lower by 5.
+// After counterBounds.accumulate, the fields hold the sums of all changes up to that time.
 type counterBound struct{ time, lower, upper int64 }
 
 // counterBounds lists how the lowest and highest possible value of a counter change over time. One

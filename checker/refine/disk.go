@@ -17,9 +17,10 @@ func (x *stepChecker) endInitialHistory(epoch zab.Epoch) {
 	x.dropAdoptMarkers()
 }
 
-// dropAdoptMarkers updates which epoch the node may write as its currentEpoch. The queue of pending
-// log changes contains a marker wherever an epoch's initial history ends. A marker at the front of
-// the queue means that this history is durable, so the marker is removed and its epoch is allowed.
+// dropAdoptMarkers allows the node to write a new currentEpoch once that epoch's initial history is
+// on disk. In s.PendingOps, the queue of log changes that are not yet durable, an OpAdoptEpoch
+// marker follows the last change of such a history. dropAdoptMarkers removes the markers that have
+// reached the front of the queue, and stores the epoch of the last in s.AdoptableEpoch.
 func (s *Server) dropAdoptMarkers() {
 	for len(s.PendingOps) > 0 && s.PendingOps[0].Kind == OpAdoptEpoch {
 		s.AdoptableEpoch = s.PendingOps[0].Epoch
@@ -143,9 +144,9 @@ func (x *stepChecker) nextOp() *LogOp {
 	return nil
 }
 
-// damageIsOnDisk applies to a server that has found unreadable records in its log. It reports
-// whether the truncation that removes them is still to be written. Until then, a restart would find
-// them again.
+// damageIsOnDisk reports whether a node that found unreadable records in its log has yet to
+// truncate them, so that a restart would find them again. Call it only for a node with a damaged
+// log.
 func (x *stepChecker) damageIsOnDisk() bool {
 	op := x.nextOp()
 	return op != nil && op.Kind == OpTruncate

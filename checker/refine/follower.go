@@ -65,12 +65,12 @@ func (f *FollowerState) matches(epoch zab.Epoch, attempt uint64) bool {
 	return epoch == f.Epoch && attempt == f.Attempt
 }
 
-// onPropose appends the transaction in record, which the leader of epoch has proposed, to the
-// follower's history. It returns the transaction's zxid and true.
+// onPropose handles a proposal from the leader of epoch: it appends the transaction in record to
+// the follower's history, and returns its zxid and true.
 //
-// It returns false, and changes nothing, if the follower's handshake in that epoch has not reached
-// minStage, or if the transaction does not directly follow the history. After such a gap, the node
-// must leave its leader without writing.
+// It changes nothing and returns false in three cases: the follower is in another epoch, its
+// handshake with the leader has not reached minStage, or the transaction would leave a gap in its
+// history. After a gap, the node must leave its leader without writing the transaction.
 func (x *stepChecker) onPropose(epoch zab.Epoch, record protocols.Record, minStage FollowerStage) (zab.Zxid, bool) {
 	t, ok := txnOf(record)
 	f := &x.Follower

@@ -325,10 +325,10 @@ func (x *stepChecker) checkCommitMessage(peer protocols.NodeID, peerIndex int, m
 	}
 }
 
-// commitUpTo commits all transactions up to zxid z in the model of the leader, like the Zab.tla
-// action LeaderProcessACK. If no quorum has acknowledged z, it records a violation and returns
-// false. describeEffect supplies the violation's text: what the node did that requires z to be
-// committed.
+// commitUpTo marks all transactions up to zxid z as committed at the leader, like the Zab.tla
+// action LeaderProcessACK. It is called when the node does something that requires z to be
+// committed, such as sending COMMIT. If no quorum has acknowledged z, it records a violation and
+// returns false; describeEffect then says what the node did.
 func (x *stepChecker) commitUpTo(z zab.Zxid, describeEffect effectDescription) bool {
 	leader := &x.Leader
 	const action = LeaderProcessACK

@@ -16,14 +16,15 @@ import (
 	"quorumlab/protocols/recipes"
 )
 
-// Invariants describes everything that is checked with the protocols in known: the invariants of
-// single steps, the refinement of a specification, and the properties of whole runs.
+// Invariants returns the definitions of all properties that can be checked: the invariants of the
+// protocols in known and of the client applications, conformance to Zab's TLA+ specification, and
+// the properties of whole runs, such as linearizability.
 func Invariants(known catalog.Catalog) []invariant.Description {
 	return slices.Concat(invariant.All(allOwners(known)...), []invariant.Description{refine.Description()}, property.All())
 }
 
-// Reasons says, for each way of executing a protocol, why it cannot check an invariant. A zero
-// message means that it can.
+// Reasons says why the simulator, the model checker or a real cluster cannot check a certain
+// invariant. A field is the zero Message if the invariant can be checked there.
 type Reasons struct {
 	// Simulator is the reason for simulated runs.
 	Simulator i18n.Message
@@ -33,7 +34,9 @@ type Reasons struct {
 	RealCluster i18n.Message
 }
 
-// WhyUnchecked returns the reasons why the named invariant, one of Invariants(known), is not checked.
+// WhyUnchecked says whether the simulator, the model checker and a real cluster can check the named
+// invariant, and if not, why. known is the catalog of protocols in which the invariant is looked
+// up.
 func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	owners := slices.DeleteFunc(allOwners(known), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
 	definition := protocols.Invariant{Name: name}

@@ -32,9 +32,10 @@ type KindCount struct {
 	Steps uint64 `json:"steps"`
 }
 
-// Coverage returns, in kinds, how often the search with result r generated each kind of step. If
-// the model counts finer cases, such as a node's handling of each message type, branches holds
-// those counts. neverTaken names the kinds and cases that did not occur.
+// Coverage reports which parts of the model m a search exercised, given the search's result r.
+// kinds counts the steps of each kind, such as deliveries or crashes. branches counts finer cases,
+// such as each message type, if m is a BranchReporter. neverTaken names the kinds and cases that
+// never occurred.
 func Coverage(r *explore.Result, m explore.Model) (kinds []KindCount, branches []Branch, neverTaken []string) {
 	kinds, neverTaken = []KindCount{}, []string{}
 	for kind, name := range m.Kinds() {

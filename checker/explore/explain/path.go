@@ -45,15 +45,16 @@ type Change struct {
 	After i18n.Message `json:"after"`
 }
 
-// Differ is a model that reports a step's changes itself, because its states are too big to
-// describe in full.
+// Differ is implemented by a model whose states are too big to print in full. For each step of a
+// counterexample, the model lists only what changed.
 type Differ interface {
 	explore.Model
 	// Differences lists the parts that differ between two states.
 	Differences(before, after []uint32) []Change
 }
 
-// StateDescriber is a model of processes whose states are small enough to describe in full.
+// StateDescriber is implemented by a model that can print its states in full, so that a
+// counterexample can show what each step changed.
 type StateDescriber interface {
 	explore.Model
 	// Processes names the actors, in the order of their numbers.

@@ -22,9 +22,9 @@ type Interner[K comparable, T any] struct {
 	_     CacheLinePad
 }
 
-// internerTable is the hash table, with open addressing, that finds the number assigned to an
-// interned key. A free slot is 0. A used slot has 1 plus the key's number in its lower half, and
-// the upper half of the key's hash in its upper half.
+// internerTable is the open-addressing hash table in which an Interner looks up the number of a
+// key. A free slot is 0. In a used slot, the high 32 bits are those of the key's hash, and the low
+// 32 bits are the key's number plus 1.
 type internerTable struct {
 	seed  maphash.Seed
 	slots []atomic.Uint64
@@ -115,9 +115,10 @@ func (n *Interner[K, T]) Intern(key K, extraBytes int, newValue func() T) uint32
 	return id
 }
 
-// Bytes is like n.Intern for a key that is a byte slice: it returns the number that n assigns to
-// key. Only a new key is copied, and is stored with the result of newValue. extraBytes is the
-// memory that this value points to, and is added to n's reported memory use.
+// Bytes interns a key that is a byte slice, and returns the number that n assigns to it. It
+// allocates a copy of the key only if the key is new, and then stores the result of newValue with
+// it. extraBytes is the memory that this result points to, which counts towards n's reported memory
+// use.
 func Bytes[T any](n *Interner[string, T], key []byte, extraBytes int, newValue func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))

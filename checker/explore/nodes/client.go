@@ -212,10 +212,10 @@ func (m *Model) disconnectClients(s *mutableState, node protocols.NodeID) {
 	}
 }
 
-// requestsArriveAtOnce reports whether a client's request reaches its node in the same transition
-// in which the client sends it. That requires the option Limits.InstantCalls, and that no more
-// client timeouts are allowed in the run. faultCounts holds the packed counts of the run's faults
-// and timeouts so far.
+// requestsArriveAtOnce reports whether the model merges the sending and the arrival of a client's
+// request into one step. It does if Limits.InstantCalls is set and the run has used up its allowed
+// client timeouts. faultCounts is the element of the model state that counts the timeouts and
+// faults so far.
 func (m *Model) requestsArriveAtOnce(faultCounts uint32) bool {
 	return m.config.Limits.InstantCalls && budgetUsed(faultCounts, usedClientTimeouts) >= m.config.Budgets.ClientTimeouts
 }

@@ -113,9 +113,10 @@ func (x *expander) expandClockTick() bool {
 	return false
 }
 
-// replayClockTick repeats, in the simulator w, a transition of the model checker in which node's
-// clock ticks. stateBefore is the model state before the tick. It calls apply to fire each timer
-// that is due, unless the handler of an earlier timer has canceled or reset it.
+// replayClockTick fires, in the simulator w, the timers that the model checker fired when the clock
+// of node ticked. stateBefore is the model state before that tick. apply is the callback that
+// carries out each firing in w. A timer is skipped if the handler of an earlier one has canceled or
+// reset it.
 func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, stateBefore []uint32, apply func(sim.Choice, *sim.Fault)) {
 	var due []uint64
 	for _, timer := range m.nodeOf(stateBefore[node-1]).dueTimers() {

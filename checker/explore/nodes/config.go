@@ -134,8 +134,9 @@ type Budgets struct {
 	MembershipChanges int
 }
 
-// Limits make the search smaller by leaving out some orders of events. InstantCalls and
-// SkipNoOpDatagrams never cause the search to miss a violation, but the other limits may.
+// Limits holds the options that make a search smaller by leaving out some orders of events.
+// InstantCalls and SkipNoOpDatagrams never cause the search to miss a violation, but the other
+// options may.
 type Limits struct {
 	// BlockOnFsync gives a node no input while its fsync is running. The node may still crash.
 	BlockOnFsync bool

@@ -123,10 +123,10 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLin
 // property is violated. A note is a milestone that a node reports, such as becoming leader.
 var outlineNotes = []protocols.NoteKind{protocols.Leading, notes.Decided, notes.LockAcquired, notes.LockReleased}
 
-// collectEvents replays the counterexample path, and describes the events that belong in its
-// summary. These are the client operations that return, and the milestones that nodes report if
-// they are always important (such as becoming leader) or matter to the named property. Element i of
-// the result holds the events of step i, and element 0 those before the search began.
+// collectEvents replays the counterexample path, and describes the events that its summary should
+// show. These are the returns of client operations, and the important events that nodes report,
+// such as becoming leader. Which events are important depends in part on the violated property.
+// Element i of the result holds the events of step i, and element 0 those before the search began.
 func (m *Model) collectEvents(path *explore.Path, property string) ([][]i18n.Message, error) {
 	set, err := invariant.NewSet(slices.DeleteFunc(slices.Clone(m.invariants), func(i protocols.Invariant) bool { return i.Name != property })...)
 	if err != nil {

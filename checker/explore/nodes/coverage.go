@@ -252,11 +252,12 @@ type Gap struct {
 	Value string
 }
 
-// Unexplored returns the kinds of event and the message types that never occurred in a search of
-// this model. It leaves out what cannot occur at all, such as a broken stream on datagram links.
+// Unexplored returns the kinds of event and the message types that never occurred in the search
+// with result r, so that the user can be told what the verdicts do not cover. It omits what is
+// impossible anyway, such as a broken connection in a protocol that uses datagrams.
 //
-// If the search stopped early or took random walks, it returns only the events that the configured
-// limits on faults and timers rule out. A longer search might have met the others.
+// If the search was incomplete, a longer one might have met more events. Unexplored then returns
+// only the events that the limits on faults and timers forbid.
 func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 	config, b := &m.config, &m.config.Budgets
 	isExhaustive := r.IsComplete() && r.Walks == 0
@@ -293,8 +294,9 @@ func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 	return gaps
 }
 
-// scriptGaps lists the client requests that a search leaves out when it continues a simulated run.
-// It returns nil if the search does not continue one.
+// scriptGaps returns warnings about client requests that the search does not explore, for example
+// because it limits the number of clients. It applies only to a search that starts from the end of
+// a simulated run, and otherwise returns nil.
 func (m *Model) scriptGaps() (gaps []Gap) {
 	prefix := m.config.Prefix
 	if prefix == nil {
@@ -328,8 +330,9 @@ func (m *Model) scriptGaps() (gaps []Gap) {
 	return []Gap{gap}
 }
 
-// ineffectiveBudgetGaps lists the faults that have a budget, but that another setting
-// kept out of the search r.
+// ineffectiveBudgetGaps returns a warning if the user allowed disk losses or configuration edits,
+// but the search with result r explored none. Both happen at a restart, so they need crashes and
+// restarts to be allowed too.
 func (m *Model) ineffectiveBudgetGaps(r *explore.Result) (gaps []Gap) {
 	b := &m.config.Budgets
 	if b.DiskLosses+b.Edits > 0 && r.StepsByKind[kindRestart] == 0 {
@@ -370,8 +373,8 @@ func (m *Model) typeGaps() (gaps []Gap) {
 	return gaps
 }
 
-// timerGaps returns a warning that the search was incomplete if the nodes set timers of which none,
-// or only some, ever fired.
+// timerGaps returns a warning if the nodes set timers that never fired during the search with
+// result r. The warning names the setting that would let them fire.
 func (m *Model) timerGaps(r *explore.Result) []Gap {
 	names := m.TimerNames()
 	if len(names) > 0 && r.StepsByKind[kindFire]+r.StepsByKind[kindClockTick] == 0 {

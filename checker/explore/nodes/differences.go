@@ -12,9 +12,10 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// listViolations names the violated invariants, given monitorID, the ID of an interned state of the
-// invariant checkers. It also describes a node's panic, a message that claims more than its sender
-// has on disk, or a deviation from the specification, if there was one.
+// listViolations describes the violations that a model state has recorded. monitorID is the element
+// of that state which stands for the invariant checkers. The text names the violated invariants. It
+// also mentions a node's panic, a message sent before the necessary fsync, or a deviation from the
+// specification.
 func (m *Model) listViolations(monitorID uint32) i18n.Message {
 	o := m.monitors.At(monitorID)
 	var all []i18n.Message

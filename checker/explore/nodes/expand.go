@@ -46,8 +46,8 @@ type mutableState struct {
 // isUp reports whether a node is running.
 func (s *mutableState) isUp(node protocols.NodeID) bool { return s.upNodes>>(node-1)&1 != 0 }
 
-// transitionOf returns the new state and the output of a node when it handles an input, such as a
-// message or a timer, in this model state. It does not change the model state.
+// transitionOf returns what node would do if it handled the input a, such as a message or a timer,
+// in the model state s: its next state and its output. It does not change s.
 func (s *mutableState) transitionOf(node protocols.NodeID, a input) *transition {
 	a.instantFsync = s.instantFsync
 	return s.m.transitionOf(s.nodeWord(node), a)

@@ -126,10 +126,11 @@ func (m *Model) newOperation(id int, client protocols.ClientID, command protocol
 	return op
 }
 
-// History returns, in ops, the clients' operations along path, sorted by invocation. initial holds
-// artificial writes that give the keys their initial values. Each timestamp divided by
-// history.TicksPerStep is the number of a transition in path, or 0 for anything before the start of
-// the search.
+// History returns the client operations along an explored path, sorted by invocation. initial holds
+// artificial writes that give the keys their initial values.
+//
+// The model has no clock, so the operations' times encode step numbers: a time t belongs to step
+// t/history.TicksPerStep of the path. Step 0 stands for everything before the start of the search.
 func (m *Model) History(path *explore.Path) (initial, ops history.History) {
 	var entries []historyEntry
 	entrySteps := make([][]int64, len(m.config.Clients)) // the step of each entry, by client

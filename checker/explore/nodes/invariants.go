@@ -45,9 +45,9 @@ type monitor struct {
 	committed []uint64
 }
 
-// observation holds what the invariant checkers need to know about one transition: a node's boot or
-// crash, its replies to clients, the milestones that it reported (notes, such as winning an
-// election), or the successful return of a client's request.
+// observation is the summary of one model step that is passed to the invariant checkers. It
+// describes a node's boot or crash, the replies and reported events (such as winning an election)
+// of a node's step, or the successful return of a client's request.
 type observation struct {
 	Stopped protocols.NodeID  // the node that crashed, or 0
 	Node    protocols.NodeID  // the node that took the step, or 0
@@ -145,10 +145,10 @@ func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 // faults.
 func (v view) IsHealthy() bool { return false }
 
-// observeNodeStep interns a summary of how node c handled event, for the invariant checkers. The
-// summary includes the node's replies to clients and its notes, which report milestones such as
-// winning an election. It returns 1 plus the ID of the summary, or 0 if nothing in the step matters
-// to the checkers.
+// observeNodeStep stores a summary of how node c handled event, for the invariant checkers to read
+// later. The summary includes the node's replies to clients, and the notes in which it reported
+// events such as winning an election. The result is 1 plus the summary's index in m.observations,
+// or 0 if the step does not matter to the checkers.
 func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
 	o := m.newObservation(c, event, notes, replies)
 	if o == nil {
@@ -192,10 +192,10 @@ func (m *Model) internObservation(o *observation) uint32 {
 	return 1 + internEncoded(m, &m.observations, o, func() *observation { return o })
 }
 
-// advanceMonitor makes the invariant checkers check one more transition. It takes monitorID, the ID
-// of the checkers' interned state, and returns the ID of their next state. observationRef is 1 plus
-// the ID of the transition's interned summary, or 0 if the transition does not matter to the
-// checkers.
+// advanceMonitor runs the invariant checkers on one more step of the model, and returns the ID of
+// their resulting state. monitorID is the ID of their state before, in m.monitors. observationRef
+// is 1 plus the index of the step's summary in m.observations, or 0 if the step does not matter to
+// the checkers.
 func (m *Model) advanceMonitor(monitorID, observationRef uint32) uint32 {
 	if observationRef == 0 {
 		return monitorID
@@ -249,9 +249,10 @@ func (m *Model) observationsTo(monitorID uint32) (all []*observation) {
 	return all
 }
 
-// internMonitor returns the ID that represents the current state of the invariant checkers in set;
-// equal states get the same ID. It first adds the checkers' verdicts to summary, and stores summary
-// under the ID if the state is new.
+// internMonitor returns the number that stands, in model states, for the current state of the
+// invariant checkers in set. Equal states get the same number. summary is the record to store under
+// a new number. The caller fills in how the state was reached, and internMonitor adds which
+// invariants are violated.
 func (m *Model) internMonitor(set *invariant.Set, summary *monitor) uint32 {
 	tested := uint64(0)
 	for i, f := range set.Verdicts() {
@@ -488,9 +489,9 @@ func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (prot
 	return nil, false, true // The request is the operator's, or was made before the start.
 }
 
-// Resource lets invariant checkers ask how many locks a transaction holds at a participant in a
-// commit protocol. It returns h itself, the read-only stand-in for that participant. It returns nil
-// if the node neither voted on nor decided a transaction in the transition being checked.
+// Resource returns the object that invariant checkers ask how many locks a transaction holds at a
+// participant in a commit protocol. That object is h itself, which has a copy of the counts. The
+// result is nil unless the participant voted on or decided a transaction in the step being checked.
 func (h *nodeView) Resource() commit.Resource {
 	if h.Locks == nil {
 		return nil

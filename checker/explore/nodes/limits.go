@@ -92,8 +92,9 @@ func (m *Model) skipsNoOpDatagrams() bool {
 	return m.config.Limits.SkipNoOpDatagrams && m.config.Protocol.Links == protocols.Datagram && !m.config.CheckLiveness
 }
 
-// completeFsyncs completes the running fsyncs of all nodes once no more crashes are allowed in the
-// run, because their timing then no longer matters. It does so only if nodes block during an fsync.
+// completeFsyncs finishes all running fsyncs in the state s at once, if the run has used up its
+// allowed crashes. Without a further crash the timing of an fsync no longer matters, so this saves
+// states. It does nothing unless Limits.BlockOnFsync is set.
 func (x *expander) completeFsyncs(s *mutableState) {
 	if !x.config.Limits.BlockOnFsync || budgetUsed(*s.budgets(), usedCrashes) < x.budgets.Crashes {
 		return

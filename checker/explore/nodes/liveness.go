@@ -49,19 +49,19 @@ func (m *Model) prepareLiveness() error {
 // enabled. There is a class for each directed link, for each node (its fsync or restart), for each
 // client, for healing the partition, and for each timer.
 
-// linkClass returns the bit that stands for the deliveries from one node to another in fairness
-// constraints: a fair run cannot put them off forever. If the two nodes are the same, the bit
-// stands for that node's fsync and restart.
+// linkClass returns the bit that stands for the fairness constraint "messages from node from to
+// node to are eventually delivered" in the liveness check. If from equals to, the constraint is
+// instead that this node eventually completes its fsync or restarts.
 func (m *Model) linkClass(from, to protocols.NodeID) uint64 {
 	return 1 << (int(from-1)*m.nodeCount + int(to-1))
 }
 
-// clientClass returns the bit that stands for a client's steps in fairness constraints: a fair run
-// cannot put them off forever.
+// clientClass returns the bit that stands for the fairness constraint "this client eventually takes
+// its next step" in the liveness check.
 func (m *Model) clientClass(client int) uint64 { return 1 << (m.nodeCount*m.nodeCount + client) }
 
-// healClass returns the bit that stands for the healing of a partition in fairness constraints: a
-// fair run cannot put it off forever.
+// healClass returns the bit that stands for the fairness constraint "a partition eventually heals"
+// in the liveness check.
 func (m *Model) healClass() uint64 { return 1 << (m.nodeCount*m.nodeCount + len(m.config.Clients)) }
 
 // timerClasses assigns each timer of each node a bit in the fairness constraints of the liveness
@@ -201,9 +201,10 @@ func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	}
 }
 
-// setIdleField stores value in the successor state that is being built, in the counter usedIdle,
-// which liveness checks do not need for counting timers. With Config.RoundRobinClocks, value is the
-// node whose clock ticks next. Otherwise it is 1, to show that some timer has fired.
+// setIdleField stores value in the successor state that is being built, in a spare field that the
+// liveness check uses to track timers. With Config.RoundRobinClocks, value is the node whose clock
+// ticks next. Otherwise it is 1, which records that some timer has fired. The field is the counter
+// at the bit offset usedIdle, which only other searches need for counting.
 func (x *expander) setIdleField(value int) {
 	budgets := x.next.budgets()
 	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(value)<<usedIdle

@@ -277,8 +277,9 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 	return all
 }
 
-// firstHistoryBit returns the bit that stands for the client history's first consistency model in
-// sets of violated properties. The other consistency models use the following bits.
+// firstHistoryBit returns the lowest of the bits that stand for consistency models, such as
+// linearizability, in a bit set of violated properties. The model Config.History.Properties[i] has
+// this bit shifted left by i.
 func (m *Model) firstHistoryBit() uint64 { return bitFirstInvariant << len(m.invariants) }
 
 // faultFreeInvariant is the name of the invariant that applies only to runs without faults and

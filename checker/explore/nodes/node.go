@@ -420,8 +420,9 @@ func (m *Model) internMessage(message protocols.Message) uint32 {
 	return internEncoded(m, &m.messages, message, func() protocols.Message { return message })
 }
 
-// internReply returns the number that stands for the result or refusal in a reply, regardless of
-// the client and the request.
+// internReply returns the number that stands for the contents of a node's reply to a client: its
+// result, or its reason for refusing. Replies with the same contents get the same number, whichever
+// client and request they are for.
 func (m *Model) internReply(e protocols.Reply) uint32 {
 	e.Client, e.Request = 0, 0
 	return internEncoded(m, &m.replies, e, func() protocols.Reply { return e })

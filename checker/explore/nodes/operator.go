@@ -18,13 +18,13 @@ import (
 // If Budgets.Edits is positive, a crashed node may restart with a newer version and an edited
 // configuration.
 
-// configEdit returns the upgrade with which the search may restart a node. It consists of a newer
-// software version and of new values for the parameters that may differ between nodes and are still
-// at their defaults.
+// configEdit returns the upgrade that the search applies when it restarts node id with an edited
+// configuration. The node gets a newer software version. It also gets new values for those
+// parameters that may differ between nodes and are still at their defaults.
 //
-// Changes to settings that all nodes must share, or to the peer list, need not be explored. They
-// amount to a node that stays down, or to a partition. The peer list changes only if a deliberately
-// injected bug skips the configuration check at boot.
+// Other edits are not explored, because they only keep the node down or cut it off, which crashes
+// and partitions already cover. The exception is the peer list, which is edited if
+// Config.SkipConfigCheck lets the node boot with a wrong one.
 func (m *Model) configEdit(id protocols.NodeID) sim.Edit {
 	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
 	for _, p := range m.config.Protocol.Parameters {

@@ -37,6 +37,7 @@ type StartError struct {
 	Reason string
 }
 
+// Error says why the search cannot start from the end of the simulated run.
 func (e *StartError) Error() string { return e.Reason + ", which the model checker cannot represent" }
 
 // startErrorf returns the error for a simulated run from whose final state the model checker cannot

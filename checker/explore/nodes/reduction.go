@@ -126,12 +126,12 @@ func directionTo(node, peer protocols.NodeID) int {
 	return 1
 }
 
-// Project erases from a state vector everything that cannot influence the other nodes and clients
-// while one node or client (the actor) does nothing. Partial-order reduction then has fewer states
-// to visit when it tests whether the others can affect that actor.
+// Project simplifies state in place for partial-order reduction, which asks whether anybody can
+// affect actor (a node or a client) while actor waits. It erases what is irrelevant to that
+// question, so that fewer states must be visited to answer it.
 //
-// For a node, it erases the node's own state, all but the first packet in each queue to it, the
-// client history and the state of the invariant checkers.
+// For a node, it erases the node's own state, the contents of the packets to it, the client history
+// and the invariant checkers' state. For a client, it keeps only the clients' states.
 func (x *expander) Project(state []uint32, actor int) {
 	if actor >= x.nodeCount { // For a client, only the client states matter.
 		clear(state[:x.clientWordIndex(0)])
@@ -216,9 +216,10 @@ func (x *expander) otherClientsActive(client int) bool {
 	return false
 }
 
-// checkAffectsFrozen serves partial-order reduction, which holds one node still and explores the
-// steps of the others. It sets x.affectsActor if the current step changes what the held node can
-// receive. It then erases the parts of the successor state that are irrelevant to that question.
+// checkAffectsFrozen sets x.affectsActor if the step that is being built changes which packets or
+// requests the node x.frozenNode can receive next. Partial-order reduction asks this while it keeps
+// that node idle and explores the steps of the others. checkAffectsFrozen also erases the client
+// history and other irrelevant parts from the successor, so that fewer states are visited.
 func (x *expander) checkAffectsFrozen() {
 	id, next := x.frozenNode, x.next.words
 	for _, peer := range x.ids {
@@ -282,13 +283,14 @@ func (x *expander) declareActor(kind, a, b int) {
 	}
 }
 
-// affectedActors returns, as a bit set, the actors (nodes and clients) that the current step of the
-// given actor affects. It finds them by comparing the states before and after the step. isLocal is
-// false if the step changes a node other than the actor.
+// affectedActors tells partial-order reduction which nodes and clients are affected by the step
+// that is being built, which actor takes. It compares the states before and after the step, and
+// returns them as a bit set. isLocal is false if the step changes another node, or a link between
+// two other nodes.
 //
-// A new message queues behind those in flight, so sending it does not affect the steps that the
-// receiver can already take. A reply goes to a client that waits at the replying node, so it cannot
-// conflict with another node's reply.
+// Sending a message does not affect the receiver, because the message queues behind those that it
+// can already receive. Replies of different nodes never conflict, because a client waits at one
+// node only.
 func (x *expander) affectedActors(actor int) (touched uint32, isLocal bool) {
 	now, next := x.current, x.next.words
 	for i := range x.nodeCount {

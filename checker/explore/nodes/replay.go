@@ -24,6 +24,7 @@ func (m *Model) Replay(path *explore.Path) error {
 // observerFunc adapts a function to sim.Observer.
 type observerFunc func(*sim.World, *sim.Step)
 
+// Observe calls f with a step of the simulator.
 func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 
 // ignoreStep is an observer of simulator steps that does nothing.
@@ -113,12 +114,12 @@ func (m *Model) simClient(w *sim.World, client int) *sim.Client {
 	return &w.Clients[m.config.Clients[client].id-1]
 }
 
-// ReplayStep repeats the model transition that label identifies in the simulator w. It calls apply
-// with each event or fault that the transition consists of, and apply must carry it out in w.
+// ReplayStep makes the simulator w take the model checker's step that label identifies. It passes
+// each event or fault of the step to apply, which must carry it out in w.
 //
-// stateBefore and stateAfter are the model states around the transition. stateAfter is nil for the
-// transitions that lead up to the start of the search, in which each fsync is a transition of its
-// own.
+// stateBefore and stateAfter are the model states before and after the step. Pass a nil stateAfter
+// for a step between boot and the start of the search; fsyncs are then left pending, because there
+// they are steps of their own.
 func (m *Model) ReplayStep(w *sim.World, label explore.Label, stateBefore, stateAfter []uint32, apply func(sim.Choice, *sim.Fault)) error {
 	if err := m.replayMainPart(w, label, stateBefore, apply); err != nil {
 		return err
@@ -140,8 +141,10 @@ func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, apply fu
 	return m.ReplayStep(w, path.Steps[i], path.States[i], path.States[i+1], apply)
 }
 
-// replayMainPart repeats a step of the model in the simulator, but not the requests, replies and
-// fsyncs that the model completes as part of the same step.
+// replayMainPart makes the simulator w take the main event of the model step that label identifies,
+// such as a delivery or a crash. It leaves out the replies and fsyncs that the model completes
+// instantly in the same step. stateBefore is the model state before the step, and apply carries out
+// each event or fault in w.
 func (m *Model) replayMainPart(w *sim.World, label explore.Label, stateBefore []uint32, apply func(sim.Choice, *sim.Fault)) error {
 	switch label.Kind() {
 	case kindRetry:

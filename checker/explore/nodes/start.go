@@ -93,9 +93,9 @@ func (m *Model) electLeader(stepper *explore.Stepper) error {
 	return nil
 }
 
-// nextTimer picks a transition that fires a timer, giving the nodes turns. It returns the index in
-// enabledSteps of the first timer firing at a node with an ID above afterNode or, if there is none,
-// at any node. It returns -1 if no step fires a timer.
+// nextTimer chooses which timer fires next, taking the nodes in round-robin order. afterNode is the
+// node whose timer fired last. The result is the index of the chosen step in enabledSteps, or -1 if
+// none of them fires a timer.
 func nextTimer(enabledSteps []explore.Label, afterNode int) int {
 	firstFrom := func(minNode int) int {
 		return slices.IndexFunc(enabledSteps, func(l explore.Label) bool {

@@ -61,9 +61,9 @@ func All() []modeldef.Definition {
 	}
 }
 
-// registerDefinition returns the definition by which users select and configure a model of a
-// replicated read/write register. Users can set the number of clients, the number of servers
-// (defaultServers unless set), and the kind of network. create builds the model from these values.
+// registerDefinition returns the catalog entry for a model of a replicated read/write register. Its
+// parameters are the number of clients, the number of servers (by default defaultServers) and the
+// kind of network. create builds the model from their values.
 func registerDefinition(name, summary string, defaultServers int, create func(modeldef.Values) (explore.Model, error)) modeldef.Definition {
 	return modeldef.Definition{
 		Name: name, Summary: summary, New: create,

@@ -98,8 +98,8 @@ func newPaxosInstance(p modeldef.Values, values []string) paxosInstance {
 	return paxosInstance{acceptors: acceptors, ballots: p.Int("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
 }
 
-// word returns the index in the state vector of the uint32 that encodes an acceptor of this Paxos
-// instance.
+// word returns the index of the element of the state vector that holds the given acceptor's
+// variables in this Paxos instance.
 func (s *paxosInstance) word(acceptor int) int { return s.index + acceptor*s.instanceCount }
 
 // maxBal returns the highest ballot that an acceptor has taken part in, or -1 if there is none.
@@ -134,9 +134,9 @@ func (s *paxosInstance) voters(state []uint32, ballot int) (set uint32) {
 // isMajority reports whether the bit mask set contains a majority of the acceptors.
 func (s *paxosInstance) isMajority(set uint32) bool { return bits.OnesCount32(set) > s.acceptors/2 }
 
-// acceptorsBelow returns the acceptors that have not taken part in ballot or in any higher one. It
-// returns them as two bit masks: byAcceptor is indexed by acceptor number, and byActor by the
-// process number that partial-order reduction uses.
+// acceptorsBelow returns the acceptors whose highest promised ballot is below ballot, as a bit mask
+// in two numberings. In byAcceptor, bit i is acceptor i. In byActor, each acceptor has the bit of
+// its process number, which partial-order reduction uses.
 func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (byAcceptor, byActor uint32) {
 	for a := range s.acceptors {
 		if s.maxBal(state, a) < ballot {
@@ -177,10 +177,12 @@ func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batc
 	}
 }
 
-// countPhase2a returns, for each value, in how many ways a ballot's leader can propose it. The
-// model must match the TLC model checker, which generates one successor for each way. There is one
-// way for each quorum whose 1b messages allow the value. In plain Paxos, each message with that
-// quorum's highest vote counts separately.
+// countPhase2a returns, for each value, how many times the model generates the step in which the
+// leader of ballot proposes that value. The duplicates exist only to match the statistics of the
+// TLC model checker.
+//
+// The step is generated once for each quorum whose 1b messages allow the value. In plain Paxos, if
+// several of these messages report the quorum's highest vote, it is generated once for each.
 func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxosValues]int) {
 	for _, quorum := range s.quorums {
 		lowest, highest, votes := ^uint32(0), uint32(0), 0

@@ -244,9 +244,10 @@ func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 	return m.endpoints.Intern(s, 0, func() (moves atomic.Uint64) { return })
 }
 
-// transitionsAt returns the range of m.transitions that holds the effects of all possible message
-// deliveries to one server or client. endpointID identifies that process's local state and incoming
-// messages in m.endpoints. The effects are computed on first use.
+// transitionsAt returns the cached effects of delivering each of the messages that one server or
+// client can receive next. They are the count elements of m.transitions from index first on, and
+// are computed on first use. endpointID is the number of the receiver's local state and inbox in
+// m.endpoints.
 func (m *Register) transitionsAt(endpointID uint32) (first, count uint32) {
 	known := m.endpoints.Ref(endpointID)
 	moves := known.Load()

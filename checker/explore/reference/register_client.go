@@ -8,19 +8,21 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// invokesRead is a flag in the number that encodes a client's completed operation. In the register
-// model a client writes and then reads, and the flag says that it now begins its read. The low byte
-// of that number is the client's index, and the next byte the operation's result.
+// invokesRead is a flag which says that a client, having completed its write, now begins its read.
+// It is set in the number that encodes the completed operation for the history. Bits 0 to 7 of that
+// number hold the client's index, and bits 8 to 15 the operation's result.
 const invokesRead = 1 << 16
 
 // event packs a client's index and the encoded result of its completed read or write into one
 // number, for recording in the history of operations.
 func event(client int, answer uint32) uint32 { return uint32(client) | answer<<8 }
 
-// handleClient processes a server's reply e at the client with the process number self and the
-// state c. After its write is acknowledged, the client reads from the next server, and after the
-// read it stops. It reports whether c changed, and returns the completed operation, encoded for the
-// history. As in the Stateright model checker, even an unexpected reply is recorded.
+// handleClient lets the client with the process number self and the state c handle the reply e. A
+// client writes once, then reads from the next server, and then stops; out receives its read
+// request.
+//
+// changed says whether c was modified. recorded encodes the completed operation for the history of
+// operations. As in the Stateright model checker, even an unexpected reply is recorded.
 func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox) (changed bool, recorded uint32) {
 	client := self - m.servers
 	awaited := c.pendingRequest != 0 && e.request() == c.pendingRequest

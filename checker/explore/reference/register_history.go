@@ -117,9 +117,9 @@ func (h *history) linearize(done [maxClients]uint8, value uint8) bool {
 	return false
 }
 
-// areAllLinearized reports whether done[c] is at least required[c] for every client c. The
-// linearizability check uses it to test that all operations that must precede a given one have
-// already been ordered.
+// areAllLinearized reports whether all operations that must precede some operation have already
+// been placed in the linearization. For each client c, required[c] of its operations must precede,
+// and done[c] have been placed.
 func areAllLinearized(required, done *[maxClients]uint8) bool {
 	for client, n := range required {
 		if done[client] < n {

@@ -18,6 +18,7 @@ const (
 	aborted
 )
 
+// rmStateNames names the states of a resource manager, for showing a counterexample.
 var rmStateNames = [...]string{working: "working", prepared: "prepared", committed: "committed", aborted: "aborted"}
 
 // tmStateNames names the states of the transaction manager, in the order of their encoding.

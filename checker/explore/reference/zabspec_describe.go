@@ -20,6 +20,7 @@ var (
 	}
 )
 
+// String formats the zxid as "epoch.counter".
 func (z zxid) String() string { return fmt.Sprintf("%d.%d", z.epoch, z.counter) }
 
 // describeHistory formats the transaction history with the given ID, including the servers that
@@ -36,6 +37,7 @@ func (m *ZabSpec) describeHistory(id uint32) string {
 	return "[" + strings.Join(parts, ", ") + "]"
 }
 
+// describeMessage formats a Zab message for showing a counterexample, as in "NEWEPOCH(2)".
 func (m *ZabSpec) describeMessage(msg zabMessage) string {
 	switch name := zabMessageNames[msg.kind]; msg.kind {
 	case zabCEPOCH, zabNEWEPOCH:

@@ -136,9 +136,12 @@ func (d *decoder) disambiguate(f form) form {
 	return f
 }
 
-// extractKey sets op.Key from an entry of a history file. in and out are the "value" fields of the
-// entry invoked and of its completion. The key comes from the field "key" of invoked, or from
-// values of the form [KEY VALUE] (jepsen.independent). It returns in and out without the key.
+// extractKey sets op.Key while a history file is decoded. invoked is the file's entry for the
+// invocation of op. in and out are the "value" fields of the invocation and of the completion.
+//
+// The key comes from the entry's field "key", or else from values of the form [KEY VALUE], as
+// jepsen.independent writes them. extractKey returns in and out, each reduced to VALUE if it had
+// that form.
 func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form, form, error) {
 	if key := invoked.field("key"); key.kind != noForm {
 		op.Key = key.name()

@@ -198,10 +198,12 @@ func requestedOffsets(c call) (offsets map[string]int64) {
 	return offsets
 }
 
-// checkCommits checks the committed offsets that the nodes list: a consumer that resumes at one
-// must not skip an uncommitted message. polls holds the results of all polls. The history lacks the
-// offsets of a commit that got no reply, so such a commit may cover anything that its client
-// polled.
+// checkCommits checks the replies to list_committed_offsets requests in Maelstrom's kafka workload.
+// It reports a violation if a consumer that resumed at a listed offset would skip a message that
+// nobody committed.
+//
+// polls holds the results of all polls. They are needed for a commit that got no reply: its offsets
+// are unknown, so it is assumed to cover everything that its client polled.
 func (kc kafkaChecker) checkCommits(polls []pollBatch) {
 	uncommitted := map[string]int64{} // the offset after the highest committed one
 	for _, c := range kc.calls {

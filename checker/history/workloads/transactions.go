@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols/external/maelstrom"
 )
 
+// These constants shape the random transactions that clients send in Maelstrom's workloads.
 const (
 	// maxMicroOps is the largest number of micro-operations in a generated transaction, as in
 	// Maelstrom.
