@@ -68,8 +68,8 @@ type Assessment struct {
 	// Availability holds the share of operations that succeeded within the scenario's latency
 	// limit, for each group of clients and kind of operation.
 	Availability []measure.SideShare
-	// ConditionCounts holds, for each event that the scenario expects at least once, how often it
-	// occurred. The key is the name under which verdicts show that expectation.
+	// ConditionCounts holds how often each event occurred that the scenario expects at least once,
+	// such as a successful write. The key is the event's name as verdicts show it.
 	ConditionCounts map[string]int64
 	// Work says how many operations succeeded under faults in a run on real processes, which shows
 	// whether the run was busy enough to be conclusive. It is nil for a simulated run.
@@ -77,19 +77,20 @@ type Assessment struct {
 	// lostWrites is the number of acknowledged writes that were lost. It is set only if the
 	// scenario expects such a loss.
 	lostWrites int64
-	// longWaits has a sentence for each measured latency or replication delay whose verdict is
-	// "violated".
+	// longWaits describes each latency or replication delay whose verdict is "violated", for the
+	// summary of what the protocol gave up.
 	longWaits []i18n.Message
 }
 
-// NoOperations is the Subject of the "unknown" verdict that marks an idle run as inconclusive. A
-// run is idle if its scenario states no expectations and no client operation tested any property.
+// NoOperations is the value of Verdict.Subject that flags a run in which nothing was tested: the
+// scenario states no expectations, and no client operation could have violated a property. Such a
+// run gets the verdict "unknown" instead of passing.
 const NoOperations = "operations"
 
-// Check compares a recorded run with its expectations, which must be those that the recorder was
-// given, and returns the verdicts. If ctx is cancelled, the consistency checks that are cut short
-// have unknown verdicts. Check panics if the recorded history is malformed, which would be a bug in
-// the recorder.
+// Check checks a recorded run against the scenario's expectations, and returns the verdicts.
+// expectations must equal the RecorderConfig.Expect with which the run was recorded. If ctx is
+// cancelled, the consistency checks that are cut short have unknown verdicts. Check panics if the
+// recorded history is malformed, which would be a bug in the recorder.
 func Check(ctx context.Context, recording *Recording, expectations Expectations) Assessment {
 	c := &runChecker{run: recording, expect: &expectations}
 	if recording.Refinement != nil { // A step that the specification forbids explains all else.
@@ -226,10 +227,13 @@ func isExercisedByApplication(v Verdict) bool {
 	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
 }
 
-// waiveExpectations marks every verdict as acceptable, because a user has changed the run
-// interactively, for example by crashing a node. It drops the verdicts on how often events
-// occurred, which make sense only for the planned run. If a measured duration missed its expected
-// range, its status is set to the opposite of the expected one.
+// waiveExpectations marks every verdict as acceptable, because the scenario's expectations no
+// longer apply. That is so after a user has changed the run interactively, for example by crashing
+// a node.
+//
+// It drops the verdicts on event counts, which make sense only for the planned run. It also
+// corrects the status of a duration outside its expected range: if the scenario expected a long
+// wait and there was none, the status becomes Holds.
 func (c *runChecker) waiveExpectations() {
 	c.Verdicts = slices.DeleteFunc(c.Verdicts, func(v Verdict) bool { return v.Property == property.Happens })
 	for i := range c.Verdicts {

@@ -141,9 +141,9 @@ func (c *runChecker) checkIsolation(ctx context.Context, transactions history.Hi
 	}
 }
 
-// checkWorkload checks the clients' requests and replies by the rules of a Maelstrom workload, such
-// as broadcast, and adds the verdicts. It does nothing unless the nodes are an external program
-// that serves such a workload.
+// checkWorkload applies to nodes that are written for Maelstrom, Jepsen's workbench for distributed
+// systems. It checks the clients' requests and replies by the rules of the nodes' Maelstrom
+// workload, such as broadcast, and adds the verdicts. It does nothing for other nodes.
 func (c *runChecker) checkWorkload(ctx context.Context) {
 	if c.expect.Workload == "" {
 		return
@@ -160,9 +160,9 @@ func (c *runChecker) checkWorkload(ctx context.Context) {
 	}
 }
 
-// lastToReturn finds the operation of a counterexample that returned last, which is when the
-// violation became visible. It returns the number of the simulator step in which that happened, and
-// the operation's ID.
+// lastToReturn finds out when a consistency violation became visible. Of the client operations in
+// counterexample, it takes the one that returned last. It returns the number of the simulator step
+// in which that operation returned, and the operation's ID.
 func (c *runChecker) lastToReturn(counterexample history.History) (step uint64, operation int) {
 	for i := range counterexample {
 		if s := c.run.ReturnStep(counterexample[i].ID); s > step {

@@ -27,10 +27,12 @@ type Exploration struct {
 	HasFaults bool
 }
 
-// Expected returns the result that the model checker should find ("holds", "violated" or "any") for
-// each property and measurement that the scenario mentions. If the scenario has faults, good
-// availability or latency is not required, because the model checker also tries those faults on
-// other nodes. A requirement that no acknowledged write is lost still applies.
+// Expected maps each property or measurement that the scenario mentions to the result that the
+// model checker should find: "holds", "violated" or "any".
+//
+// If the scenario has faults, its targets for availability and latency are not required to hold.
+// They were set for faults on particular nodes, whereas the model checker tries all nodes. A
+// requirement that no acknowledged write is lost still applies.
 func (e *Exploration) Expected() map[string]string {
 	expected := map[string]string{}
 	maps.Copy(expected, e.Expect.Properties)
@@ -47,13 +49,14 @@ func (e *Exploration) Expected() map[string]string {
 	return expected
 }
 
-// CheckFindings compares the model checker's result for each property with what the scenario
-// expects, and returns one verdict for each element of findings, in order. It then adds an unknown
-// verdict for each required property that has no result. whyUnchecked says why such a property was
-// not checked, or returns an empty message.
+// CheckFindings turns the model checker's results into verdicts, by comparing them with the
+// scenario's expectations in e. It returns one verdict for each element of findings, in order. If
+// an expected violation was not found, the verdict is unknown, because the violation may lie beyond
+// the limits of the search.
 //
-// If an expected violation was not found, the verdict is unknown, because the violation may lie
-// beyond the limits of the search.
+// A property that the scenario requires but that is missing from findings gets an unknown verdict
+// at the end. whyUnchecked supplies the explanation for such a verdict, or returns an empty
+// message.
 func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(property string) i18n.Message) []Verdict {
 	var verdicts []Verdict
 	expectations, hasOperations := e.Expected(), false
@@ -129,7 +132,8 @@ type Path struct {
 	// History is the client history of the execution, starting with the writes of the initial
 	// values. It is nil if the model has no clients.
 	History history.History
-	// Expected is the result that is expected of every property: expect.Holds, or "" for none.
+	// Expected is expect.Holds if every property is expected to hold on this execution, and "" if
+	// nothing is expected.
 	Expected string
 }
 
@@ -167,10 +171,10 @@ func CheckPath(p Path) []Verdict {
 	return verdicts
 }
 
-// restateForModelChecker adapts the verdicts of a run whose start the model checker chose and which
-// the simulator then finished. It renames the verdicts on measurements as the model checker does,
-// for example to "availability of side A". It also adds a verdict on whether acknowledged writes
-// were lost.
+// restateForModelChecker converts the run's verdicts to the form in which the model checker reports
+// them. It is for a run that the model checker began and the simulator continued to its end. A
+// verdict on a measurement gets the model checker's name for it, such as "availability of side A".
+// A verdict on whether acknowledged writes were lost is added.
 func (c *runChecker) restateForModelChecker() {
 	for i := range c.Verdicts {
 		v := &c.Verdicts[i]

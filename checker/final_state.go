@@ -107,9 +107,9 @@ func compareKeys(replicas []record.Replica) (verdict.Status, i18n.Message) {
 	return verdict.Holds, i18n.Message{}
 }
 
-// countLostWrites counts the acknowledged writes that no running replica has at the end, although
-// no other write can have overwritten them. If the run could not have revealed a loss, whyUnknown
-// gives the reason; otherwise it is empty.
+// countLostWrites counts the acknowledged writes that are missing from all running replicas at the
+// end of the run, and that no other write can have overwritten. If losses cannot be determined, for
+// example because no replica is running, whyUnknown says why. Otherwise whyUnknown is empty.
 func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
 	replicas := c.run.Replicas()
 	if len(replicas) == 0 {

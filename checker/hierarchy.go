@@ -120,9 +120,9 @@ func (c *hierarchyChecker) check(ctx context.Context, model string) ModelResult 
 	return h.modelResult(ctx, model)
 }
 
-// checkLinearizable checks that the history is linearizable. It starts with the keys that no bank
-// transfer touches, because a counterexample on a register is easier to read than one on account
-// balances.
+// checkLinearizable checks that the history is linearizable. It checks the plain reads and writes
+// before the bank transfers between accounts, because a counterexample with plain reads and writes
+// is easier to read.
 func (c *hierarchyChecker) checkLinearizable(ctx context.Context) ModelResult {
 	if c.Linearizable != nil {
 		return *c.Linearizable
@@ -188,10 +188,10 @@ func keysReadTwice(ops history.History, startTime int64) history.History {
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return reads[op.Key] <= 1 })
 }
 
-// withoutTransferKeys returns the operations on the keys that no bank transfer touches. Consistency
-// models weaker than linearizability match each read with a write of the same value, and a computed
-// balance has no such write. A violation on a subset of the keys is also a violation of the whole
-// history.
+// withoutTransferKeys returns ops without the operations on keys that serve as accounts in bank
+// transfers. The checks for models weaker than linearizability must skip those keys: they match
+// each read with the write of the same value, but no operation writes an account's balance
+// directly.
 func withoutTransferKeys(ops history.History) history.History {
 	isAccount := map[string]bool{}
 	for i := range ops {

@@ -44,12 +44,13 @@ func (c *runChecker) addMeasurement(name, subject string, v Verdict) {
 	c.Verdicts = append(c.Verdicts, v)
 }
 
-// compareWithBound compares a measured value with bound, its expected range, and returns the
-// verdict. description states the value in words.
+// compareWithBound returns the verdict on a measured value, such as availability or latency. bound
+// is the range that the scenario expects, and description states the value in words.
 //
-// The status is Holds if the value is ideal (100% available, no waiting), or if the range contains
-// both the value and the ideal. Otherwise it is Violated, which a scenario may well expect, for
-// example to show a loss of availability.
+// The status says whether the value is good, not whether it was expected. It is Holds if the value
+// is ideal (100% available, no waiting), or if bound contains both the value and the ideal.
+// Otherwise it is Violated. For example, 50% availability is Violated even if the scenario expects
+// 40% to 60%.
 func compareWithBound(bound expect.Bound, value int64, description i18n.Message) Verdict {
 	v := Verdict{
 		Status: verdict.Holds, Expected: bound.Expected(), AsExpected: bound.Allows(value),
@@ -95,9 +96,9 @@ func (c *runChecker) availabilityVerdict(a expect.Availability) Verdict {
 	return v
 }
 
-// describeAvailability says how many operations of a kind ("" for all) succeeded for the named
-// group of clients, as in "n1 answered 3 of 4 reads during the partition". share holds the counts.
-// A group may be named after the node that its clients use.
+// describeAvailability returns a sentence such as "n1 answered 3 of 4 reads during the partition".
+// share holds the counts for the clients in clientGroup, and for operations of the given kind (""
+// for all kinds).
 func describeAvailability(run *Recording, clientGroup string, kind history.Kind, share measure.Share) i18n.Message {
 	operations := expect.DescribeOperations("", cmp.Or(kind, "request"))
 	operation := i18n.Lookup("check.operation."+string(cmp.Or(kind, "request")), string(kind))
@@ -122,9 +123,9 @@ func describeAvailability(run *Recording, clientGroup string, kind history.Kind,
 	return withFaultPeriod(run, clientGroup, text)
 }
 
-// hasLateReply reports whether an operation of the named group of clients succeeded during the
-// faults, but after its deadline. Such an operation counts as unanswered although the event log
-// shows a reply, so a report must then mention the deadline.
+// hasLateReply reports whether a client in clientGroup got a successful reply during the faults,
+// but later than the scenario's latency limit allows. Such an operation counts as unavailable, so a
+// report must mention the limit to explain why.
 func hasLateReply(run *Recording, clientGroup string) bool {
 	windows := run.FaultWindows()
 	for op := range run.ScheduledOperations() {
@@ -211,10 +212,10 @@ func (c *runChecker) latencies(clientGroup string, kind history.Kind) (latencies
 	return latencies
 }
 
-// propagationTimes measures how long each update took to reach each node. Nodes report the start of
-// an update with an event of startKind, and its arrival with one of arrivalKind. Both events carry
-// the update's sequence number, and the arrival of a later update counts too. An update that never
-// arrives is timed to the end of the run.
+// propagationTimes returns how long each update took to reach each node. It matches two kinds of
+// event that nodes report: startKind when an update is made, and arrivalKind when a node receives
+// it. Updates are numbered, and a node that receives a later update counts as having the earlier
+// ones. An update that never arrives is timed to the end of the run.
 func (c *runChecker) propagationTimes(startKind, arrivalKind protocols.NoteKind) (times []time.Duration) {
 	arrivalsByNode := map[string][]record.Note{}
 	for _, note := range c.run.Notes {

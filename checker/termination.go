@@ -14,10 +14,10 @@ import (
 	"quorumlab/sim"
 )
 
-// termination checks that the cluster makes progress. Within Expectations.Liveness after the last
-// fault began or ended, some new operation must succeed, and nodes must have recovered the data
-// that their disks lost. The status is unknown if the healthy nodes are not a quorum, or if no
-// client gave them a fair chance to respond.
+// termination checks that the cluster makes progress again after faults. A new client operation
+// must succeed, and nodes must recover any data that their disks lost. Both must happen within a
+// time limit (Expectations.Liveness) after the last fault began or ended. The status is unknown if
+// no quorum is healthy, or if no suitable client request was made in that time.
 func (c *runChecker) termination() (verdict.Status, i18n.Message) {
 	if c.expect.Liveness == 0 {
 		return verdict.Unknown, i18n.New("check.termination.no-limit")
@@ -56,20 +56,23 @@ type progressEvidence struct {
 	// succeeded is true if an operation succeeded within the time allowed for recovery after the
 	// last fault.
 	succeeded bool
-	// requested is true if the cluster had a fair chance to answer some client operation after the
-	// last fault. The client must have been able to reach a healthy quorum, without losing a
-	// message and with time left for a reply. The operation must also have been pending in the
-	// second half of the time allowed for recovery, when elections are over.
+	// requested is true if, after the last fault, a client made a request that the cluster should
+	// have answered. That means that the client could reach a healthy quorum, no message was lost,
+	// and there was time left for a reply. Requests that ended in the first half of the time
+	// allowed for recovery do not count, because an election may still have been running.
 	requested bool
 	// probedEarly is true if a write in the first quarter of the time allowed for recovery gave the
 	// nodes a chance to notice a gray failure, such as a hanging disk.
 	probedEarly bool
 }
 
-// observeProgress looks at the client operations that began at or after startTime, and reports
-// whether the cluster served one or had the chance to. quorum lists the healthy nodes. During a
-// gray failure, such as a hanging disk, only writes that the failure affects count, and only in the
-// second half of the time allowed for recovery.
+// observeProgress collects the evidence on whether the cluster resumed service after the last fault
+// began or ended, at startTime. It finds out whether a later client operation succeeded, and
+// whether any should have. quorum lists the healthy nodes.
+//
+// A gray failure, such as a hanging disk, lets some operations succeed although the cluster is
+// stalled. While one lasts, only writes that it would block count, and only after the nodes have
+// had time to notice it.
 func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
 	limit, gray := c.expect.Liveness, c.run.Health.HasGrayFailure()
 	for i := range c.run.History {
@@ -89,10 +92,10 @@ func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols
 	return progress
 }
 
-// probesGrayFailure reports whether op tests that the cluster copes with a hanging disk, or with
-// links that drop large messages. Only a write does so: one that exceeds the size limit of every
-// such link, and was not sent to an unhealthy server. Other operations may succeed although the
-// cluster is stalled.
+// probesGrayFailure reports whether the success of op would show that the cluster has overcome a
+// gray failure: a hanging disk, or links that drop large messages. op must be a write, must be too
+// large for all such links, and must not have been sent to a server outside the list healthy. Other
+// operations can succeed even while the cluster is stalled.
 func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
 	if op.Kind != history.Write {
 		return false
@@ -107,14 +110,15 @@ func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocol
 	return server < 0 || slices.Contains(healthy, protocols.NodeID(server+1))
 }
 
-// requiredNodes returns the nodes that belong to every quorum that can make progress from startTime
-// on. It returns none if there is no such quorum.
+// requiredNodes returns the nodes that must make progress from startTime on: those that belong to
+// every working quorum. It returns none if no quorum works.
 //
-// A quorum consists of members that are up, neither paused nor slowed down, and fully connected,
-// and that have all their data or can recover it from each other. There can be several: if two
-// nodes are cut off from each other but both reach a third, either pair may proceed and exclude the
-// remaining node. One candidate is built around each node, which finds all quorums if partitions
-// form disjoint groups.
+// A quorum works if its members are up, run at normal speed, can all reach each other, and have or
+// can recover all their data. There can be several. For example, if only the link between A and B
+// is cut, either {A, C} or {B, C} may proceed, so only C is required.
+//
+// The search builds one candidate around each node, which finds all quorums if partitions form
+// disjoint groups.
 func (c *runChecker) requiredNodes(startTime time.Duration) (required []protocols.NodeID) {
 	members := &c.run.Membership
 	foundQuorum := false
@@ -155,9 +159,9 @@ func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]p
 	})
 }
 
-// withoutReplacedJoiners returns the given nodes, leaving out each node that has lost a disk while
-// not yet a cluster member. A pending membership change identifies a joining node by its disk, so
-// such a node may be unable to vote after the change.
+// withoutReplacedJoiners filters nodes for the check of whether a quorum can make progress. It
+// leaves out each node that is not a member yet and has lost its disk. A request to add a member
+// names the node's disk, so a node whose disk was replaced may be unable to vote once it is added.
 func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
 		lostDisk := slices.ContainsFunc(c.run.Health.DiskLosses, func(l record.DiskLoss) bool { return l.Node == id })
@@ -165,9 +169,9 @@ func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocol
 	})
 }
 
-// connectedMembers returns a group of current or prospective voters that are up, neither paused nor
-// slowed down, and fully connected. It builds the group greedily, trying the cluster's nodes in
-// order from firstIndex and wrapping around.
+// connectedMembers returns a candidate for a quorum: nodes that are up, run at normal speed and can
+// all reach each other. Only nodes that vote, or will vote after a pending membership change, are
+// included. It picks them greedily, starting at the node with index firstIndex and wrapping around.
 func (c *runChecker) connectedMembers(firstIndex int) (group []protocols.NodeID) {
 	nodes := c.run.World.Nodes
 	for i := range nodes {
@@ -190,8 +194,9 @@ func (c *runChecker) isConnectedToAll(node protocols.NodeID, group []protocols.N
 	})
 }
 
-// clientReaches reports whether the client of op can reach one of the given servers at the end of
-// the run. A client that runs on an application node, rather than a server, uses that node's links.
+// clientReaches reports whether the client that issued op can reach one of the given servers at the
+// end of the run. If the client is part of a simulated application node, such as a user of
+// ZooKeeper, that node's network links decide.
 func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.NodeID) bool {
 	w := c.run.World
 	client := &w.Clients[op.Session-1]

@@ -40,9 +40,9 @@ func (a *Assessment) Sides() []SideAvailability {
 	return sides
 }
 
-// Guarantee takes the name of a checked property, and returns the textbook term for it followed by
-// that name, as in "mutual exclusion (lock)". Only termination, atomic commitment and the
-// invariants of applications have such terms. For other properties it returns the empty message.
+// Guarantee returns a label for the named property, with its textbook term. For example, for "lock"
+// it returns "mutual exclusion (lock)". It returns an empty message for a property that has no such
+// label.
 func Guarantee(name string) i18n.Message {
 	switch name {
 	case "lock", "fencing", "job", "versions-all", "versions-monotone", "versions-fresh", "versions-latest",
@@ -52,11 +52,11 @@ func Guarantee(name string) i18n.Message {
 	return i18n.Message{}
 }
 
-// Tradeoffs lists what the protocol gave up in a checked run, in the spirit of the CAP theorem. The
-// candidates are consistency, isolation, a guarantee to applications, durability, availability, and
-// non-blocking commit. If it gave up none of these, the list names long latencies and other
-// violated properties, or else says "nothing". If maxSides is positive, only that many groups of
-// clients are named, the least available ones.
+// Tradeoffs lists what the protocol gave up in a checked run, in the spirit of the CAP theorem: for
+// example consistency, durability, or availability for some group of clients. If the protocol gave
+// up no such guarantee, the list names long latencies and other violated properties instead, or
+// says "nothing". If maxSides is positive, at most that many groups of clients are named: those
+// with the lowest availability.
 func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Message {
 	var tradeoffs []i18n.Message
 	for _, v := range assessment.Verdicts {
@@ -102,9 +102,10 @@ func brokenGuarantee(v Verdict) i18n.Message {
 	return Guarantee(v.Property)
 }
 
-// unavailableSides returns the groups of clients for which some operation failed, except those that
-// still met an availability target of the scenario. If limit is positive and there are more groups
-// than that, it returns only the limit least available ones.
+// unavailableSides returns the groups of clients, such as the sides of a partition, that lost
+// availability. A group did if one of its operations failed, unless it still met the scenario's
+// target for availability. If limit is positive, at most that many groups are returned: those with
+// the lowest availability.
 func (a *Assessment) unavailableSides(limit int) []SideAvailability {
 	sides := slices.DeleteFunc(a.Sides(), func(side SideAvailability) bool {
 		subject := expect.Availability{Side: side.Name}.Subject()

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// log2e is log2(e)/1000 in units of 2^-44: it turns thousandths of a natural
-// logarithm into binary logarithms.
+// log2e is the constant log2(e)/1000 as a fixed-point number with 44 fractional bits. It converts
+// an exponent of e, given in thousandths, to an exponent of 2.
 const log2e = 25380159565
 
-// ln2 is the natural logarithm of 2 in units of 2^-32.
+// ln2 is the natural logarithm of 2 as a fixed-point number with 32 fractional bits.
 const ln2 = 2977044472
 
 // logNormal maps the uniform random number u to a log-normal delay, median × e^(z × sigma/1000),
@@ -55,8 +55,9 @@ func power(fraction uint32) uint64 {
 	return product + high
 }
 
-// powers holds 2^(i/16), 2^(i/256) and 2^(i/4096) for i from 0 to 15, in units
-// of 2^-63.
+// powers is a lookup table for computing fractional powers of 2 without floating point. Its three
+// rows hold 2^(i/16), 2^(i/256) and 2^(i/4096) for i from 0 to 15, as fixed-point numbers with 63
+// fractional bits.
 var powers = [3][16]uint64{
 	{
 		0x8000000000000000, 0x85aac367cc487b15, 0x8b95c1e3ea8bd6e7, 0x91c3d373ab11c336,

@@ -240,13 +240,13 @@ func (n *Network) Restart(node protocols.NodeID) {
 	n.Up[node-1] = true
 }
 
-// Crash marks a node as down, and panics if it already is. It returns the packets that it puts in
-// flight to tell the node's peers that their connections broke.
+// Crash marks a node as down, and panics if it already is. Datagrams stay in flight, and may arrive
+// after a restart.
 //
-// Datagrams stay in flight, and may arrive after a restart. On streams, all messages to the node
-// are lost. Crash calls keep for each peer to which the node has messages in flight, in order of
-// peer ID. keep returns how many of those messages still arrive, oldest first. If keep is nil, all
-// are lost.
+// On TCP-like links the node's connections break, and all messages to it are lost. Messages from it
+// may still arrive: keep is called for each peer with such messages in flight, in order of ID, and
+// returns how many of the oldest survive. If keep is nil, none do. The result identifies the
+// packets that will tell the peers of the broken connections.
 func (n *Network) Crash(node protocols.NodeID, keep func(to protocols.NodeID, inFlight int) int) []Marker {
 	if !n.Up[node-1] {
 		panic(fmt.Sprintf("network: node %d crashes while it is down", node))

@@ -2,9 +2,9 @@ package network
 
 import "math/bits"
 
-// normalOctaves is how far the table of normal quantiles (normalTail) reaches: down to a tail
-// probability of 2^-(normalOctaves+1), or 5.4 standard deviations. A draw beyond that gets the
-// table's last entry.
+// normalOctaves sets the size of the lookup table from which normally distributed numbers are
+// drawn. The table starts at a tail probability of 1/2 and halves it this many times, which reaches
+// 5.4 standard deviations. Larger values are never drawn.
 const normalOctaves = 24
 
 // normal maps a uniform random number to a standard normal one, and returns its magnitude in units
@@ -25,9 +25,10 @@ func normal(u uint64) (magnitude uint64, negative bool) {
 	return far - (far-near)*rest>>32, negative
 }
 
-// normalTail holds quantiles of the standard normal distribution in units of 2^-28: each entry is
-// the value that is exceeded with some probability t. The first entry is for t = 1/2, and each
-// following group of 16 halves t in equal steps.
+// normalTail is a lookup table for drawing normally distributed numbers without floating point.
+// Each entry is the value that a standard normal variable exceeds with some probability t,
+// multiplied by 2^28. Entry 0 is for t = 1/2, entry 16 for t = 1/4, entry 32 for t = 1/8, and so
+// on, with t spaced evenly in between.
 var normalTail = [16*normalOctaves + 1]uint32{
 	0, 10516250, 21048672, 31613610, 42227765, 52908383, 63673456, 74541960,
 	85534103, 96671632, 107978180, 119479689, 131204919, 143186078, 155459606, 168067174,

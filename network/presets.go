@@ -66,15 +66,16 @@ func Ring(nodeCount int) []Pair {
 	})
 }
 
-// Majority returns the links to cut so that the given node is in the smallest possible majority,
-// together with the nodes that follow it in cyclic order. With fewer than three nodes it returns
-// none.
+// Majority returns the links to cut so that node is on the majority side of a partition. That side
+// is as small as possible, and consists of node and the next IDs, wrapping around. For example,
+// Majority(5, 4) separates 4, 5, 1 from 2, 3. With fewer than three nodes it returns no links.
 func Majority(nodeCount int, node protocols.NodeID) []Pair {
 	return splitAfter(nodeCount, node, nodeCount/2+1)
 }
 
-// Minority returns the links to cut so that the given node is in the largest possible minority,
-// together with the nodes that follow it in cyclic order. With two nodes it isolates the node.
+// Minority returns the links to cut so that node is on the minority side of a partition. That side
+// is as large as possible, and consists of node and the next IDs, wrapping around. For example,
+// Minority(5, 5) separates 5, 1 from 2, 3, 4. With two nodes it isolates node.
 func Minority(nodeCount int, node protocols.NodeID) []Pair {
 	return splitAfter(nodeCount, node, max(1, (nodeCount-1)/2))
 }

@@ -2,8 +2,8 @@ package network
 
 import "quorumlab/protocols"
 
-// Connection is the state of the connection between two nodes, which carries the streams in both
-// directions. The package documentation describes its transitions.
+// Connection is the state of the simulated TCP-like connection between two nodes. It covers both
+// directions.
 type Connection struct {
 	// A is the node with the lower ID.
 	A protocols.NodeID
@@ -65,9 +65,9 @@ func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	return n.closeLink(markers, n.Link(b, a), keepBA)
 }
 
-// closeLink ends one direction of a connection. The first keep packets of the connection stay in
-// flight, and the rest are dropped. Unless the link's queue then ends with a packet that signals a
-// break, closeLink queues such a packet and appends it to markers. It returns markers.
+// closeLink closes one direction of a TCP-like connection. The first keep packets stay in flight,
+// and the rest are dropped. It then queues a packet that tells the receiver of the break, unless
+// the queue already ends with one. It returns markers with the new packet, if any, appended.
 func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 	keep = max(0, min(keep, n.InFlight(link.From, link.To)))
 	link.truncate(link.current() + keep)

@@ -250,9 +250,10 @@ func (m *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 	return sum, unapplied
 }
 
-// finalVerdict says whether the sum of all account balances was conserved. For a violation, it also
-// says whether the sum has since returned to its initial value. If no violation was found but a
-// node has halted, the invariant counts as untested, because that node's balance is unknown.
+// finalVerdict returns the verdict on the invariant that bank transfers never change the sum of all
+// account balances. A violation also says whether the sum has since returned to its initial value.
+// If no violation was found but a node has stopped itself, the invariant counts as untested,
+// because that node's balance is unknown.
 func (m *conservationMonitor) finalVerdict(s *Set) verdict.Verdict {
 	f := m.result
 	if sum, _ := m.sum(s.commits); f.Status == verdict.Violated && !m.disabled && sum == m.total {

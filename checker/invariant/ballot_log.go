@@ -92,6 +92,7 @@ type configuration struct {
 	step uint64
 }
 
+// newBallotLog returns an empty record of Paxos proposals, promises and votes.
 func newBallotLog() ballotLog {
 	return ballotLog{
 		slots: map[uint64]*slotState{}, promises: map[promise]bool{},
@@ -180,9 +181,9 @@ func (l *ballotLog) findConfiguration(firstSlot uint64) (at int, known bool) {
 	return slices.BinarySearchFunc(l.configurations, firstSlot, func(c configuration, firstSlot uint64) int { return cmp.Compare(c.from, firstSlot) })
 }
 
-// members returns the acceptors that vote in a Paxos slot, according to the membership changes that
-// nodes have reported. If none applies, it returns all nodes. For a protocol that is configured to
-// tolerate F > 0 failures (its parameter "faults"), it returns only the first 2F+1 instead.
+// members returns the acceptors that vote in a Paxos slot. It follows the membership changes that
+// nodes have reported. Without any, all nodes vote, except in a protocol that is configured to
+// tolerate F > 0 failures (Paxos Commit). There, only the first 2F+1 nodes vote.
 func (s *Set) members(slot uint64) []protocols.NodeID {
 	at, known := s.ballots.findConfiguration(slot)
 	if !known {
@@ -210,12 +211,12 @@ func (s *Set) toleratedFaults() (number int, given bool) {
 	return number, err == nil && number >= 0
 }
 
-// quorumSize returns the size of a Paxos quorum among acceptorCount acceptors. setting is "q1" for
-// phase 1, or "q2" for phase 2.
+// quorumSize returns the size of a Paxos quorum among acceptorCount acceptors, which is a majority
+// by default.
 //
-// If the protocol is configured to tolerate F failures (Paxos Commit), the size is F+1. Otherwise
-// it is the value of the protocol parameter named by setting (flexible quorums: Howard, Malkhi,
-// Spiegelman, OPODIS 2016). The default is a majority.
+// setting names the protocol parameter that can override the size: "q1" for phase 1, or "q2" for
+// phase 2 (Howard, Malkhi, Spiegelman: Flexible Paxos, OPODIS 2016). If the protocol is configured
+// to tolerate F failures, as Paxos Commit is, the size is always F+1.
 func (s *Set) quorumSize(setting string, acceptorCount int) int {
 	if faults, given := s.toleratedFaults(); given {
 		return faults + 1
@@ -241,9 +242,10 @@ func (s *Set) voters(slot, ballot uint64, value any) []protocols.NodeID {
 	return voters
 }
 
-// findPromiser returns the identity under which a node promised the given ballot for a slot. A node
-// counts as a new acceptor after each loss of its disk; if it made the promise more than once, the
-// most recent identity is returned.
+// findPromiser reports whether node has promised the given Paxos ballot for slot, and as which
+// acceptor. A node that loses its disk forgets its promises, and so counts as a new acceptor from
+// then on. If the node made the promise both before and after such a loss, the newest acceptor is
+// returned.
 func (l *ballotLog) findPromiser(node protocols.NodeID, slot, ballot uint64) (acceptorID acceptor, promised bool) {
 	if !l.promisesPerSlot {
 		slot = 0

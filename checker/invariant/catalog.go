@@ -48,16 +48,17 @@ type topicList []topic
 // of an invariant needs.
 type evidenceList []Evidence
 
-// topic is a group of events in a run to which an invariant can subscribe.
+// topic is a group of related events in a run, such as deliveries or Paxos votes. The check of an
+// invariant subscribes to the topics that it needs, and is called only for those events.
 type topic int
 
 // The groups of events that the check of an invariant can subscribe to.
 const (
 	// topicDeliveries covers the transactions that nodes broadcast and deliver.
 	topicDeliveries topic = iota
-	// topicPositions marks invariants that need to know the exact sequence of transactions that
-	// each node has delivered. Their verdict is Unknown if a node restores a snapshot that matches
-	// no known sequence.
+	// topicPositions is subscribed to by invariants that depend on the exact sequence of
+	// transactions that each node has delivered. They get the verdict Unknown if a node restores a
+	// snapshot whose transactions cannot be identified.
 	topicPositions
 	// topicReplay is subscribed to by invariants that need the expected results of the delivered
 	// commands. The checker then executes those commands on a reference state machine.

@@ -73,6 +73,7 @@ type txnDecision struct {
 	step    uint64
 }
 
+// newCommitTracker returns an empty record of the votes and decisions of distributed transactions.
 func newCommitTracker() *commitTracker {
 	return &commitTracker{byID: map[uint64]*distributedTxn{}, halted: map[protocols.NodeID]bool{}}
 }
@@ -152,9 +153,10 @@ func (t *distributedTxn) isUnfinished() bool {
 	return slices.ContainsFunc(t.votes, func(b txnVote) bool { return b.isInDoubt() || b.pendingAmount != 0 })
 }
 
-// faultsAfter returns the last time at which a fault began or ended, and whether any fault has
-// occurred, up to and including step. A restart or resume counts as the end of a fault. A lost
-// message counts as a fault, but does not change the time.
+// faultsAfter returns the values that c.lastFaultTime and c.hadFault should have after the given
+// simulator step: when a fault last began or ended, and whether there has been any. A restart or
+// resume counts as the end of a fault. A lost message counts as a fault but leaves the time
+// unchanged, because links may be lossy throughout a run.
 func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 	isFault := step.Fault != nil || step.Stopped != 0
 	switch step.Choice.Kind {

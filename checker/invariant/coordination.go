@@ -182,9 +182,10 @@ func (m *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note)
 // the end of the simulation.
 func (m *jobMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(m) }
 
-// pending looks for a scheduled execution of a job that is due but has not been done. missing
-// describes the first one, or is empty, and since is when it was reported as due. exercised is true
-// if nodes have reported any scheduled execution at all.
+// pending looks for an execution of a cron-like job that is due but has not been carried out.
+// missing describes the first such execution, or is empty if there is none. since is the time at
+// which it was reported as due. exercised is false if nodes have reported no execution at all, so
+// that nothing was tested.
 func (m *jobMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
 	for _, job := range m.runs {
 		if job.due && job.doneCount == 0 {

@@ -73,9 +73,8 @@ func (m *customMonitor) appendFacts(f *factList) {
 // eventually.
 type customLivenessMonitor struct{ customMonitor }
 
-// appendFacts adds this check's state to f, the encoding by which the model checker tells states
-// apart. The state consists of that of the protocol's own checking code, and of whether the
-// invariant has been tested yet.
+// appendFacts adds the state of a protocol-defined liveness check to f, the encoding by which the
+// model checker tells states apart. It also adds whether the check has been tested yet.
 func (m *customLivenessMonitor) appendFacts(f *factList) {
 	m.customMonitor.appendFacts(f)
 	f.extend(m.result.Exercised > 0)
@@ -103,9 +102,9 @@ type livenessMonitor interface {
 	pending() (exercised bool, missing i18n.Message, since time.Duration)
 }
 
-// IsCheckedAtEnd reports whether an invariant is a liveness property or has a time limit. The model
-// checker may be unable to test such an invariant, because its executions have no clock and no
-// defined end.
+// IsCheckedAtEnd reports whether an invariant can be decided only at the end of a run, because it
+// is a liveness property or has a time limit. The model checker may be unable to test such an
+// invariant, because its executions have no clock and no defined end.
 func IsCheckedAtEnd(i protocols.Invariant) bool {
 	set, err := NewSet(i)
 	return err == nil && (i.Timed || set.IsLiveness(0))

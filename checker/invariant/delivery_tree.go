@@ -6,10 +6,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// deliveryTree records the transactions that were broadcast in a run, and a prefix tree of all
-// sequences that nodes delivered. It stays exact however much the nodes disagree, and stays small
-// as long as they agree. Transactions, primaries and the tree's branches are identified by their
-// index.
+// deliveryTree records which transactions each node has delivered in an atomic broadcast, such as
+// Zab, and in which order. It stores the nodes' sequences in one prefix tree. While all nodes
+// agree, the tree is a single path; it forks where two nodes deliver different transactions. It
+// also records which primary broadcast each transaction.
 type deliveryTree struct {
 	// transactions holds every transaction that was broadcast or delivered. Index 0 is unused.
 	transactions []transaction
@@ -82,10 +82,10 @@ type primary struct {
 	startKnown bool
 }
 
-// position identifies a sequence of delivered transactions as a vertex in the prefix tree of all
-// such sequences. The tree is stored as linear pieces called branches; a position gives the branch
-// in which the sequence ends, and the length of the sequence. The vertex at which a branch forks
-// off belongs to the parent branch.
+// position identifies a sequence of transactions that some node has delivered. All such sequences
+// are stored in a prefix tree, as a list of linear pieces (deliveryTree.branches). branch is the
+// index of the piece that holds the sequence's last transaction, and depth is the length of the
+// whole sequence.
 type position struct{ branch, depth int32 }
 
 // branch is a linear piece of the prefix tree of the transaction sequences that nodes have
@@ -122,6 +122,7 @@ type cursor struct {
 	unknown bool
 }
 
+// newDeliveryTree returns an empty record of the transactions that nodes broadcast and deliver.
 func newDeliveryTree() deliveryTree {
 	return deliveryTree{
 		transactions: make([]transaction, 1), firstByKey: map[txnKey]int32{}, requests: map[requestKey]int32{},
@@ -235,15 +236,17 @@ func (dt *deliveryTree) deliveryAt(seq position, n int32) delivery {
 	return b.deliveries[n-b.from.depth-1]
 }
 
-// tip returns the sequence of delivered transactions that leads to the end of dt.branches[index], a
-// branch of the prefix tree of all such sequences.
+// tip returns the longest sequence of delivered transactions on branch number index. The sequences
+// that nodes have delivered form a prefix tree, with a new branch wherever nodes disagree; branch 0
+// is the first sequence.
 func (dt *deliveryTree) tip(index int) position {
 	b := &dt.branches[index]
 	return position{int32(index), b.from.depth + int32(len(b.deliveries))}
 }
 
-// ancestor returns the first length transactions of the delivered sequence that leads to the end of
-// dt.branches[branch].
+// ancestor returns the prefix, of the given length, of a sequence of transactions that nodes have
+// delivered. All such sequences form a prefix tree, and branch selects one by the index of the
+// tree's branch on which it ends.
 func (dt *deliveryTree) ancestor(branch, length int32) position {
 	for length <= dt.branches[branch].from.depth && branch != 0 {
 		branch = dt.branches[branch].from.branch
@@ -294,9 +297,9 @@ func (dt *deliveryTree) firstMissing(a, b position) (delivery, bool) {
 	return delivery{}, false
 }
 
-// newDelivery describes a delivery that gives a node a sequence of delivered transactions that no
-// node has had before. Only such deliveries can violate the ordering invariants; others repeat what
-// was already checked.
+// newDelivery describes the event that a node delivers a transaction and thereby reaches a sequence
+// of delivered transactions that no node has had before. Only such an event can violate the
+// ordering invariants. Any other delivery repeats a sequence that was already checked.
 type newDelivery struct {
 	node protocols.NodeID
 	// tx is the index of the delivered transaction in deliveryTree.transactions.
@@ -358,10 +361,13 @@ func (dt *deliveryTree) resetCursor(node protocols.NodeID) {
 	*n = cursor{previous: n.previous}
 }
 
-// restore updates which transactions node counts as having delivered, after it loads a snapshot.
-// The snapshot's last transaction has the given slot, and the given term unless that is 0. Among
-// the known sequences of deliveries that end with it, restore prefers one that agrees with what the
-// node delivered before. If none fits, it marks the node's sequence as unknown and returns false.
+// restore handles a node that has loaded a snapshot: from now on the node counts as having
+// delivered the transactions that the snapshot covers. term and slot identify the last of these
+// transactions; a term of 0 matches any.
+//
+// restore finds the transactions by searching the sequences that nodes have delivered, beginning
+// with the node's own. If the search fails, it marks the node's sequence as unknown and returns
+// false.
 func (dt *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	n := dt.cursorOf(node)
 	own := n.at
@@ -386,8 +392,9 @@ func (dt *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	return false
 }
 
-// tipOf extends seq, a sequence of delivered transactions, to the end of its branch in the prefix
-// tree of all such sequences.
+// tipOf returns seq, a sequence of delivered transactions, followed by the transactions that nodes
+// went on to deliver after it. Where nodes disagree on what comes next, it follows the continuation
+// that was delivered first.
 func (dt *deliveryTree) tipOf(seq position) position { return dt.tip(int(seq.branch)) }
 
 // findSlot returns the longest prefix of seq, a sequence of delivered transactions, whose last

@@ -7,15 +7,14 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// durabilityMonitor checks "durability": every leader that is established after a request was
-// acknowledged has delivered that request. Clients retry, so a request may be in several
-// transactions; the leader needs only one of them.
+// durabilityMonitor checks "durability": once a write has been acknowledged to a client, every
+// later leader must have delivered it. If the client's retries put the write into several
+// transactions, one of them is enough.
 //
 // A leader counts as later if its term is higher than every term that had a leader or a chosen
-// value at the time of the acknowledgement. A leader with a lower term may already be deposed
-// without knowing it. After disks are lost, terms start again and no longer show the order. So a
-// leader also counts as later if its term was established before, or if it lacks transactions that
-// it had delivered itself before it lost its disk.
+// value when the write was acknowledged. Disk losses can make the terms start again. So a leader
+// also counts as later if its term has been used before, or if it lacks transactions that it
+// delivered before it lost its disk.
 type durabilityMonitor struct {
 	baseMonitor
 	// firstTxn maps the internal number of a client request to the index of the first transaction
@@ -26,13 +25,13 @@ type durabilityMonitor struct {
 	nextTxn map[int32]int32
 	// acks holds the writes that have been acknowledged to clients, in order.
 	acks []ack
-	// ackedDepth is a shortcut for checking that a new leader has all acknowledged writes. The
-	// first ackedDepth transactions of the agreed log (branch 0 of the deliveryTree) contain all of
-	// them, except those in offTrunk.
+	// ackedDepth is the length of a prefix of the agreed log that contains all acknowledged writes,
+	// except those listed in offTrunk. A new leader that has delivered this prefix need not be
+	// checked for each write separately.
 	ackedDepth int32
-	// offTrunk holds the indexes in acks of the writes that, when they were acknowledged, were not
-	// in the agreed log (branch 0 of the deliveryTree). Each new leader is checked for them one by
-	// one.
+	// offTrunk holds the indexes in acks of the writes that were acknowledged although they were
+	// not in the agreed log, the sequence of transactions that was delivered first. Each new leader
+	// is checked for these writes one by one.
 	offTrunk []int
 	// maxTerm is the highest term so far that had a leader or a chosen value.
 	maxTerm uint64
@@ -59,6 +58,8 @@ type ack struct {
 	term uint64
 }
 
+// newDurabilityMonitor returns a checker for the invariant that new leaders have all acknowledged
+// writes.
 func newDurabilityMonitor() *durabilityMonitor {
 	return &durabilityMonitor{nextTxn: map[int32]int32{}, terms: map[uint64]bool{}, positionAtDiskLoss: map[protocols.NodeID]position{}}
 }
@@ -174,10 +175,10 @@ func (m *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocol
 	}
 }
 
-// checkDelivered reports a violation if leader was established after the write m.acks[i] was
-// acknowledged, but has not delivered it. Normally the terms show which came first. If
-// termsRestarted is true, disk losses have reset the terms, and leader counts as later whatever its
-// term.
+// checkDelivered reports a violation if a new leader lacks the acknowledged write m.acks[i]. A
+// leader is exempt if its term is no higher than the highest at the time of the acknowledgement,
+// because it may already be deposed. There is no exemption if termsRestarted is true, which means
+// that disk losses have made the terms start again.
 func (m *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
 	a := &m.acks[i]
 	if leader.term <= a.term && !termsRestarted || !m.beginCheck() {

@@ -70,21 +70,61 @@ func (m *baseMonitor) base() *baseMonitor { return m }
 // the run override it.
 func (m *baseMonitor) finalVerdict(*Set) verdict.Verdict { return m.result }
 
-func (*baseMonitor) appendFacts(*factList)                                {}
-func (*baseMonitor) onUnknownDelivery(*Set, protocols.NodeID, int32)      {}
-func (*baseMonitor) onBroadcast(*Set, int32)                              {}
-func (*baseMonitor) onNewDelivery(*Set, newDelivery)                      {}
-func (*baseMonitor) onAcknowledged(*Set)                                  {}
-func (*baseMonitor) onLeader(*Set, leadership)                            {}
+// appendFacts does nothing. An invariant checker that has state of its own overrides it, so that
+// the model checker can tell its states apart.
+func (*baseMonitor) appendFacts(*factList) {}
+
+// onUnknownDelivery does nothing. An invariant checker overrides it to learn when a node delivers a
+// transaction that no node has broadcast.
+func (*baseMonitor) onUnknownDelivery(*Set, protocols.NodeID, int32) {}
+
+// onBroadcast does nothing. An invariant checker overrides it to learn when a transaction is first
+// broadcast.
+func (*baseMonitor) onBroadcast(*Set, int32) {}
+
+// onNewDelivery does nothing. An invariant checker overrides it to learn when a node has delivered
+// a sequence of transactions that no node had before.
+func (*baseMonitor) onNewDelivery(*Set, newDelivery) {}
+
+// onAcknowledged does nothing. An invariant checker overrides it to learn when a client's request
+// has succeeded.
+func (*baseMonitor) onAcknowledged(*Set) {}
+
+// onLeader does nothing. An invariant checker overrides it to learn when a node becomes leader.
+func (*baseMonitor) onLeader(*Set, leadership) {}
+
+// onBallotNote does nothing. An invariant checker overrides it to learn of Paxos events, such as
+// proposals, promises and votes.
 func (*baseMonitor) onBallotNote(*Set, protocols.NodeID, *protocols.Note) {}
-func (*baseMonitor) onFault(*Set)                                         {}
-func (*baseMonitor) onDecision(*Set, *distributedTxn, txnDecision, bool)  {}
-func (*baseMonitor) onTxnStep(*Set, protocols.NodeID)                     {}
-func (*baseMonitor) onRequest(protocols.Command)                          {}
-func (*baseMonitor) onNote(*Set, protocols.NodeID, *protocols.Note)       {}
-func (*baseMonitor) onBoot(*Set, protocols.NodeID, *protocols.Disk)       {}
-func (*baseMonitor) onSend(*Set, protocols.Send)                          {}
-func (*baseMonitor) onStepEnd(*Set, protocols.NodeID)                     {}
+
+// onFault does nothing. An invariant checker overrides it to learn when a node stops or a fault is
+// injected.
+func (*baseMonitor) onFault(*Set) {}
+
+// onDecision does nothing. An invariant checker overrides it to learn when a node commits or aborts
+// a transaction.
+func (*baseMonitor) onDecision(*Set, *distributedTxn, txnDecision, bool) {}
+
+// onTxnStep does nothing. An invariant checker overrides it to inspect a node that has just worked
+// on a distributed transaction.
+func (*baseMonitor) onTxnStep(*Set, protocols.NodeID) {}
+
+// onRequest does nothing. An invariant checker overrides it to learn when a client sends a request.
+func (*baseMonitor) onRequest(protocols.Command) {}
+
+// onNote does nothing. An invariant checker overrides it to learn of events that nodes report, such
+// as acquiring a lock.
+func (*baseMonitor) onNote(*Set, protocols.NodeID, *protocols.Note) {}
+
+// onBoot does nothing. An invariant checker overrides it to learn when a node starts or restarts.
+func (*baseMonitor) onBoot(*Set, protocols.NodeID, *protocols.Disk) {}
+
+// onSend does nothing. An invariant checker overrides it to learn when a node sends a message.
+func (*baseMonitor) onSend(*Set, protocols.Send) {}
+
+// onStepEnd does nothing. An invariant checker overrides it to inspect a node that has just handled
+// an event.
+func (*baseMonitor) onStepEnd(*Set, protocols.NodeID) {}
 
 // beginCheck counts one occasion on which the run could have violated the invariant. It reports
 // whether the check is still needed, which is false once the invariant has been violated.

@@ -23,13 +23,13 @@ func (m *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx i
 	m.violate(s, i18n.New("invariant.integrity.not-broadcast", "Node", s.nodeName(node), "Txn", s.describeTxn(tx)))
 }
 
-// totalOrderMonitor checks "zab-total-order": if one node delivers a before b, every node that
-// delivers b has delivered a first, and no node delivers a transaction twice.
+// totalOrderMonitor checks Zab's total order ("zab-total-order"): if one node delivers transaction
+// A before B, then every node that delivers B has delivered A first. Also, no node may deliver a
+// transaction twice.
 //
-// This holds exactly if no transaction is ever delivered after two different prefixes. Suppose that
-// two different sequences end in b. Where they diverge, at least one continues with some a other
-// than b. Either the other sequence lacks a, which violates total order, or it has a later, in
-// which case a follows two different prefixes and was reported earlier.
+// It tests an equivalent condition: each transaction is always delivered after the same sequence of
+// earlier ones. For suppose that B follows two different sequences. Then some A precedes B in only
+// one of them, or two earlier transactions are swapped, and either case violates total order.
 type totalOrderMonitor struct{ baseMonitor }
 
 // onNewDelivery reports a violation if the transaction of d had already been delivered, by any
@@ -71,9 +71,9 @@ func (m *prefixMonitor) onNewDelivery(s *Set, d newDelivery) {
 		"Peer", s.nodeName(other.node), "PeerTxn", s.describeTxn(other.tx), "Step", i18n.Step(other.step)))
 }
 
-// zabAgreementMonitor checks "zab-agreement": if one node delivers a and another delivers b, then
-// the first also delivers b or the second also delivers a. So if two delivered sequences diverge,
-// one must still contain all transactions of the other.
+// zabAgreementMonitor checks Zab's agreement property ("zab-agreement"): if node P delivers
+// transaction A and node Q delivers B, then P also delivers B or Q also delivers A. So of any two
+// nodes, one must have delivered everything that the other has.
 type zabAgreementMonitor struct{ baseMonitor }
 
 // onNewDelivery reports a violation if the node's delivered sequence and some other delivered

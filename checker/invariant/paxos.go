@@ -105,9 +105,10 @@ func (m *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *prot
 	}
 }
 
-// p2cMonitor checks Lamport's P2c: a value is proposed in a ballot only if a phase 1 quorum has
-// promised that ballot, and either no member of the quorum has voted in a lower ballot, or the
-// value is that of their highest such vote. Ballot 0 needs no promises, because no ballot is lower.
+// p2cMonitor checks the invariant P2c of Lamport's "Paxos Made Simple". A value may be proposed in
+// a ballot only after a quorum of acceptors has promised that ballot. If any of them has voted in a
+// lower ballot, the value must be that of the highest such vote. Ballot 0 needs no promises,
+// because no ballot is lower.
 type p2cMonitor struct{ baseMonitor }
 
 // onBallotNote checks that a new proposal is allowed by the promises and earlier votes of the

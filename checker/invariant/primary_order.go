@@ -8,9 +8,9 @@ import (
 // This file holds the invariants that distinguish primary-order broadcast from ordinary atomic
 // broadcast, and those about the leaders of epochs.
 
-// localOrderMonitor checks "local-primary-order": if a primary broadcasts a before b, every node
-// that delivers b has delivered a first. Checking the transaction just before b is enough, because
-// that transaction passed the same check.
+// localOrderMonitor checks Zab's local primary order ("local-primary-order"): if a primary
+// broadcasts transaction A before B, every node that delivers B has delivered A first. By
+// induction, it is enough to check the transaction that was broadcast just before B.
 type localOrderMonitor struct{ baseMonitor }
 
 // onNewDelivery reports a violation if a node delivers a transaction without having delivered the

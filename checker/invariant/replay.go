@@ -78,6 +78,8 @@ type lastReply struct {
 	at int
 }
 
+// newReplayer returns a replayer, which computes the state that a correct node must have by
+// executing the delivered transactions. It has executed none yet.
 func newReplayer() *replayer {
 	return &replayer{wantPosition: position{branch: -1}} // No position is cached yet.
 }
@@ -247,10 +249,12 @@ func (r *replayer) describeDifference(s *Set, node protocols.NodeID, seq positio
 	return i18n.Message{}
 }
 
-// describeCacheDifference compares a node's cached replies to clients with those that a correct
-// node would have. It returns the first difference, or an empty message. The node may have expired
-// some client sessions: the least recently used ones, or those last used before a command that the
-// protocol itself issued.
+// describeCacheDifference compares cache, a node's saved replies to its clients, with the replies
+// that a correct node would have saved. It returns the first difference, or an empty message.
+//
+// A reply may be missing if the node has expired that client's session. The node must expire the
+// least recently used sessions first. The exception is a session that was last used before one of
+// the protocol's own commands, which may expire any session.
 func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i18n.Message {
 	newestExpired, oldestKept := lastReply{}, lastReply{at: r.executed}
 	for _, last := range r.lastReplies {

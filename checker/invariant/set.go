@@ -80,6 +80,8 @@ func NewSet(invariants ...protocols.Invariant) (*Set, error) {
 	return newSet(definitions), nil
 }
 
+// newSet returns a checker for the invariants with the given definitions, which has seen no step of
+// a run yet.
 func newSet(definitions []definition) *Set {
 	s := &Set{definitions: definitions, monitors: make([]monitor, len(definitions))}
 	for i, e := range definitions {

@@ -12,13 +12,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// AppendState appends a canonical encoding of the Set's state to dst, and returns the result. Two
-// Sets with the same invariants and the same encoding reach the same verdicts on any further steps,
-// so the model checker can merge them. encode must append the canonical bytes of a value.
+// AppendState appends a canonical encoding of what the invariant checks remember to dst, and
+// returns the result. The model checker uses it to recognize states that it has visited: two Sets
+// with equal invariants and equal encodings give the same verdicts on any further steps. encode
+// must append the canonical bytes of a value, such as a proposed command.
 //
-// The encoding is a sorted list of facts, so the order of independent steps does not affect it. It
-// omits the step and the node of first occurrences, which only appear in explanations. It also
-// omits time, and the resources that can be read from the nodes.
+// The encoding does not depend on the order of independent steps. It omits times, details that
+// appear only in explanations (such as step numbers), and the locks and balances that can be read
+// from the nodes.
 func (s *Set) AppendState(dst []byte, encode func(dst []byte, value any) []byte) []byte {
 	f := &factList{encode: encode, data: dst, spans: make([]span, 0, 16)}
 	for _, r := range s.monitors {

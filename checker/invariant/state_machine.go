@@ -7,7 +7,8 @@ import (
 
 // compareWithReplay compares a node's state with the result of executing the transactions that it
 // has delivered. It returns the difference, or an empty message if there is none or if the
-// comparison is impossible. The comparison counts as one test of the invariant that m checks.
+// comparison is impossible. m is the invariant check that asks; each comparison increments its
+// count of how often the invariant was tested.
 func (s *Set) compareWithReplay(m *baseMonitor, node protocols.NodeID) i18n.Message {
 	n := s.tree.cursorOf(node)
 	if n.unknown || !s.replay.canReplay(s) || !m.beginCheck() {

@@ -98,12 +98,14 @@ func FaultWindows(faults []Window, maxLatency, runEnd int64) []Window {
 	return windows
 }
 
-// Availability counts how many operations were answered within maxLatency nanoseconds, for each
-// group of clients and kind of operation. Only operations that were scheduled to start in one of
-// windows count. Those that a blocked client never started count as unanswered.
+// Availability counts how many operations were answered within maxLatency, for each group of
+// clients and kind of operation. It considers the operations that were scheduled to start in one of
+// windows. One that a blocked client never started counts as unanswered. All times are in
+// nanoseconds.
 //
-// Three kinds of operation are omitted: unsupported ones, those answered in time but after their
-// window had ended, and unanswered ones that were scheduled less than maxLatency before runEnd.
+// An operation is left out if the protocol does not support it, or if it was answered in time but
+// after its window had ended. It is also left out if the run ended, at runEnd, before the operation
+// was answered or overdue.
 func Availability(ops iter.Seq[Operation], windows []Window, maxLatency, runEnd int64) []SideShare {
 	var shares []SideShare
 	for op := range ops {

@@ -95,9 +95,9 @@ func MaxDivergence(levels []DivergenceLevel, window Window) int {
 	return highest
 }
 
-// UnchangedKeys maps a key to true if it was written before the time quietFrom, in nanoseconds, and
-// no operation invoked since then may have changed it. Only the replicas of such keys can be
-// expected to converge.
+// UnchangedKeys returns the keys on which replicas can be expected to have converged. A key maps to
+// true if it was written before the time quietFrom, in nanoseconds, and no operation that could
+// change it began later.
 func UnchangedKeys(ops history.History, quietFrom int64) map[string]bool {
 	unchanged := map[string]bool{}
 	for i := range ops {

@@ -27,10 +27,13 @@ type ReadStaleness struct {
 	SawLatest bool
 }
 
-// Staleness measures how stale the result of each successful read was, in order of ID. A write is
-// newer than a value if it was invoked after that value had been acknowledged or read. Of two
-// concurrent writes neither is newer, so the result errs in the store's favor. Reads are omitted if
-// their value was written twice, or if bank transfers or appends change their key.
+// Staleness measures how stale the result of each successful read in ops was. The results are
+// ordered by the reads' IDs.
+//
+// A read is stale if it missed a newer write that had been acknowledged. A write is newer than a
+// value only if it began after that value had been acknowledged or read, so concurrent writes never
+// make a read stale. A read is omitted if its value cannot be traced to a single write, as with
+// account balances, lists, and values that were written twice.
 func Staleness(ops history.History) []ReadStaleness {
 	keys := map[string]*keyHistory{}
 	for i := range ops {

@@ -23,8 +23,8 @@ type FaultTracker struct {
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
 	faultyMTUs map[network.Pair]uint64
-	// mtusChangedAt is the last time at which a fault changed the settings of any link while some
-	// link had an abnormal MTU, just before or after the change.
+	// mtusChangedAt is when a fault last changed the network's links during a period in which some
+	// link had an abnormal MTU. The changes that begin and end such a period count too.
 	mtusChangedAt time.Duration
 	diskLosses    []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
@@ -84,9 +84,9 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// update asks the affected node whether it has recovered the data that its disk lost, and records
-// the time of the repair. A running node does not notice the damage until it restarts, and so
-// counts as repaired until then.
+// update checks whether the node whose disk was lost or damaged has recovered its data, and if so
+// sets l.RepairedAt. A node that keeps running does not notice the damage, and counts as repaired
+// until it restarts.
 func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 	node := w.Nodes[l.Node-1].Node
 	if node == nil {
@@ -215,9 +215,10 @@ func isDegraded(current, normal network.Conditions) bool {
 	return current != normal
 }
 
-// updateMTUs records the limits on message size (MTUs) that a fault sets on links. They are tracked
-// apart from delay and loss because the liveness check treats them differently: a slow or lossy
-// link excuses any lack of progress, whereas a link with an MTU merely counts as cut.
+// updateMTUs records the limits on message size (MTUs) that the fault f sets on links. The liveness
+// check needs them separately from delay and loss. It requires no progress at all while a link is
+// slow or lossy, but it treats a link with an MTU like a cut link, which the other nodes must work
+// around.
 func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 	if t.currentMTUs == nil {
 		t.currentMTUs, t.faultyMTUs = map[network.Pair]uint64{}, map[network.Pair]uint64{}

@@ -69,8 +69,8 @@ type Health struct {
 	LinksWithMTU []network.Pair
 	// FaultyMTUs holds the MTU, in bytes, of each link that has one because of a fault.
 	FaultyMTUs map[network.Pair]uint64
-	// MTUsChangedAt is the last time at which a fault changed the settings of any link while some
-	// link had an abnormal MTU, just before or after the change.
+	// MTUsChangedAt is when a fault last changed the network's links during a period in which some
+	// link had an abnormal MTU. The changes that begin and end such a period count too.
 	MTUsChangedAt time.Duration
 	// DiskHangs is true if some node's disk still hangs.
 	DiskHangs bool
@@ -142,8 +142,9 @@ func (r *Recording) HasLastingFault() bool {
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.To > f.From })
 }
 
-// FaultWindows returns the intervals in which availability is measured: while faults lasted or,
-// if all were instantaneous, from the first fault on.
+// FaultWindows returns the time intervals in which availability is measured. These are the periods
+// in which faults were active. If all faults were instantaneous, such as clock jumps, there is one
+// interval from the first fault to the end of the run.
 func (r *Recording) FaultWindows() []measure.Window {
 	faults := make([]measure.Window, len(r.Faults))
 	for i, f := range r.Faults {

@@ -56,6 +56,8 @@ type requestAtNode struct {
 	request uint64
 }
 
+// newTruthRecorder returns a recorder of facts that clients cannot observe, such as each replica's
+// values, for a run with the given numbers of nodes and clients.
 func newTruthRecorder(nodes, clients int) *truthRecorder {
 	return &truthRecorder{clients: clients, values: make([]map[string]string, nodes), unanswered: map[requestAtNode]int{}}
 }
@@ -170,8 +172,8 @@ func (t *truthRecorder) finish(r *Recording) *GroundTruth {
 	return &t.truth
 }
 
-// owners maps each key that any node ever stored to the names of those of replicas that should
-// store it.
+// owners returns a map from each key that was stored during the run to the names of the replicas
+// that are responsible for it. Only the given replicas are considered.
 func (t *truthRecorder) owners(replicas []Replica) map[string][]string {
 	owners := map[string][]string{}
 	for _, v := range t.truth.ReplicaValues {

@@ -41,6 +41,8 @@ type historyRecorder struct {
 	clients int
 }
 
+// newHistoryRecorder returns an empty recorder of client operations, for a run with the given
+// numbers of clients and of planned operations.
 func newHistoryRecorder(clients, operations int) historyRecorder {
 	return historyRecorder{
 		history: make(history.History, 0, operations), steps: make([]StepRange, 0, operations),

@@ -79,6 +79,8 @@ type requestID struct {
 	request uint64
 }
 
+// newInDoubtMeter returns an empty meter of how long participants in an atomic commit wait for the
+// decision.
 func newInDoubtMeter() inDoubtMeter {
 	return inDoubtMeter{open: map[branch]yesVote{}, bystanders: map[requestID]bool{}}
 }

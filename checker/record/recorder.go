@@ -183,12 +183,10 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// MarkExplored tells the recorder that the model checker chose all steps of the run so far, except
-// the first stepsBefore.
-//
-// The model checker's steps all happen at one simulated instant. The recorder therefore adds a
-// nanosecond per step to the times of their client operations, which preserves their order for the
-// consistency checks.
+// MarkExplored tells the recorder that the model checker, not the simulator, chose the steps of the
+// run after the first stepsBefore. Simulated time stands still during those steps, which would make
+// their client operations look concurrent. So MarkExplored adds one nanosecond per step to the
+// operations' times, to preserve their order for the consistency checks.
 func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	for i, steps := range r.clients.steps {
 		op := &r.clients.history[i]
@@ -247,6 +245,8 @@ type milestoneTracker struct {
 	unreached map[protocols.NoteKind][]int
 }
 
+// newMilestoneTracker returns a tracker of which of the given notable events, such as an election
+// won, occur in a run.
 func newMilestoneTracker(milestones []protocols.Milestone) milestoneTracker {
 	t := milestoneTracker{all: milestones, unreached: map[protocols.NoteKind][]int{}}
 	for i, m := range milestones {

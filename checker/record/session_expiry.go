@@ -20,9 +20,9 @@ const (
 	expiryCommitTime = 3 * time.Second
 )
 
-// expiryChecker checks that the ZooKeeper session of a crashed client expires in time. A new leader
-// gives every session its full timeout again, so the check ends with the first fault that is not
-// the crash of a client.
+// expiryChecker checks that ZooKeeper expires the session of a crashed client in time. It stops
+// checking at the first fault other than a client's crash, because such a fault may cause an
+// election, and a new leader restarts the timeouts of all sessions.
 type expiryChecker struct {
 	faults *FaultTracker
 	// sessions holds the current session of each client that is up.

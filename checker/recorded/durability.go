@@ -69,8 +69,9 @@ func (h *diskHistory) addWrites(writes []protocols.Write) {
 	}
 }
 
-// has compares disk with the earlier disk states in h. tailMatches is true if the end of its log
-// equals that of some earlier state, and metaMatches if its metadata does.
+// has reports whether disk matches a state that the node's disk had earlier, according to its
+// trace. tailMatches is true if the log once had the same length and last record. metaMatches is
+// true if the same metadata was once written.
 func (h *diskHistory) has(disk *protocols.Disk) (tailMatches, metaMatches bool) {
 	found := tailOf(disk)
 	tailMatches = slices.ContainsFunc(h.tails, func(t logTail) bool {
@@ -131,9 +132,9 @@ func (r *Run) checkRestart(n *node, startupDisk *protocols.Disk) {
 }
 
 // FsyncVerdict returns the verdict on whether restarted nodes found all their synced writes on
-// disk. replacements[id] is how often the disk of node id was replaced on purpose. That node may
-// restart so many times with an empty, damaged or outdated disk without a violation. If
-// replacements is nil, all such restarts are excused.
+// disk. A restart with an empty, damaged or outdated disk is no violation if the disk was replaced
+// on purpose. replacements holds how often that was done to each node. If replacements is nil,
+// every such restart is assumed to be on purpose.
 func (r *Report) FsyncVerdict(replacements map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
 	if !r.MissingRecords.IsZero() {

@@ -43,12 +43,13 @@ func (r *Run) MissingRecords() i18n.Message {
 	return i18n.New("recorded.missing.send", "Node", name, "Time", elapsed, "Sender", r.setup.Name(first.nextMessage.from))
 }
 
-// classifyDisk checks whether the writes in a node's trace can account for the disk that the node
-// found at startup. A crash leaves all synced writes and a prefix of the others. An empty disk, or
-// one that the node never had before, is always accepted.
+// classifyDisk checks whether startupDisk, the disk that a node found when it restarted, agrees
+// with the writes in the node's trace. It agrees if it has all synced writes and a prefix of the
+// others, or if it is empty or a different disk.
 //
-// If the writes do not account for it, but it equals the disk at an earlier start, it is flagged as
-// an old copy. Otherwise it is flagged as unexplained, which means that the trace has a gap.
+// Otherwise there are two cases. If startupDisk equals the disk at an earlier start, it is an old
+// copy, and classifyDisk sets n.rolledBackTo. If not, the trace has a gap, and classifyDisk sets
+// n.hasUnexplainedDisk.
 func (n *node) classifyDisk(startupDisk *protocols.Disk) {
 	last, isKnownDisk := n.disk, startupDisk.Serial == n.disk.Durable.Serial
 	if !isKnownDisk {
@@ -80,11 +81,10 @@ func (n *node) classifyDisk(startupDisk *protocols.Disk) {
 	}
 }
 
-// skipIncarnation replays a node's trace until its process stops, but hides those steps from the
-// checks. It is used when the node started from an outdated copy of its disk.
-//
-// A peer that detects the outdated copy stops the node before accepting any message from it. If
-// some peer did accept a message, the checks would see no sender for it, so the replay ends there.
+// skipIncarnation skips a node's trace up to the point where its process stopped, so that the
+// invariant checks do not see those events. It is used when the node started from an outdated copy
+// of its disk. Such a node should have no effect, because its peers detect the outdated disk and
+// accept none of its messages. If a peer did accept one, the replay ends at that message.
 func (n *node) skipIncarnation() error {
 	for {
 		if err := n.player.Next(); errors.Is(err, io.EOF) {

@@ -118,9 +118,9 @@ type messageKey struct {
 	hash     uint64
 }
 
-// Location says where a replayed event (a step) is in the nodes' trace files. Clients write no
-// traces, so a client's receipt of a reply has the location of the step that sent it. For a node's
-// crash, only Time is set.
+// Location says where in the nodes' trace files a replayed event was recorded. Two kinds of event
+// are in no trace. A client's receipt of a reply gets the location at which the node sent that
+// reply. For a node's crash, only Time is set.
 type Location struct {
 	// File is the name of the trace file.
 	File string
@@ -167,9 +167,9 @@ func NewRun(protocolCatalog catalog.Catalog, sources []Source) (*Run, error) {
 	return r, nil
 }
 
-// addNodes extends the replayed cluster to all nodes that config lists. It is called with the first
-// node configuration in each trace file. If the cluster grew, the configuration of the last node to
-// join lists all nodes.
+// addNodes adds the nodes that config lists to the cluster being replayed, unless they are known
+// already. It is called once for each trace file, because a node that joined later lists nodes that
+// the earlier ones do not.
 func (r *Run) addNodes(config *trace.Live) error {
 	if slices.Min(config.Nodes) < 1 || slices.Max(config.Nodes) > protocols.MaxNodeID {
 		return fmt.Errorf("the cluster has the node IDs %v, but IDs must be between 1 and %d", config.Nodes, protocols.MaxNodeID)

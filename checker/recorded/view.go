@@ -45,9 +45,10 @@ func (r *Run) LastRequest(client protocols.ClientID) uint64 { return r.lastReque
 // Now returns the time of the event being replayed, measured from the start of the first node.
 func (r *Run) Now() time.Duration { return r.step.Time }
 
-// Clock returns the reading of a node's clock at the next event in its trace, or the largest
-// duration if there is none. That is accurate enough for checking leases, because the node cannot
-// act before that event.
+// Clock returns what a node's clock will read at the next event in its trace, or the largest
+// duration if there is none. Traces hold no readings between events, so the time argument is
+// ignored. That is accurate enough for checking leases, because the node cannot act before its next
+// event.
 func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 	if n := r.nodes[id-1]; n != nil && n.next != nil {
 		return n.next.Clock

@@ -135,9 +135,10 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 	return node, nil
 }
 
-// logConfigDifferences logs where the configuration file disagrees with what the node has learned
-// from its disk or its peers: the cluster's initial voters (members), and all nodes that the
-// cluster has ever had (nodes).
+// logConfigDifferences tells the operator if the configuration file disagrees with what the node
+// has learned from its disk or its peers. members lists the voters with which the cluster really
+// began; a warning is logged if the file lists others. nodes lists all nodes that the cluster has
+// ever had; those that the file lacks are logged too.
 func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	c := s.config
 	if c.Members != nil && !slices.Equal(c.Members, members) {

@@ -155,9 +155,10 @@ func (s *server) disabledOperations() map[string]string {
 	return disabled
 }
 
-// enablingSetting returns the configuration line that turns a disabled admin operation on. yamlPath
-// names the setting that disables the operation, such as http.disableBackup. The line sets that
-// setting to false in YAML, or sets its inverse to true in a zoo.cfg.
+// enablingSetting returns the configuration line that an operator needs to turn on a disabled admin
+// operation. yamlPath names the setting that disables it, such as http.disableBackup. For a YAML
+// file the line sets that setting to false. ZooKeeper's zoo.cfg has an "enabled" setting instead,
+// which the line sets to true.
 func (s *server) enablingSetting(yamlPath string) string {
 	return s.config.SettingSyntax(yamlPath, strconv.FormatBool(s.config.ZooCfg != nil))
 }

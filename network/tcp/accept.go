@@ -102,11 +102,12 @@ func (a *acceptor) shouldWarn(reason string) bool {
 	return true
 }
 
-// acceptPeer completes the handshake of an incoming connection whose first frame was h.
+// acceptPeer completes the handshake of an incoming connection from a peer. h is the first frame
+// that the peer sent.
 //
-// While this node is still checking that no other process uses its ID, acceptPeer waits instead of
-// refusing. A starting peer would conclude from a refusal that this node is down, and would skip
-// asking it whether the peer's own disk was rolled back.
+// If this node is still starting, acceptPeer waits rather than refuses. After a refusal, a peer
+// that is starting too would assume that this node is down. It would then not ask this node for the
+// evidence by which it detects a rollback of its own disk.
 func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 	select {
 	case <-d.idIsUnique:

@@ -17,9 +17,9 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// ErrRolledBack means that the node's disk is an older copy: a peer has seen a start or a write
-// that the disk lacks. A node that stops with this error can be started again, and its disk then
-// counts as a new one.
+// ErrRolledBack means that the node's disk was replaced by an older copy: a peer has seen a start
+// or a write of this node that the disk lacks. The node can be started again after this error. It
+// is then treated like a node with a new disk, and may not vote until the others readmit it.
 var ErrRolledBack = errors.New("the data folder is an older copy: the node has forgotten later promises, and has no vote until the others readmit it")
 
 // NodeFactory creates the consensus node once the cluster's membership is known. members lists the
@@ -27,13 +27,14 @@ var ErrRolledBack = errors.New("the data folder is an older copy: the node has f
 // of ID.
 type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
 
-// Bootstrap starts the event loop of a real server, and returns once the consensus node runs. That
-// node is wrapped in a bootstrap.Node, which forms a new cluster and detects wiped or rolled-back
-// disks. A new cluster starts when all its initial members are up.
+// Bootstrap starts the event loop of a real server, and returns once the consensus node runs.
+// Before that, the server agrees with its peers on the cluster's membership, and checks whether its
+// own disk was wiped or rolled back (see package bootstrap). A new cluster starts only when all its
+// initial members are up.
 //
-// members lists the initial voters according to the configuration, and is ignored if the cluster
-// already exists. newNode creates the consensus node; config.Node is ignored. config.Codec must
-// know bootstrap.Types. ctx limits only the wait, not the lifetime of the returned Driver.
+// members lists the initial voters, and is ignored if the cluster already exists. newNode creates
+// the consensus node; config.Node is ignored. config.Codec must know bootstrap.Types. ctx limits
+// only the wait, not the lifetime of the returned Driver.
 func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, newNode NodeFactory) (*Driver, error) {
 	d, content, err := newDriver(config)
 	if err != nil {
@@ -96,8 +97,9 @@ func (d *Driver) logBootstrapNote(note protocols.Note) {
 	}
 }
 
-// maxLabelWait is how long a stopping driver waits for the last write of the label, the record on
-// disk that identifies the node and holds what it has seen of its peers' disks.
+// maxLabelWait is how long a stopping node waits for its final disk write. That write saves the
+// node's label, a record that includes how far each peer's disk had got, so that a later rollback
+// of that disk can be detected.
 const maxLabelWait = time.Second
 
 // saveLabelBeforeStop makes a stopping node save its label, the record on disk that holds what the
@@ -152,10 +154,10 @@ var bootstrapCodec = sync.OnceValue(func() *codec.Codec {
 	return c
 })
 
-// SplitPayload divides the payload of a frame between two peers into two payloads: one with the
-// messages of package bootstrap, and one with all other bytes. It is for a proxy that injects the
-// faults of a datagram link. The proxy may lose, duplicate and reorder only the second payload,
-// because the first relies on the guarantees of TCP.
+// SplitPayload is for a test proxy that loses, duplicates and reorders the messages between two
+// peers. It divides the payload of a frame in two. bootstrapMessages holds the messages with which
+// nodes form a cluster; they rely on TCP's guarantees, so the proxy must pass them on unchanged.
+// others holds the rest, which the proxy may disturb.
 func SplitPayload(payload []byte) (bootstrapMessages, others []byte) {
 	for len(payload) >= lengthBytes {
 		end := lengthBytes + uint64(binary.BigEndian.Uint32(payload))

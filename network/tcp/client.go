@@ -131,10 +131,10 @@ func (l *Link) DeliverAhead(message protocols.Message) {
 	}})
 }
 
-// Charge deducts work from the event loop's current time slice. work is the time that another
-// goroutine will spend on the client, for example to write a large response. This keeps the event
-// loop from starting such tasks faster than they get done. Charge may be called only from a method
-// of Client or Admission.
+// Charge tells the event loop that another goroutine will spend the duration work on this client,
+// for example to write a large response. The event loop counts that time as if it had spent it
+// itself, and so does not start such tasks faster than they get done. Charge may be called only
+// from a method of Client or Admission.
 func (l *Link) Charge(work time.Duration) { l.driver.scheduler.charged += work }
 
 // Close tells the node that the client has disconnected. Before that, the node gets the client's

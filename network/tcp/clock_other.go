@@ -8,4 +8,5 @@ import "time"
 // while the machine sleeps.
 func BootTime() time.Duration { return time.Since(processStart) }
 
+// processStart is the origin of the clock that BootTime reads.
 var processStart = time.Now()

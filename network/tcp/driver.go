@@ -65,9 +65,9 @@ type Driver struct {
 
 	// The next fields are used only by the event loop.
 
-	// root receives every event from the event loop, and passes it on to the consensus node. It is
-	// the bootstrap.Node that forms the cluster or, if the driver was created by Start, an
-	// observedNode.
+	// root is the outermost wrapper around the consensus node, to which the event loop passes every
+	// event. In a real server it is the bootstrap.Node that forms the cluster. If the driver was
+	// created by Start, it is a wrapper that only notifies the observers.
 	root protocols.Node
 	// bootstrap wraps the consensus node in order to form the cluster and detect rolled-back disks.
 	// It is nil if the driver was created by Start.

@@ -216,9 +216,10 @@ func (p *peer) dial() {
 	})
 }
 
-// unlessCanceled calls update with p.mu held and reports true, unless ctx has been canceled. ctx
-// belongs to one attempt to dial the peer. Anything else that changes the connection's state
-// cancels that attempt first, so update never acts on outdated state.
+// unlessCanceled lets the goroutine that dials a peer change the connection's state safely. ctx is
+// the context of that dial, which is canceled as soon as anything else changes the state. If ctx is
+// still active, unlessCanceled calls update with p.mu held and reports true. Otherwise it reports
+// false.
 func (p *peer) unlessCanceled(ctx context.Context, update func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -332,9 +333,10 @@ func (p *peer) accept(conn net.Conn, h hello) error {
 	return nil
 }
 
-// isConnectedToOtherProcess reports whether the current connection with this peer belongs to a live
-// process other than processID, the random number from a new handshake. It waits briefly, so that a
-// process that has just ended is not taken to be alive.
+// isConnectedToOtherProcess detects two processes that use the same node ID. processID is the
+// random number with which a process has just introduced itself as this peer. The result is true if
+// the existing connection with the peer belongs to a different process that is still alive. The
+// method waits briefly, so that a process that has just ended is not taken to be alive.
 func (p *peer) isConnectedToOtherProcess(processID uint64) bool {
 	p.mu.Lock()
 	s := p.stream

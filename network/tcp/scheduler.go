@@ -35,8 +35,8 @@ type scheduler struct {
 
 	// Only the loop uses the remaining fields.
 
-	// spare is an empty slice that is kept to avoid allocations. It takes the place of the list of
-	// clients with new work (woken) when the event loop fetches that list.
+	// spare is an empty slice that is swapped with woken whenever the event loop takes that list,
+	// to avoid allocations.
 	spare []*Link
 	// queues holds the client connections that wait to be served, by the priority of their next
 	// message.
@@ -53,8 +53,10 @@ type linkQueue struct {
 	head  int
 }
 
+// isEmpty reports whether the queue holds no client connection.
 func (q *linkQueue) isEmpty() bool { return q.head == len(q.links) }
 
+// push adds a client connection at the end of the queue.
 func (q *linkQueue) push(l *Link) { q.links = append(q.links, l) }
 
 // pop removes and returns the first link. The queue must not be empty.
@@ -83,9 +85,9 @@ func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	}
 }
 
-// suspend stops serving a client that has no message left, or whose next message is held back by
-// flow control. If the client has been woken meanwhile, it is served again in the event loop's next
-// round.
+// suspend takes the client l out of the event loop's queues, because it has no message left or flow
+// control holds its next one back. If l has new work by now, such as a message that has just
+// arrived, it is queued again instead.
 func (s *scheduler) suspend(l *Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

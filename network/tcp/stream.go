@@ -175,9 +175,11 @@ func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]prot
 	return messages, nil
 }
 
-// onDecodeError handles a message that cannot be decoded. It returns nil if the message has an
-// unknown type and can be dropped, and otherwise the error that ends the stream. If a known message
-// has an unknown part, it also stops the driver.
+// onDecodeError handles a peer's message that could not be decoded for the given reason. If only a
+// newer version knows the message's type, the message is skipped and the result is nil. Otherwise
+// the result is the error that ends the connection. If a known message contains a value of an
+// unknown type, the whole node stops too: the value may be a command, and skipping it would make
+// this replica diverge.
 func (s *stream) onDecodeError(reason error) error {
 	d, from := s.peer.driver, s.peer.id
 	unknown, ok := errors.AsType[*codec.UnknownTypeError](reason)

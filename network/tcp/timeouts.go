@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// WithTimeouts returns l with its timeouts raised so that the transport never gives up on a peer
-// before the consensus protocol does. failureTimeout is how long the protocol waits for a silent
-// peer, and connectTimeout is how long it lets a peer take to join. WithTimeouts never lowers a
-// timeout, because a protocol that gives up early can use the same connection again.
+// WithTimeouts returns l with its timeouts raised where necessary, so that the transport never
+// gives up on a peer before the consensus protocol does. failureTimeout is how long the protocol
+// waits for a silent peer, and connectTimeout is how long it lets a peer take to join. No timeout
+// is lowered.
 func (l Limits) WithTimeouts(failureTimeout, connectTimeout time.Duration) Limits {
 	l = l.withDefaults()
 	// An idle peer may have been quiet for two keep-alive intervals before it was paused.

@@ -67,11 +67,13 @@ type frame struct {
 // that the next appended record will get.
 type bounds struct{ first, next uint64 }
 
-// headerBytes is the size of a frame's header. Its big-endian fields are the header's checksum, the
-// kind, the payload's length and checksum, the sequence numbers of this frame and of the last
-// durable one, the log's first and next index, and the node's count of writes.
+// headerBytes is the size of the header of a frame, one entry in a file of the write-ahead log. The
+// header holds, in big-endian order: its own checksum (4 bytes), the frame's kind (1), and the
+// payload's length and checksum (4 each). Five 8-byte fields of the type frame follow: sequence,
+// syncedSequence, first, next and writes.
 const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
+// castagnoli is the table for the CRC-32C checksums of the write-ahead log.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // append appends the encoded frame to dst. segment is the number of the log file that will hold the
@@ -120,8 +122,8 @@ func parseFrame(b []byte, segment uint64) (f frame, size int) {
 
 // snapshotPointer identifies a snapshot file and lets recovery verify its content.
 type snapshotPointer struct {
-	// file is the number in the name of the snapshot file. It is the sequence number that the next
-	// frame of the write-ahead log was to get when the snapshot was requested.
+	// file is the number in the name of the snapshot file. It is taken from the write-ahead log's
+	// sequence numbers at the time when the snapshot was requested.
 	file uint64
 	// bytes is the size of the file.
 	bytes uint64
@@ -172,9 +174,10 @@ func checkIdentity(payload []byte, wantIdentity string) error {
 	return nil
 }
 
-// syncMarker is the content of the file that says how far the log was synced. Without it, recovery
-// could not tell a damaged last frame from one that a crash tore. The marker is written after each
-// fsync but is not synced itself, so after a power failure it may be too low, but never too high.
+// syncMarker is the content of a small file that records how far the write-ahead log was synced.
+// Recovery needs it to tell a synced entry that was damaged later from a write that a crash
+// interrupted. The file is written after each fsync of the log, but is not synced itself. After a
+// power failure it may therefore lag behind the log, but it is never ahead.
 type syncMarker struct {
 	// sequence is the number of the last durable frame, and writes is the node's count of writes at
 	// that frame. bounds is the log's range of indices at the same point.

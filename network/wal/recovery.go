@@ -192,12 +192,12 @@ func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 	return all, torn || len(all) == 0, nil
 }
 
-// replaySegments replays all files of the write-ahead log and returns the resulting state. marker
-// says up to which frame the log was synced. A frame that is missing up to there counts as damage.
-// Later frames are kept up to the first torn one.
+// replaySegments replays all files of the write-ahead log and returns the node's data.
 //
-// If markerValid is false, a torn end cannot be distinguished from damage, so the whole disk counts as
-// damaged if the log's end is torn.
+// marker says up to which entry the log had been synced. An unreadable entry up to that point
+// counts as damage. A later one is only a write that a crash interrupted, and ends the log. If
+// markerValid is false, the two cases cannot be told apart, so an unreadable end makes the whole
+// disk count as damaged.
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
 	state, syncedSequence, last := &replayState{}, marker.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))
@@ -329,8 +329,9 @@ func (r *replayState) applyFrame(f *frame) {
 	}
 }
 
-// resizeLog makes the replayed log cover the range of indices b. Records that it adds are nil, and
-// so count as damaged unless a frame supplies them.
+// resizeLog trims or extends the log that recovery is rebuilding, so that it covers the range of
+// indices b. New positions hold nil, which marks a record as damaged until recovery reads its
+// content.
 func (r *replayState) resizeLog(b bounds) {
 	if r.first == 0 || b.first < r.first || b.first > r.next {
 		r.log, r.bounds = nil, bounds{b.first, b.first}
@@ -341,10 +342,13 @@ func (r *replayState) resizeLog(b bounds) {
 	r.bounds = b
 }
 
-// skipMissingFrames works out what was lost with the frames that are missing before f in the
-// write-ahead log. If the log has grown by one record for each missing frame, only those records
-// are lost. Otherwise the frames may have changed the node's metadata (such as its term and vote)
-// and its snapshot, or rewritten the end of the log, so all of these count as damaged.
+// skipMissingFrames handles a gap in the write-ahead log during recovery. f is the first readable
+// entry (frame) after the gap. The method marks as damaged whatever the missing frames may have
+// held.
+//
+// If the consensus log grew by one record for each missing frame, the frames held just those
+// records. Otherwise they may have held anything, so the node's metadata (such as its term and
+// vote), its snapshot and the end of its log all count as damaged.
 func (r *replayState) skipMissingFrames(f *frame) {
 	r.hasNewDamage = true
 	missing, next := f.sequence-r.sequence-1, f.next

@@ -71,8 +71,9 @@ func (s *Store) awaitSnapshot() *snapshotJob {
 	return v
 }
 
-// installSnapshot waits for the snapshot in flight, if there is one, and appends the frame that
-// makes it the current snapshot and compacts the log.
+// installSnapshot waits until the snapshot that is being written in the background, if any, is on
+// disk. It then appends an entry to the write-ahead log that makes it the current snapshot and
+// discards the log records that it replaces.
 func (s *Store) installSnapshot() error {
 	if s.snapshotJob == nil {
 		return nil
@@ -112,9 +113,10 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
 }
 
-// throttleSnapshot makes the goroutine that writes the snapshot job sleep for pause, which leaves
-// the disk and the CPU to the log. The pause ends early if the log is waiting for the snapshot.
-// throttleSnapshot returns errStopping if the store is closed or has failed.
+// throttleSnapshot sleeps for pause between two pieces of a snapshot that is being written in the
+// background, so that the snapshot does not slow down the write-ahead log. It returns early if the
+// log's writer is waiting for this snapshot. It returns errStopping if the store is closed or has
+// failed.
 func (s *Store) throttleSnapshot(job *snapshotJob, pause time.Duration) error {
 	select {
 	case <-time.After(pause):

@@ -28,8 +28,8 @@ const (
 	fuelAtStart = 4 * external.MaxWork
 )
 
-// These are the IDs of the WebAssembly sections that are changed to make a module count its own
-// work.
+// These are the IDs of the sections of a WebAssembly module that are rewritten to add fuel
+// metering, which stops a program that computes for too long.
 const (
 	customSection = 0
 	globalSection = 6

@@ -30,8 +30,10 @@ type jumpThreader struct {
 	cases []int
 }
 
-// rewrite returns the replacement for the function's next instruction, which is usually the
-// instruction itself.
+// rewrite is called with each encoded instruction of a WebAssembly function, in order, and returns
+// the instruction to use in its place. The Go compiler emulates goto by a jump back to a switch in
+// a loop; rewrite turns such a jump into a faster, direct branch where possible. It returns all
+// other instructions unchanged.
 func (t *jumpThreader) rewrite(in []byte) []byte {
 	before, loop := t.last, t.loop
 	t.last, t.loop = [2][]byte{in, before[0]}, 0

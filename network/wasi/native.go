@@ -51,6 +51,7 @@ const (
 // writerFunc adapts a function to io.Writer.
 type writerFunc func([]byte)
 
+// Write passes text to the function, and always succeeds.
 func (w writerFunc) Write(text []byte) (int, error) {
 	w(text)
 	return len(text), nil
@@ -106,7 +107,7 @@ func (p *nativeProcess) print(text []byte) {
 	}
 }
 
-// log collects standard error.
+// log collects text that the process has written to its standard error.
 func (p *nativeProcess) log(text []byte) {
 	p.lock.Lock()
 	defer p.lock.Unlock()

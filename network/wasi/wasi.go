@@ -26,9 +26,8 @@ const wasiModuleName = wasi_snapshot_preview1.ModuleName
 type module struct {
 	runtime  wazero.Runtime
 	compiled wazero.CompiledModule
-	// isGo reports whether the Go compiler built the module. Go's runtime runs other goroutines
-	// during a read only if standard input is non-blocking from the start, whereas Rust and C treat
-	// a read that would block as an error.
+	// isGo is true if the Go compiler built the module. A Go program needs a non-blocking standard
+	// input, or else a read would stop all its goroutines. Rust and C programs need a blocking one.
 	isGo bool
 }
 
@@ -220,6 +219,7 @@ func (p *instance) memoryAt(address, size uint64) []byte {
 // errno is the error code that a WASI function returns.
 type errno uint64
 
+// These are the WASI error codes that the simulator returns to a program.
 const (
 	success    errno = 0
 	errAgain   errno = 6
@@ -228,6 +228,7 @@ const (
 	errNoEntry errno = 44
 )
 
+// littleEndian is the byte order of a WebAssembly program's memory.
 var littleEndian = binary.LittleEndian
 
 // provideWASI registers wazero's WASI module in a runtime, with deterministic replacements for the

@@ -12,8 +12,9 @@ import (
 // product prevents this. So a floating-point product must be converted at once, or used where no
 // sum can absorb it: in a comparison, a division or another product.
 
-// roundProduct is the advice for a floating-point product that the compiler could fuse with an
-// addition. An explicit conversion prevents that.
+// roundProduct is the advice that this linter prints for a floating-point product such as x*y + z.
+// Some processors fuse the two operations and round differently, which an explicit conversion
+// prevents.
 const roundProduct = "round it: float64(x * y)"
 
 // visitOperator reports a floating-point product that the compiler could fuse with an addition,

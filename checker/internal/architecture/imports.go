@@ -39,8 +39,8 @@ func checkImport(m *module, row Row, path string) (problem, remedy string) {
 	return "", ""
 }
 
-// packageName returns the name by which error messages refer to the package that row describes: the
-// package's folder, or "the root".
+// packageName returns how error messages refer to the package of row, an entry in the table of
+// allowed imports: by its folder, or as "the root".
 func packageName(row Row) string {
 	if row.Folder == "." {
 		return "the root"

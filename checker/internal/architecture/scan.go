@@ -104,8 +104,9 @@ func (s *scan) visitUse(name *ast.Ident) {
 }
 
 // visitCall checks a call in a package that must be deterministic. It reports calls of print and
-// println, and builtins that modify a package variable. It also exempts the argument of a
-// conversion or of slices.Sorted from other checks, because those calls make it deterministic.
+// println, and builtins that modify a package variable. It also marks as harmless the arguments of
+// two kinds of call: conversions, as in float64(x*y), and slices.Sorted, as in
+// slices.Sorted(maps.Keys(m)).
 func (s *scan) visitCall(call *ast.CallExpr) {
 	if s.info.Types[call.Fun].IsType() {
 		s.settled[ast.Unparen(call.Args[0])] = true
@@ -178,6 +179,7 @@ func (s *scan) visitWrite(target ast.Expr) {
 	}
 }
 
+// isPackageVariable reports whether the identifier refers to a package-level variable.
 func (s *scan) isPackageVariable(name *ast.Ident) bool {
 	v, ok := s.info.Uses[name].(*types.Var)
 	return ok && v.Pkg() != nil && v.Parent() == v.Pkg().Scope()

@@ -161,9 +161,10 @@ func (m *Meter) attributeStep(step *sim.Step) {
 	m.mergeKnownRequests(n)
 }
 
-// mergeKnownRequests tracks which unanswered client requests node n knows of, in order to count
-// message delays. It adds the requests behind the current event (m.current.chains) to those that
-// the node knows (n.known), and vice versa. It drops answered requests from both.
+// mergeKnownRequests helps to count each client request's latency in message delays. The event that
+// node n is handling stems from some client requests (m.current.chains), and the node has heard of
+// some before (n.known). mergeKnownRequests makes both lists hold the union of the two, without the
+// requests that have been answered.
 func (m *Meter) mergeKnownRequests(n *nodeState) {
 	closed := func(d chain) bool { return !m.isOpen(d) }
 	m.current.chains = slices.DeleteFunc(m.current.chains, closed)
@@ -356,8 +357,9 @@ func indexOfChain(chains []chain, request requestID) int {
 	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == request })
 }
 
-// afterMessages returns a deep copy of a in which n is added to the count of message delays of
-// every client request.
+// afterMessages returns the causes of an event that lies n message hops after the event that a
+// describes. The result is a deep copy of a, with n added to each client request's count of message
+// delays.
 func (a attribution) afterMessages(n int) attribution {
 	if len(a.chains) == 0 {
 		return attribution{accounts: a.accounts}

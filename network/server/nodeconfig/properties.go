@@ -54,10 +54,12 @@ func (p property) problem(hint, format string, args ...any) *Problem {
 }
 
 var (
+	// lineEnd matches the end of a line in a Java properties file.
 	lineEnd = regexp.MustCompile(`\r\n|\r|\n`)
 	// keyAndValue splits a logical line at the first =, : or blank that is not escaped.
 	keyAndValue = regexp.MustCompile(`^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?(.*)`)
-	escape      = regexp.MustCompile(`\\(u[0-9a-fA-F]{4}|.)`)
+	// escape matches a backslash escape in a Java properties file, such as \n or \u00e9.
+	escape = regexp.MustCompile(`\\(u[0-9a-fA-F]{4}|.)`)
 )
 
 // parseProperties reads a file by the rules of java.util.Properties.load. It keeps duplicate keys.
@@ -101,8 +103,9 @@ func unescape(text string) string {
 	})
 }
 
-// flagVariables are the environment variables from which the start scripts of ZooKeeper and Kafka
-// take the flags of the JVM. A later flag overrides an earlier one, and zkServer.sh has this order.
+// flagVariables lists the environment variables from which the start scripts of ZooKeeper and Kafka
+// take JVM flags. They are in the order in which ZooKeeper's zkServer.sh applies them, so a flag in
+// a later variable overrides one in an earlier variable.
 var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"}
 
 // jvmFlag matches one command-line flag of the JVM. Quotes count only around a whole flag or a
@@ -111,7 +114,8 @@ var jvmFlag = regexp.MustCompile(`"([^"]*)"|'([^']*)'|([^\s=]*=)(?:"([^"]*)"|'([
 
 var (
 	// furtherFlag matches the start of a flag inside a quoted text.
-	furtherFlag    = regexp.MustCompile(`\s-D`)
+	furtherFlag = regexp.MustCompile(`\s-D`)
+	// quotesToBlanks replaces quotes by spaces, so that a quoted list of JVM flags can be split.
 	quotesToBlanks = strings.NewReplacer(`"`, " ", `'`, " ")
 )
 

@@ -30,6 +30,7 @@ const (
 // the server refuses to start.
 type concern string
 
+// These are the things that can be at stake if the server ignores a setting of a zoo.cfg.
 const (
 	noConcern    concern = ""
 	security     concern = "security"
@@ -109,9 +110,9 @@ var (
 	quorumKey    = regexp.MustCompile(`(?i)^(server\.|group|weight)`)
 )
 
-// hasGuardedPrefix reports whether a zoo.cfg key begins like a security setting or one of
-// quorumlab's own, such as "ssl" or "auth", ignoring case. The server refuses to start if such a
-// key is unknown.
+// hasGuardedPrefix reports whether a zoo.cfg key begins with a prefix such as "ssl" or "auth",
+// ignoring case. These prefixes belong to security settings and to quorumlab's own settings. The
+// server refuses to start if it does not know such a key, because ignoring it could be dangerous.
 func hasGuardedPrefix(key string) bool {
 	return slices.ContainsFunc(guardedPrefixes, func(prefix string) bool { return strings.HasPrefix(strings.ToLower(key), strings.ToLower(prefix)) })
 }

@@ -16,9 +16,9 @@ const (
 	javaAuth = "org.apache.zookeeper.server.auth."
 )
 
-// settingsTable has every setting of the administrator's guide of ZooKeeper 3.9, others that are
-// common in configurations, and quorumlab's own. Where the guide gives a setting one name and its
-// system property another, both are listed.
+// settingsTable lists all known keys of a zoo.cfg, and says whether this server supports each. It
+// covers the administrator's guide of ZooKeeper 3.9, other common keys, and quorumlab's own. A
+// setting that has a different name as a Java system property is listed under both names.
 var settingsTable = []settingGroup{
 	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the server refuses to start and explains the import."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),

@@ -173,10 +173,11 @@ func (c *Config) CheckFlags() error {
 	return errors.Join(problems...)
 }
 
-// add adds the settings from one file or from the environment, which override those that were added
-// earlier. If a name is repeated within one source, the last value counts, as in Java. Any other
-// conflict between values that concern security, quorums or the location of data is an error,
-// because the operator may be relying on the value that would lose.
+// add adds the ZooKeeper settings from one source: a file or the environment. They override those
+// that were added earlier. If the source repeats a name, the last value counts, as in Java.
+//
+// Overriding any other value is an error if the setting concerns security, quorums or the location
+// of data, because the operator may be relying on the old value.
 func (p *zooCfgParser) add(properties []property) {
 	last := map[string]property{}
 	for _, entry := range properties {
@@ -217,9 +218,9 @@ func (p *zooCfgParser) reject(key, hint, format string, args ...any) {
 	p.problems = append(p.problems, entry.problem(hint, format, args...))
 }
 
-// text returns the value of a zoo.cfg key, or "" if it is not set. yamlPaths name the equivalent
-// settings of a YAML configuration; text records them so that later errors about those settings
-// point to key.
+// text returns the value of a zoo.cfg key, or "" if it is not set. yamlPaths name the fields of
+// Config that the value will fill, such as "listen.clients". text remembers them, so that a later
+// error about one of those fields can point to the right line of the zoo.cfg.
 func (p *zooCfgParser) text(key string, yamlPaths ...string) string {
 	entry, set := p.properties[key]
 	for _, path := range yamlPaths {
@@ -259,7 +260,8 @@ func (p *zooCfgParser) number(key string, byDefault, minimum int) int {
 }
 
 // port returns the value of a zoo.cfg key that holds a TCP port, or "" if it is not set. yamlPath
-// names the equivalent YAML setting, so that later errors about that setting point to key.
+// names the field of Config that the port will fill, so that a later error about that field can
+// point to the right line of the zoo.cfg.
 func (p *zooCfgParser) port(key, yamlPath string) string {
 	text := p.text(key, yamlPath)
 	if _, err := strconv.ParseUint(text, 10, 16); text != "" && err != nil {
@@ -269,8 +271,9 @@ func (p *zooCfgParser) port(key, yamlPath string) string {
 }
 
 // clientPort returns the value of a zoo.cfg key that holds a port for clients. It returns "" if the
-// key is not set or is 0, which in ZooKeeper disables the port. yamlPath names the equivalent YAML
-// setting, so that later errors about that setting point to key.
+// key is not set or is 0, which in ZooKeeper disables the port. yamlPath names the field of Config
+// that the port will fill, so that a later error about that field can point to the right line of
+// the zoo.cfg.
 func (p *zooCfgParser) clientPort(key, yamlPath string) string {
 	if port := p.port(key, yamlPath); strings.Trim(port, "0") != "" {
 		return port

@@ -318,10 +318,12 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 	}
 }
 
-// decode returns the message in a packet from the server. The first packet of a connection is the
-// response to the session handshake. For that packet, decode records socket as ready for requests,
-// and copies secret into the response. The client's session matches the response to its request by
-// that secret, which the wire format lacks.
+// decode returns the message in a packet from a ZooKeeper server.
+//
+// The first packet of a connection answers the session handshake. When it arrives, decode stores
+// socket in c, so that requests can be sent. It also copies secret, a value from the client's
+// handshake request, into the response. The client needs that value to match the response with its
+// request, but the wire format does not carry it.
 func (c *connection) decode(socket net.Conn, packet []byte, secret string) (protocols.Message, error) {
 	if c.socket == nil {
 		c.socket = socket

@@ -24,8 +24,8 @@ type Options struct {
 	// ReconnectDelay is the pause after all servers were tried in vain. The default is a twentieth of the
 	// session timeout.
 	ReconnectDelay time.Duration
-	// LocalReads makes the client's key-value commands read without a preceding ZooKeeper sync, so
-	// that they may return stale values.
+	// LocalReads makes the client's key-value reads skip the ZooKeeper sync that normally precedes
+	// them. They may then return stale values.
 	LocalReads bool
 }
 

@@ -93,9 +93,9 @@ var refusalMessages = map[string]string{
 	protocols.Unsupported: "the protocol cannot execute such a command",
 }
 
-// submitOnce submits a state machine command to the node a single time, without retries. Protocols
-// with a replicated log do not deduplicate a command that is submitted this way, so it must be
-// harmless if the network duplicates it.
+// submitOnce passes a state machine command to the consensus node once, without retries, and waits
+// for the answer. The command must still be harmless to execute twice: it is normally sent without
+// a client ID, so the replicas cannot detect a copy that the network has duplicated.
 func (s *Service) submitOnce(ctx context.Context, command protocols.Command) tcp.Response {
 	if s.config.Store == OpaqueStore { // Such a protocol need not support client 0.
 		return s.submitWrite(ctx, command)
@@ -109,9 +109,10 @@ func (s *Service) submitIdempotent(ctx context.Context, command protocols.Comman
 	return s.submitAcrossEpochs(ctx, 0, s.lastRequest.Add(1), command)
 }
 
-// submitWrite submits a state machine command so that it takes effect at most once. It uses one of
-// the client IDs that are reserved for this node. Protocols with a log discard duplicates by client
-// ID and request number, so for them it also submits the command again whenever the leader changes.
+// submitWrite passes a state machine command to the consensus node so that it takes effect at most
+// once, and waits for the answer. It labels the command with one of this node's reserved client IDs
+// and a request number. Protocols with a replicated log discard duplicates by that label, so for
+// them it safely retries whenever the leader changes.
 func (s *Service) submitWrite(ctx context.Context, command protocols.Command) tcp.Response {
 	select {
 	case client := <-s.idleClients:

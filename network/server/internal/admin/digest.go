@@ -39,9 +39,10 @@ func (s *Service) serveMark(r *request) (any, error) {
 // newMarkName returns a unique name for a mark, a log entry at which every node hashes its data.
 func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
 
-// markCommand returns the state machine command for a mark, a log entry at which every node hashes
-// its data. text is the new mark's name, optionally followed by " NAME=SHA256": the name of an
-// earlier mark, and the leader's hash at that mark.
+// markCommand returns a command that makes every node hash its data when it applies the command, so
+// that the replicas can be compared. Such a log entry is called a mark. text is the mark's name. It
+// may be followed by " NAME=SHA256", the leader's hash at the earlier mark NAME, which each node
+// compares with its own.
 func (s *Service) markCommand(text string) protocols.Command {
 	if s.config.Store == TreeStore {
 		return tree.Mark{Name: text}
@@ -69,8 +70,9 @@ func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// digestNewMark starts to hash the node's data if the state machine has applied a new mark, the log
-// entry that requests such a hash, since the last call.
+// digestNewMark starts to hash the node's data if machine has applied a new mark since the last
+// call. A mark is a log entry at which every node hashes its data, so that the replicas can be
+// compared.
 func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	switch m := machine.(type) {
 	case *kv.Journal:
@@ -86,10 +88,10 @@ func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	}
 }
 
-// startDigest starts a goroutine that hashes entries, a snapshot of the node's keys or znodes at
-// revision, so that replicas can be compared. markText is the text of the log entry that requested
-// the hash: a name, optionally followed by the leader's previous hash. The goroutine also compares
-// the leader's previous hash with this node's.
+// startDigest hashes the node's data in a new goroutine, so that replicas can be compared. entries
+// is a snapshot of the keys or znodes, taken at the given revision. markText comes from the log
+// entry that requested the hash. It holds a name for the new hash and, optionally, the leader's
+// previous hash, which the goroutine compares with this node's previous one.
 func (s *Service) startDigest(markText string, revision uint64, entries iter.Seq2[string, string]) {
 	mark, leaderDigest, _ := strings.Cut(markText, " ")
 	digest := &pendingDigest{Digest: adminapi.Digest{Mark: mark, Revision: revision}, done: make(chan struct{})}

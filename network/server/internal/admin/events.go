@@ -14,9 +14,9 @@ import (
 // Every node logs and counts a restore and a change of the members when it applies them, whichever
 // node received the request. Only the node's event loop calls the functions of this file.
 
-// reportedEvents identifies the latest membership change and restore that the node has written to
-// the operator's log. It is kept in a file, because a node that restarts applies the end of its
-// replicated log again and would report them twice.
+// reportedEvents records the last membership change and the last restore of a backup that the
+// server has logged for its operator. It is saved in a file to avoid duplicate log lines, because a
+// restarted node applies recent entries of the replicated log again.
 type reportedEvents struct {
 	// MembersSlot is the position in the replicated log of the latest membership change.
 	MembersSlot uint64 `json:"membersSlot"`

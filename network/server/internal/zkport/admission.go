@@ -28,12 +28,12 @@ const (
 	// replicated in order, so a small write waits for all of these. A few batches suffice to keep
 	// the disk busy.
 	maxLargeInFlightBytes = 4 << 20
-	// minReadSlots is the lower bound on how many large requests may be read from sockets before
-	// the node is ready for them.
+	// minReadSlots is the minimum number of large client requests that the server can hold in
+	// memory while they wait for the node, however low its memory limit is.
 	minReadSlots = 4
-	// readSlotTimeout is how long a slow client may keep one of the few permits to read a large
-	// request from a socket. It applies while the client is still sending that request, or has
-	// unread responses.
+	// readSlotTimeout keeps a slow client from blocking the large requests of others. To bound
+	// memory, a connection needs one of a few permits to read a large request. It loses the permit
+	// after this time if the client is still sending the request, or is not reading its responses.
 	readSlotTimeout = time.Second
 )
 
@@ -234,9 +234,9 @@ func (c *connection) hasRoom() bool {
 	return len(c.pending)-c.admitted < maxQueuedRequests && c.queuedBytes <= maxSmallRequestBytes
 }
 
-// awaitRoom waits until so few of the client's requests are queued that more may be read from the
-// socket, or until the connection is closed. If the connection held one of the few permits to read
-// a large request, awaitRoom gives it back, because that request has reached the node by then.
+// awaitRoom applies backpressure to a ZooKeeper client. It blocks until the client's queue of
+// requests has room for more, or the connection is closed. It then gives back the connection's
+// permit to read a large request, if it has one; only a few such permits exist, to bound memory.
 func (c *connection) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -62,13 +62,14 @@ func (c *connection) lacksLogin(op tree.Op) bool {
 	return len(c.port.config.RequireAuth) > 0 && !c.loggedIn && op != tree.Authenticate
 }
 
-// refuseWithoutLogin rejects the request refused, because the client has not logged in.
-// earlierCalls, earlier and earlierBytes describe the requests that preceded it in the same batch:
-// their messages, their bookkeeping and their total size. These requests are queued for the node,
-// followed by a ping that stands in for refused, so that the responses stay in order.
+// refuseWithoutLogin answers the request refused with an error, because the client has not logged
+// in, and waits until the connection has been closed. As in ZooKeeper, the session stays alive, so
+// that the client can reconnect and log in.
 //
-// refuseWithoutLogin returns when the refusal has been sent and the connection closed. As in
-// ZooKeeper, the session lasts until its timeout, so that its owner can reconnect and log in.
+// The requests that were read just before refused must be answered first, so they are passed to the
+// node as usual. earlierCalls holds their messages, earlier their entries for the list of
+// unanswered requests, and earlierBytes their total size. A ping follows them in place of refused,
+// and the node's answer to it is replaced by the error.
 func (c *connection) refuseWithoutLogin(earlierCalls []protocols.Message, earlier []pendingRequest, earlierBytes int, refused pendingRequest) error {
 	refused.code = tree.AuthRequired
 	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}

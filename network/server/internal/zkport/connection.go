@@ -223,9 +223,10 @@ func (c *connection) run(transport Transport) {
 	c.audit(out, unanswered) // These responses will never be sent.
 }
 
-// explainHandshakeError classifies the error that ended a connection before it had a session. If
-// the server decided to end it, the result is a dropError, which gives the reason for logs and
-// metrics. Any other error is returned unchanged.
+// explainHandshakeError takes the error that ended a client's connection before it had a session.
+// If the server gave up on the client, for example after a timeout or a failed TLS handshake, it
+// returns a dropError that names the reason for logs and metrics. Any other error is returned
+// unchanged.
 func (c *connection) explainHandshakeError(err error) error {
 	_, isDrop := errors.AsType[*dropError](err)
 	tlsConn, isTLS := c.conn.(*tls.Conn)

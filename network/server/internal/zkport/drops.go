@@ -115,9 +115,10 @@ func (d *dropCounters) total() (total int64) {
 	return total
 }
 
-// reportClose logs why a client's connection was closed, and counts it if the server dropped the
-// client. The reason is cause, unless a message that ends the connection was already queued. In
-// that case cause is only a consequence, and c.closeReason is reported.
+// reportClose logs why a client's connection was closed, and updates the metrics if the server
+// closed it. cause is the error that ended the connection. If the server had already decided to
+// close the connection, for example because the session expired, that reason (c.closeReason) is
+// reported instead.
 func (c *connection) reportClose(cause error) {
 	c.mu.Lock()
 	session, bye := c.session, c.closeReason

@@ -9,10 +9,10 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// outputHardLimitFactor sets a hard limit on the memory of the messages queued for clients, as a
-// multiple of the ordinary limit (Limits.Queue). Above it, even clients that still read are
-// disconnected. Only watch events can take that much memory, because holding back requests does not
-// stop them.
+// outputHardLimitFactor sets the point at which the server disconnects clients to free memory: when
+// the messages queued for clients take this many times their normal limit (Limits.Queue). Only
+// watch events can fill the queues that far, because the server delays new requests once the normal
+// limit is reached.
 const outputHardLimitFactor = 4
 
 // checkInterval is how often client connections are checked for stalls, and how often a blocked
@@ -50,12 +50,13 @@ func (p *Port) runHousekeeping() {
 	}
 }
 
-// checkBacklog reports whether the client's requests, and so its pings, have waited long for the
-// server although the client still reads its responses. If so, it tells the node to keep the
-// session alive.
+// checkBacklog keeps a client's session from expiring merely because the server is slow. A client
+// is backlogged if it still reads its responses, but its requests and pings have been waiting for a
+// long time. checkBacklog reports whether that is so, and then tells the node to keep the session
+// alive.
 //
-// It also takes back the connection's permit to read a large request after readSlotTimeout, because
-// only a few such permits exist.
+// It also takes back the connection's permit to read a large request if the client has held it for
+// too long, because only a few such permits exist.
 func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()

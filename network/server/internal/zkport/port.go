@@ -259,8 +259,8 @@ func (p *Port) register(c *connection) (displaced *connection, err error) {
 	return displaced, nil
 }
 
-// promote moves a client's connection into the count of connections that have a session. It returns
-// an error if the maximum number of such connections is reached already.
+// promote is called when a client requests a session. From then on its connection counts against
+// the limit on connections with a session. promote returns an error if that limit has been reached.
 func (p *Port) promote(c *connection) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

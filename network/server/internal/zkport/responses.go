@@ -63,7 +63,8 @@ func (c *connection) enqueue(r outgoingMessage) int {
 	return unsent
 }
 
-// writeTimePerByte is roughly the processor time that encoding and writing an answer take.
+// writeTimePerByte is roughly the processor time that it takes to encode and write one byte of a
+// response to a client.
 const writeTimePerByte = time.Nanosecond
 
 // chargeMemory adds bytes, which may be negative, to the memory that is counted for this client's
@@ -73,8 +74,9 @@ func (c *connection) chargeMemory(bytes int) {
 	c.port.output.add(bytes)
 }
 
-// moveHeartbeatFirst moves the client's oldest unanswered ping to the front of its unanswered
-// requests, because the node may answer a ping ahead of earlier requests. The caller holds c.mu.
+// moveHeartbeatFirst is called when the node answers a client's ping, which it may do ahead of
+// earlier requests. It moves the oldest ping to the front of the list of unanswered requests, so
+// that the answer is matched with that ping. The caller holds c.mu.
 func (c *connection) moveHeartbeatFirst() {
 	at := slices.IndexFunc(c.pending[:c.admitted], func(r pendingRequest) bool {
 		// The node has got a ping in the place of a request that the port refuses.
@@ -87,8 +89,9 @@ func (c *connection) moveHeartbeatFirst() {
 	}
 }
 
-// popAnswered removes and returns the oldest request that was passed to the node, or returns an
-// empty request if there is none. The caller holds c.mu.
+// popAnswered is called when the node sends the client a response. It removes and returns the
+// request that is being answered, which is the oldest one that was passed to the node. It returns
+// an empty request if there is none. The caller holds c.mu.
 func (c *connection) popAnswered() *pendingRequest {
 	if c.admitted == 0 {
 		return &pendingRequest{}
@@ -257,9 +260,9 @@ func (w *writer) writeData(response *zookeeper.Response) error {
 	return nil
 }
 
-// writeShared writes a large response from a buffer that is shared with equal responses to other
-// clients. resultBytes is response.Result.Size(). writeShared zeroes *response, so that its memory
-// can be freed.
+// writeShared writes a large response to the client. To save memory, clients that are being sent
+// equal responses share one encoded copy. resultBytes must be response.Result.Size(). writeShared
+// zeroes *response, so that its memory can be freed.
 func (w *writer) writeShared(response *zookeeper.Response, resultBytes int) error {
 	p := w.port
 	var buffer []byte

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// socket is an accepted connection whose writes fail only if the client accepts no bytes at all for a
-// timeout, however slowly it reads. It lies below TLS, which cannot continue a write that timed out.
+// socket wraps a client's TCP connection so that a write times out only if it makes no progress at
+// all. A client that merely reads slowly is not disconnected. TLS must run on top of this wrapper,
+// because TLS cannot continue a write that has timed out.
 type socket struct {
 	net.Conn
 	// retryInterval is how often a blocked write is retried. The kernel wakes a writer only when a

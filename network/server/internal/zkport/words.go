@@ -163,7 +163,8 @@ func (p *Port) status() portStatus {
 	return portStatus{p, status}
 }
 
-// dump returns the node's sessions, ephemeral znodes and watches, which the caller must not change.
+// dump returns a listing of the node's ZooKeeper sessions, ephemeral znodes and watches, for
+// monitoring commands. The caller must not change it.
 func (p *Port) dump() zookeeper.Dump {
 	return p.listings.get(func() (l zookeeper.Dump) {
 		p.inspect(func(s inspectableServer) { l = s.Dump() })
