@@ -29,9 +29,9 @@ type Replica interface {
 	StateMachine() StateMachine
 }
 
-// Replicator is a consensus node that another node, such as the ZooKeeper service, can embed in
-// order to replicate its commands. The embedding node submits those commands under client ID 0, for
-// which retries are not deduplicated.
+// Replicator is a consensus node that a service, such as the ZooKeeper server, can embed in order
+// to replicate its commands. The service submits them under client ID 0, which means "no session":
+// a command that is submitted twice is executed twice.
 type Replicator interface {
 	Replica
 	// CurrentLeader returns the leader as far as this node knows. It returns 0 if the node knows
@@ -56,10 +56,9 @@ type ResultCache interface {
 	CachedResult(client ClientID, request uint64) (result Result, found, expired bool)
 }
 
-// UncommittedLog is a node that exposes the log entries which it has not yet applied, in addition
-// to its cached results of client requests. The node does not know whether those entries are
-// committed. An operator may include them in a backup when the other nodes' disks are permanently
-// lost.
+// UncommittedLog is a node that exposes the log entries that it has not yet applied, and that may
+// or may not be committed. An operator can include these entries in a backup when the other nodes'
+// disks are permanently lost.
 type UncommittedLog interface {
 	ResultCache
 	// UncommittedEntries returns the unapplied log entries in order, and the epoch of the log. An
@@ -99,15 +98,17 @@ type Sized interface {
 	Size() int
 }
 
-// ClientRequest is a log entry, or a value that a node reports to the checkers, that stands for a
-// client's request. It lets the checkers connect what the nodes do with the clients' history.
+// ClientRequest is implemented by values that originate from a client's request, such as a log
+// entry that holds a write. It lets the checkers match what a node has logged or applied to an
+// operation in the clients' history.
 type ClientRequest interface {
 	// Origin returns the client's ID and the client's sequence number for the request.
 	Origin() (ClientID, uint64)
 }
 
-// CommandCarrier is a ClientRequest that contains the request's command. A node that delivers it
-// applies the command, unless it has executed the same request before.
+// CommandCarrier is a value, such as a log entry, that holds a client's command as well as the
+// identity of the request. When such a value is committed, a node applies the command, unless it
+// has executed the same request before.
 type CommandCarrier interface {
 	ClientRequest
 	// ClientCommand returns the state machine command that the client requested.

@@ -25,10 +25,10 @@ type Parameter struct {
 	// Fixed is true if safety requires all nodes to use the same value for the lifetime of the cluster.
 	// Other parameters may differ between nodes and between restarts.
 	Fixed bool `json:"fixed,omitempty"`
-	// TimingDependency lists the values of this parameter that make safety depend on a timeout of
-	// other nodes, as lease-based reads do. It maps each such value to the name of the parameter
-	// that sets the timeout. With such a value, all nodes must agree on both parameters and on
-	// Config.Tick.
+	// TimingDependency lists the values of this parameter with which safety depends on a timeout.
+	// It maps each such value to the parameter that sets the timeout: for example, "lease" (reads
+	// under a leader's lease) to "electionTimeout". With such a value, all nodes must agree on both
+	// parameters and on Config.Tick.
 	TimingDependency map[string]string `json:"timing_dependency,omitempty"`
 }
 
@@ -136,8 +136,8 @@ func (c Config) ReadParameters(parameters []Parameter) *ParameterReader {
 	return r
 }
 
-// Result returns node, or else the first error that r found in the configuration. A protocol's
-// constructor calls it in its return statement.
+// Result returns node and a nil error if all parameters that r has read are valid. Otherwise it
+// returns the first error. A protocol's constructor ends with `return r.Result(node)`.
 func (r *ParameterReader) Result(node Node) (Node, error) {
 	if r.Err != nil {
 		return nil, r.Err

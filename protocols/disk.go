@@ -30,11 +30,12 @@ type Disk struct {
 	// SnapshotDamaged is true if the snapshot fails its checksum. Snapshot is then nil.
 	SnapshotDamaged bool
 	// Label is the record that identifies the disk and its cluster, or nil if none was ever
-	// written. Only package bootstrap uses it; the consensus protocol never sees it.
+	// written. Only the code that forms a new cluster (package bootstrap) uses it; the consensus
+	// protocol never sees it.
 	Label Record
-	// Writes counts the writes since the field Label was first set. Writes of Label itself and
-	// snapshots written in the background are not counted. Package bootstrap uses the count to
-	// recognize that the disk has been replaced by an older copy.
+	// Writes counts the writes to the disk since it first got a Label, except those of Label itself
+	// and snapshots written in the background. A count that has gone down reveals that the disk was
+	// replaced by an older copy (see package bootstrap).
 	Writes uint64
 }
 
@@ -130,8 +131,9 @@ type SaveSnapshot struct {
 	Redundant bool
 }
 
-// SetLabel is the disk write that replaces the label, the record that identifies the disk and the
-// cluster that it belongs to. Only package bootstrap writes labels.
+// SetLabel is the disk write that replaces Disk.Label, the record that identifies the disk and its
+// cluster. Only the code that forms a new cluster (package bootstrap) uses it; a consensus protocol
+// does not.
 type SetLabel struct {
 	// Label is the new record that identifies the disk and its cluster.
 	Label Record
@@ -152,9 +154,8 @@ func (Truncate) isWrite() {}
 // isWrite marks SaveSnapshot as a kind of disk write.
 func (SaveSnapshot) isWrite() {}
 
-// GroupCommit batches a node's disk writes, so that one Persist is in flight at a time and all
-// writes queued meanwhile share the next fsync. Writes are numbered from 1 in the order in which
-// they are queued.
+// GroupCommit batches a node's disk writes. One batch is in flight at a time, and all writes queued
+// meanwhile share the next fsync. Writes are numbered from 1 in the order in which they are queued.
 type GroupCommit struct {
 	// Mark is the sequence number of the latest batch of writes that was sent to the disk.
 	Mark uint64

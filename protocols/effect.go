@@ -53,10 +53,12 @@ type CancelTimer struct {
 	Timer Timer
 }
 
-// Persist is the effect that writes to the node's disk and syncs it. The node later receives a
-// Persisted event with the same sequence number, Mark. Each write is atomic. If the node crashes,
-// some prefix of its unsynced writes survives. The exception is a snapshot that is written in the
-// background, which may be lost although later writes survive; see SaveSnapshot.
+// Persist is the effect that writes to the node's disk and fsyncs it. When the writes are durable,
+// the node receives a Persisted event with the same Mark.
+//
+// Each write is atomic. If the node crashes, some prefix of its unsynced writes survives. The
+// exception is a snapshot that is written in the background, which may be lost although later
+// writes survive; see SaveSnapshot.
 type Persist struct {
 	// Mark is a sequence number that the node chooses. It must increase with every Persist.
 	Mark uint64

@@ -87,8 +87,9 @@ func (e Requested) Origin() (ClientID, uint64) { return e.Client, e.Request }
 // ClientCommand returns the state machine command that the client requested.
 func (e Requested) ClientCommand() Command { return e.Command }
 
-// Reconfigure is the command that changes the voting members, in a protocol that has
-// SupportsReconfigure. The node replies with a nil result once the change is in effect.
+// Reconfigure is the client command that changes the cluster's voting members. It is available if
+// Protocol.SupportsReconfigure is true. The node replies with a nil result once the change is in
+// effect.
 type Reconfigure struct {
 	// Members holds the new voters in increasing order.
 	Members []NodeID

@@ -59,10 +59,10 @@ type Watcher interface {
 	Observe(note NoteEvent) (exercised bool, violation i18n.Message)
 }
 
-// LivenessWatcher checks a liveness property: some node eventually reports a certain event, such as
-// an election won. Its Observe method never returns a violation, and only tracks which reports are
-// due. Pending is called once the cluster has been free of faults for long enough. If the cluster
-// never is, the property counts as not exercised.
+// LivenessWatcher checks a liveness property, such as "a leader is eventually elected". Its Observe
+// method never returns a violation, and only tracks which events are still expected. Once the
+// cluster has been free of faults for long enough, the checker calls Pending to ask whether any is
+// missing. If the faults never stop, the property is not checked in that run.
 type LivenessWatcher interface {
 	Watcher
 	// Pending describes the event that is still missing, and returns the time from which it has

@@ -31,9 +31,9 @@ type Mutant struct {
 	Check MutantCheck
 	// Rule is called in place of the correct node's Step method, and introduces the bug.
 	Rule MutantRule
-	// SkipConfigCheck plants the bug in the simulated server's startup instead of in the node. A
-	// node then starts with an edited configuration file without comparing it with the cluster's,
-	// and treats the peers in that file as the members.
+	// SkipConfigCheck is true if the bug is in the simulated server's startup rather than in the
+	// protocol. The server then fails to notice that its configuration file was edited, and takes
+	// the peers listed there for the cluster's members.
 	SkipConfigCheck bool
 
 	// Wrap takes a correct node that has not started yet, and returns a node that behaves like it
@@ -44,9 +44,10 @@ type Mutant struct {
 	Protocol string
 }
 
-// MutantRule is a function that plants a bug for mutation testing. It is called in place of the
-// Step method of the correct node, m.Inner. It passes the event on to that node, but alters the
-// event, the node's state or the node's outputs. It must be deterministic.
+// MutantRule is a function that plants a bug in a node, to test that the checkers find it (mutation
+// testing). It is called for each event in place of m.Inner.Step, where m.Inner is the correct
+// node. A rule passes the event on to m.Inner, but alters the event, the node's state or the
+// effects in out. It must be deterministic.
 type MutantRule func(m *MutantNode, now time.Duration, event Event, out *Effects)
 
 // MutantNode is the state of a node with a planted bug: the correct node, plus what the code that
@@ -56,11 +57,10 @@ type MutantNode struct {
 	Inner Node
 	// Mutant is the name of the mutant.
 	Mutant string
-	// Forged is the sequence number of the last disk write that was reported to the correct node as
-	// synced before it was. It serves bugs that skip an fsync, as do Honest, Done and Following.
+	// Forged, Honest, Done and Following are used only by bugs that skip an fsync. Forged is the
+	// sequence number of the last disk write that such a bug falsely reported to Inner as synced.
 	Forged uint64
-	// Honest is the sequence number of the last disk write whose fsync the planted bug must not
-	// skip.
+	// Honest is the sequence number of the last disk write whose fsync the bug did not skip.
 	Honest uint64
 	// Done is the sequence number of the last disk write that is really durable.
 	Done uint64

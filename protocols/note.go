@@ -26,9 +26,9 @@ type Nonce uint64
 // reports in a Note.
 type NoteKind string
 
-// These are the kinds of note, a milestone that a node reports, that the built-in invariant checks
-// for replicated logs read. Package notes has the kinds for Paxos, atomic commit and coordination,
-// and a protocol may define its own.
+// These are the kinds of event that the nodes of a replicated log report to the built-in invariant
+// checks. Term, Slot, Value and Text below are fields of the reported Note. Package notes has the
+// kinds for Paxos, atomic commit and coordination, and a protocol may define its own.
 const (
 	// Role reports that the node takes the role named in Text.
 	Role NoteKind = "role"
@@ -63,9 +63,9 @@ const (
 	MembershipChanged NoteKind = "configured"
 )
 
-// QuorumLostNote returns the report that a node makes when so many voters' disks are lost or
-// damaged that no quorum can form. missing lists those voters. The cluster then waits for their
-// disks, or for an operator to restore a backup.
+// QuorumLostNote returns the trace event by which a node reports that no quorum can form, because
+// too many voters' disks are lost or damaged. missing lists those voters. The cluster is then
+// unavailable until the disks return or an operator restores a backup.
 func QuorumLostNote(missing []NodeID) Note {
 	return Note{Kind: VotesLost, Value: missing, Text: "most voting disks are missing or damaged: the nodes wait for them"}
 }

@@ -15,11 +15,12 @@ type Timeouts struct {
 	// Join names the parameter that bounds how long a node may take to join its leader. It is
 	// empty if the protocol has no such bound.
 	Join string
-	// Latencies returns a new map from the name of each timeout parameter to the least value that
-	// it needs, in commit latencies (one round trip plus two fsyncs). If every timeout exceeds its
-	// least value by two ticks, a cluster without faults must keep its leader and its clients;
-	// randomized runs check this on slow links and disks. The field or its result is nil if the
-	// protocol gives no such guarantee.
+	// Latencies returns the minimum of each timeout parameter, by name, as a multiple of the commit
+	// latency (one round trip plus two fsyncs). For example, {"electionTimeout": 2} asks for an
+	// election timeout of at least two commit latencies. If every timeout is two ticks above its
+	// minimum, a cluster without faults must keep its leader and its clients; randomized runs check
+	// this on slow links and disks. The field or its result is nil if the protocol gives no such
+	// guarantee. Each call returns a new map.
 	Latencies func(parameters map[string]string) map[string]int
 }
 
@@ -27,9 +28,10 @@ type Timeouts struct {
 // the exchange of node identities, and the first message.
 const joinRoundTrips = 4
 
-// Durations returns how long a node waits for a silent peer (failure), and how long it may take to
-// join its leader (join). It looks up both in parameters, as multiples of tick. If t.Join is "",
-// join is a fixed multiple of failure. Both are 0 if t names no parameters.
+// Durations converts the timeouts that t names from ticks to durations. parameters holds their
+// values, and tick is the length of one tick. failure is how long a node waits for a silent peer,
+// and join is how long it may take to join its leader. If t.Join is "", join is four times failure.
+// Both are 0 if t names no parameters.
 func (t Timeouts) Durations(parameters map[string]string, tick time.Duration) (failure, join time.Duration) {
 	duration := func(name string) time.Duration {
 		ticks, _ := strconv.Atoi(parameters[name]) // The node refuses a value that is not a number.

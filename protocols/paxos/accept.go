@@ -142,8 +142,8 @@ func (n *Node) newAccept(firstSlot uint64, values []protocols.Record) Accept {
 	}
 }
 
-// maxAcceptAhead returns how many slots beyond its last applied slot an acceptor accepts, which
-// bounds its log. A node that is further behind has to catch up first.
+// maxAcceptAhead returns how far ahead, in slots, a proposal may be of this node's last applied
+// slot. The limit bounds the log. A node ignores proposals beyond it until it has caught up.
 func (n *Node) maxAcceptAhead() uint64 { return 4*n.Options.Alpha + 1024 }
 
 // handle accepts the proposed values unless a higher ballot is promised. The reply Accepted is sent
@@ -247,9 +247,10 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	}
 }
 
-// coalesceAccepted returns what to send for held, a message whose disk write has completed. An
-// Accepted is merged with the deferred Accepted messages that are ready for the same node and cover
-// the following slots. Any other message is returned unchanged.
+// coalesceAccepted merges acknowledgements, so that one fsync leads to one Accepted message instead
+// of many. held is a message that was waiting for a disk write that has now completed. If it is an
+// Accepted, the result also covers the following slots whose Accepted messages are ready for the
+// same node, and those messages leave the queue. Any other message is returned unchanged.
 func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
 	accepted, ok := held.Message.(Accepted)
 	if !ok {
@@ -438,8 +439,8 @@ func (n *Node) stageTimeout() uint64 {
 }
 
 // onValueApplied subtracts the size of value from the leader's count of proposed but unapplied
-// bytes. If value is large, it also restarts the timeout of a new leader that is still finishing
-// earlier leaders' slots.
+// bytes. A new leader has limited time to finish the slots that earlier leaders left undecided.
+// Applying a large value restarts that timeout, because such values are slow to replicate.
 func (n *Node) onValueApplied(value protocols.Record) {
 	proposer := &n.Proposer
 	bytes := sizeOf(value)

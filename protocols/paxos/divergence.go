@@ -14,8 +14,8 @@ import "quorumlab/protocols"
 // promise and those votes that it has not compacted. If the follower has already compacted the
 // reported slot, it detects the divergence when the others reach a slot that it still has.
 
-// lineageAt returns the checksum of the log up to slot. It returns 0 if slot is compacted or not
-// yet applied.
+// lineageAt returns a checksum of the applied log up to slot, which nodes compare to detect that
+// their logs conflict. It returns 0 if slot is compacted or not yet applied.
 func (n *Node) lineageAt(slot uint64) protocols.Nonce {
 	switch e := n.Log.entryAt(slot); {
 	case slot == n.Chosen:
@@ -65,9 +65,10 @@ func (n *Node) divergedOnTick(out *protocols.Effects) {
 	}
 }
 
-// rejoin returns a node to normal operation after a peer's snapshot has replaced its conflicting
-// log. It rewrites the votes for the slots after the snapshot, because the old records on disk
-// claim that some of those slots are chosen.
+// rejoin returns a node to normal operation after its log was found to conflict with a peer's, and
+// the peer's snapshot has been installed. The node keeps its votes for the slots after the
+// snapshot, but writes them to disk anew: their old records may wrongly mark some of those slots as
+// chosen.
 func (n *Node) rejoin() {
 	first, entries := n.Log.First, n.Log.Entries
 	if first > n.Chosen+1 {

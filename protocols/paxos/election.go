@@ -168,9 +168,9 @@ func (n *Node) electionOnTick(out *protocols.Effects) {
 	}
 }
 
-// requestChosenFromAll asks all other nodes for the chosen values that this node lacks. It is
-// needed when there is no leader: the nodes that could elect one may not know that they are
-// members, if only other nodes have learned the membership change.
+// requestChosenFromAll asks all other nodes for the chosen values that this node lacks. It is used
+// while there is no leader. The node may have missed a change that made it a member, and an
+// election may be impossible until it learns of that change.
 func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 	for p := range n.Nodes {
 		if p != n.Position {
@@ -239,9 +239,9 @@ func (n *Node) sendPreVotes(out *protocols.Effects) {
 	n.broadcast(allNodes&^n.Proposer.Responders, PreVote{Ballot: n.Proposer.Ballot}, out)
 }
 
-// prepareIfPreVoteWon starts phase 1 if a quorum has granted the pre-vote. A member whose disk was
-// replaced and that is not yet readmitted never starts phase 1, because it may have used the same
-// ballot before it lost its disk. It runs the pre-vote only to learn whether a quorum is possible.
+// prepareIfPreVoteWon starts phase 1 if a quorum has granted this node's pre-vote. A node that has
+// no vote because its disk was replaced does not start phase 1: it has forgotten which ballots it
+// used, and could use one twice.
 func (n *Node) prepareIfPreVoteWon(now time.Duration, out *protocols.Effects) {
 	if n.isAcceptor(n.Chosen+1) && n.hasPhase1Quorum(n.configurationAt(n.Chosen+1)) {
 		n.prepare(now, out)

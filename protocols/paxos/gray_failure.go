@@ -64,9 +64,9 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 }
 
 // stepDownWithoutQuorum makes a candidate or leader give up because no quorum has answered in time,
-// and records reason in the trace. The step-down counts as the node's own failure if it was waiting
-// for promises, for votes, or for replies to the oversized heartbeats that test its links. After
-// such failures the node waits longer before it tries to lead again.
+// and records reason in the trace. If the node was waiting for promises, for votes, or for replies
+// to a test with large messages, the fault may be its own. It may then delay its next attempt to
+// lead, so that another node goes first.
 func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	proposer := &n.Proposer
 	switch {
@@ -86,10 +86,10 @@ func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	n.stepDown(reason, out)
 }
 
-// ignoresPromise reports whether a candidate should disregard the promise of n.Nodes[from], which
-// says that all slots up to lastChosen are chosen. It should if it lacks some of those slots and
-// the same node failed to deliver them in an earlier attempt. The candidate would only wait in vain
-// again.
+// ignoresPromise reports whether this candidate should disregard the promise of n.Nodes[from]. The
+// promise says that the log is chosen up to lastChosen, and the candidate must fetch any of those
+// slots that it lacks before it can lead. The promise is disregarded if slots are lacking and
+// n.Nodes[from] failed to deliver them in an earlier attempt.
 func (n *Node) ignoresPromise(from int, lastChosen uint64) bool {
 	return n.IgnoredPromisers&bit(from) != 0 && lastChosen > n.Chosen
 }

@@ -20,9 +20,8 @@ type Configuration struct {
 	Voters uint64
 }
 
-// Member is one acceptor of a configuration: a node together with its disk (recovery.go). The same
-// node with another disk is another acceptor, because the promises of the lost disk must neither
-// bind it nor count for it.
+// Member identifies one acceptor: a node together with its disk. A node whose disk was replaced has
+// forgotten its promises, and so counts as a different acceptor (see recovery.go).
 type Member struct {
 	// Node is the ID of the node.
 	Node protocols.NodeID

@@ -324,35 +324,34 @@ func (b VoteBound) union(other VoteBound) VoteBound {
 	return VoteBound{Slot: max(b.Slot, other.Slot), Ballot: max(b.Ballot, other.Ballot)}
 }
 
-// CheckDurable verifies that the candidate had its own promise of the ballot on disk before it sent
-// this message. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the candidate's disk, holds its own
+// promise of m.Ballot, so that it cannot reuse that ballot after a restart. It returns a
+// description of what is missing, or an empty text.
 func (m Prepare) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkPromiseDurable(durable, m.Ballot)
 }
 
-// CheckDurable verifies that the sender had the promise and the reported votes on disk before it
-// sent this message. The result is a text that describes what is missing, and is empty if nothing
-// is.
+// CheckDurable verifies that durable, the fsynced part of the acceptor's disk, holds the promise
+// and the votes that m reports. It returns a description of what is missing, or an empty text.
 func (m Promise) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
-// CheckDurable verifies that the sender had the promise and the reported votes on disk before it
-// sent this message. The result is a text that describes what is missing, and is empty if nothing
-// is.
+// CheckDurable verifies that durable, the fsynced part of the acceptor's disk, holds the promise
+// and the votes that m reports. It returns a description of what is missing, or an empty text.
 func (m PromisePart) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.First(checkPromiseDurable(durable, m.Ballot), checkVotesDurable(durable, m.Accepted))
 }
 
-// CheckDurable verifies that the candidate had its own promise of the ballot on disk before it sent
-// this message. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the candidate's disk, holds its own
+// promise of m.Ballot, so that it cannot reuse that ballot after a restart. It returns a
+// description of what is missing, or an empty text.
 func (m ContinuePrepare) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkPromiseDurable(durable, m.Ballot)
 }
 
-// CheckDurable verifies that the sender had its votes for all the acknowledged slots on disk before
-// it sent this message. The result is a text that describes what is missing, and is empty if
-// nothing is.
+// CheckDurable verifies that durable, the fsynced part of the acceptor's disk, holds its votes for
+// all the slots that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	for slot := m.First; slot <= m.Last; slot++ {
 		if missing := checkVoteDurable(durable, slot, m.Ballot); !missing.IsZero() {

@@ -335,8 +335,8 @@ func overrideGrant(n *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// reuseIndex is a planted bug that also uses a read index for reads that arrived after the index
-// was requested.
+// reuseIndex is a planted bug that can cause stale reads. It makes a node apply the leader's answer
+// to a ReadIndex request to all waiting reads, even those that arrived after the request was sent.
 func reuseIndex(n *Node, event protocols.Event) protocols.Event {
 	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.LastRead })
 }

@@ -131,9 +131,10 @@ func (n *Node) openLostVotes() VoteBound {
 	return n.LostVotes
 }
 
-// dismissLostVotes lets an acceptor that lost votes to disk damage count toward the candidate's
-// quorum, if those votes cannot matter (recovery.go). That is so if the candidate knows, for every
-// affected slot, a vote in a ballot at least as high.
+// dismissLostVotes lets the candidate count the promises of acceptors that lost votes to disk
+// damage, where that is safe. Such a promise normally does not count, because a lost vote may have
+// chosen a value. It is safe if, for every slot that the acceptor may have lost, the candidate
+// knows a vote whose ballot is at least as high as the lost one's.
 func (n *Node) dismissLostVotes() {
 	proposer := &n.Proposer
 	for p, lostVotes := range proposer.LostVotes {
@@ -149,10 +150,10 @@ func (n *Node) dismissLostVotes() {
 	}
 }
 
-// stepDownIfBehind makes an established leader step down, and returns true, if lastChosen, the last
-// chosen slot according to a late promise, is beyond n.Chosen. This happens only if a disk in the
-// leader's quorum had been restored, unnoticed, from an older copy. As a follower the node learns
-// those slots or detects that its log diverges; as the leader it would wait forever.
+// stepDownIfBehind makes a leader step down if a late promise shows that it lacks chosen slots, and
+// reports whether it did. lastChosen is the last chosen slot according to that promise. This can
+// happen only if a disk in the leader's quorum was restored, unnoticed, from an older copy. A
+// leader would wait forever for the missing slots, whereas a follower fetches them.
 func (n *Node) stepDownIfBehind(lastChosen uint64, out *protocols.Effects) bool {
 	if n.Proposer.Stage != Established || lastChosen <= n.Chosen {
 		return false
@@ -161,9 +162,10 @@ func (n *Node) stepDownIfBehind(lastChosen uint64, out *protocols.Effects) bool 
 	return true
 }
 
-// mergeVotes adds votes, from the promise of n.Nodes[from], to the votes whose values the candidate
-// must propose again. The promise says that all slots up to lastChosen are chosen; the candidate
-// requests any of those that it lacks.
+// mergeVotes processes the votes in the promise of n.Nodes[from]. For each slot the candidate keeps
+// the vote with the highest ballot, whose value it must propose again. lastChosen is the slot up to
+// which the sender knows the log to be chosen; the candidate requests any of those slots that it
+// lacks.
 func (n *Node) mergeVotes(from int, lastChosen uint64, votes []Vote, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if lastChosen > max(proposer.MaxPromiseChosen, n.Chosen) {
@@ -254,8 +256,9 @@ func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 	n.establish(now, out)
 }
 
-// establish lets a new leader start to serve clients, once it has applied all values that phase 1
-// reported and has a quorum of promises from every known configuration.
+// establish lets a new leader start to serve clients, if it is ready. It must have applied all
+// values that earlier leaders left undecided. It must also have a quorum of promises from each set
+// of members that it knows of, including those of a pending membership change.
 func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage != Recovering || n.Chosen < proposer.MaxPromiseChosen || len(proposer.Inherited) > 0 || proposer.Next != n.Chosen+1 {
@@ -368,9 +371,9 @@ func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols
 	}
 }
 
-// requestNextPart reports whether the acceptor n.Nodes[position] has sent only some parts of a
-// promise that is too large for one message. If so, every second call requests the next part again;
-// parts are too large to request at every heartbeat.
+// requestNextPart retries the transfer of a promise that is too large for one message. It reports
+// whether the acceptor n.Nodes[position] has sent only some parts of its promise. If so, it asks
+// again for the next part, but only on every second call, because parts are large.
 func (n *Node) requestNextPart(position int, out *protocols.Effects) bool {
 	proposer := &n.Proposer
 	if proposer.PartialPromises == nil || proposer.PartialPromises[position].Next == 0 {

@@ -132,9 +132,9 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 
 // latencies returns the minimum of each timeout parameter, by name, as a multiple of the commit
 // latency (a round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may lose
-// its leader or its sessions. An election takes two: the ballot is written to the candidate's disk
-// and then to the acceptors'. The result is nil if all nodes propose or candidates do not back off,
-// because nodes then depose each other by design.
+// its leader or its sessions. An election needs two commit latencies, because the ballot is written
+// to the candidate's disk and then to the acceptors'. The result is nil if the parameters let every
+// node propose or turn backoff off, because no timeout then keeps the leader stable.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["proposers"] == "all" || parameters["backoff"] == "off" {
 		return nil

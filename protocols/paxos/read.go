@@ -130,9 +130,10 @@ func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// isConfirmed reports whether the leader has confirmed that it still led when read r arrived.
-// Enough members to intersect every phase 1 quorum must have answered heartbeat round r.Round or a
-// later one. The members are those that vote on slot r.Index+1.
+// isConfirmed reports whether the leader may answer read r, because no other node can have become
+// the leader before r arrived. That is certain once enough members have answered a heartbeat sent
+// after r arrived (round r.Round or later). They are enough if every phase 1 quorum for the slot
+// after r.Index includes one of them.
 func (n *Node) isConfirmed(r *UnconfirmedRead) bool {
 	proposer := &n.Proposer
 	if r.Index+1 < n.Configurations[0].From {
@@ -150,8 +151,9 @@ func (n *Node) isConfirmed(r *UnconfirmedRead) bool {
 	return count >= n.intersectionSize(c) || slices.Min(proposer.AckedRound) >= r.Round
 }
 
-// intersectionSize returns the number of members of c that it takes to intersect every phase 1
-// quorum.
+// intersectionSize returns the smallest k such that any k members of c include a member of every
+// phase 1 quorum. For example, with 5 members and a quorum of 4, k is 2. No new leader can be
+// elected while k members still support the old one.
 func (n *Node) intersectionSize(c *Configuration) int { return len(c.Members) - n.phase1Quorum(c) + 1 }
 
 // sendReadIndex delivers a confirmed read index to the requesting node, which may be the leader

@@ -90,9 +90,10 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.setTickTimer(out)
 }
 
-// loadVotes reads the log from disk. It also works out which slots and ballots the votes in any
-// damaged records may have had. It returns the slot up to which no damaged record can hide a chosen
-// value.
+// loadVotes reads the log of accepted values from disk at startup. If records are damaged, it
+// stores in n.LostVotes the highest slot and ballot that they may have held. lastIntact is the slot
+// up to which the loaded values can be trusted despite the damage. It is math.MaxUint64 if no
+// record is damaged.
 func (n *Node) loadVotes(disk protocols.Disk) (lastIntact uint64) {
 	lastIntact = math.MaxUint64
 	damaged, lostVotes := disk.SnapshotDamaged, VoteBound{} // A damaged snapshot has lost the votes before the log.
@@ -132,9 +133,9 @@ func (n *Node) applyUpTo(lastSlot uint64, out *protocols.Effects) {
 	}
 }
 
-// applyRecoveredSlots applies the slots that the disk showed to be chosen at startup. It does
-// nothing until the node has applied all slots whose records may have been damaged, which it must
-// learn from other nodes.
+// applyRecoveredSlots applies the slots that the disk marked as chosen at startup. If the disk was
+// damaged, it does nothing until the node has fetched from its peers, and applied, every slot that
+// the damage may have affected.
 func (n *Node) applyRecoveredSlots(out *protocols.Effects) {
 	if n.Chosen >= n.LastDamagedSlot {
 		n.applyUpTo(n.DurableChosen, out)

@@ -267,9 +267,9 @@ type Proposer struct {
 	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The
 	// candidate must learn the slots up to it before it proposes.
 	MaxPromiseChosen uint64
-	// Ahead names the node from which this candidate expects the chosen slots that it lacks. That
-	// is the node whose promise reported the most chosen slots. Bit i stands for Node.Nodes[i]; no
-	// bit is set if no promise reported more slots than the candidate has.
+	// Ahead is the node from which this candidate fetches the chosen slots that it lacks: the one
+	// whose promise reported the most. It is stored as a bit set in which bit i stands for
+	// Node.Nodes[i], and is 0 if the candidate lacks nothing.
 	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
 	Progress grayfailure.Watchdog

@@ -82,9 +82,9 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	}
 }
 
-// serveOrDefer reports whether this node is the primary and can now process the request m from the
-// backup sender. A new primary that has not yet applied the entries of earlier terms keeps m for
-// later, and returns false.
+// serveOrDefer reports whether this node can serve m, a write or read that the backup sender has
+// passed on, right now. Only the primary can. A new primary that is still applying the entries of
+// earlier terms queues m for later, and returns false.
 func (n *Node) serveOrDefer(sender protocols.NodeID, m message) bool {
 	if n.Role == RoleRecovering {
 		n.Deferred = append(n.Deferred, protocols.Received{From: sender, Message: m})

@@ -46,8 +46,8 @@ func (n *Node) recordIndexOf(index uint64) uint64 {
 	return n.DiskNext - (n.lastEntry().Index + 1 - index)
 }
 
-// persist starts writes as one batch. It records the current last log index and term, which count
-// as durable once the batch completes.
+// persist starts the given disk writes as one batch. It remembers the node's current term and last
+// log index, so that both can be marked as durable when the batch completes.
 func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
 	n.DiskWrites = append(n.DiskWrites, DiskWrite{Mark: n.Mark, Last: n.lastEntry().Index, Term: n.Term})
@@ -110,8 +110,8 @@ func (n *Node) truncate(lastKept uint64, out *protocols.Effects) {
 // the primary of a later term does not have it.
 const Discarded protocols.NoteKind = "discarded"
 
-// lowerDurable caps n.Durable, and the index that each disk write in flight will make durable, at
-// lastKept. That keeps entries that were truncated from the log from counting as durable.
+// lowerDurable is called when the log has been truncated after index lastKept. It keeps the removed
+// entries from counting as being on disk, now or when a write in flight completes.
 func (n *Node) lowerDurable(lastKept uint64) {
 	n.Durable = min(n.Durable, lastKept)
 	for i := range n.DiskWrites {
@@ -176,9 +176,10 @@ func (n *Node) termEnds() []EntryID {
 	return ends
 }
 
-// lastCommonEntry returns the last entry that this node's log shares with the backup's log that
-// request describes. In the highest term that both logs contain, that is the lower of their two
-// last entries. It returns false if there is no common entry, or if either node has compacted it.
+// lastCommonEntry returns the last entry that this primary's log shares with a backup's. request
+// lists the last entry of each term in the backup's log. The result lies in the highest term that
+// both logs contain, at the index where the first of them ends that term. It returns false if there
+// is no common entry, or if either node has replaced it with a snapshot.
 func (n *Node) lastCommonEntry(request Follow) (EntryID, bool) {
 	own := n.termEnds()
 	for i := len(own) - 1; i >= 0; i-- {

@@ -136,9 +136,8 @@ type IncompleteLog struct {
 	WantsReply bool
 }
 
-// CheckDurable verifies that the backup had the term and the acknowledged entry on disk before it
-// sent this message. The result is a text that describes what is missing, and is empty if nothing
-// is.
+// CheckDurable verifies that durable, the fsynced part of the backup's disk, holds the term and the
+// entry that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	if missing := checkTermDurable(durable, m.Term); !missing.IsZero() || diskHasEntry(durable, m.Last) {
 		return missing
@@ -146,35 +145,34 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.New("primarybackup.not-durable.entry", "Index", m.Last.Index, "Term", m.Last.Term)
 }
 
-// CheckDurable verifies that the primary had its term on disk before it sent this message. The
-// result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the primary's disk, holds the term in
+// which it sends m. It returns a description of what is missing, or an empty text.
 func (m Sync) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkTermDurable(durable, m.Term)
 }
 
-// CheckDurable verifies that the primary had its term on disk before it sent this message. The
-// result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the primary's disk, holds the term in
+// which it sends m. It returns a description of what is missing, or an empty text.
 func (m SnapshotPart) CheckDurable(durable protocols.Disk) i18n.Message {
 	return m.Sync.CheckDurable(durable)
 }
 
-// CheckDurable verifies that the primary had its term and the committed entries on disk before it
-// sent this message. The result is a text that describes what is missing, and is empty if nothing
-// is.
+// CheckDurable verifies that durable, the fsynced part of the primary's disk, holds m.Term and the
+// log up to the commit index m.Commit. It returns a description of what is missing, or an empty
+// text.
 func (m Append) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
-// CheckDurable verifies that the primary had its term and the committed entries on disk before it
-// sent this message. The result is a text that describes what is missing, and is empty if nothing
-// is.
+// CheckDurable verifies that durable, the fsynced part of the primary's disk, holds m.Term and the
+// log up to the commit index m.Commit. It returns a description of what is missing, or an empty
+// text.
 func (m Heartbeat) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Commit)
 }
 
-// CheckDurable verifies that the primary had its term and the entries up to the read index on disk
-// before it sent this message. The result is a text that describes what is missing, and is empty if
-// nothing is.
+// CheckDurable verifies that durable, the fsynced part of the primary's disk, holds m.Term and the
+// log up to the read index m.Index. It returns a description of what is missing, or an empty text.
 func (m ReadIndexReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Index)
 }
@@ -232,14 +230,35 @@ func snapshotOf(disk protocols.Disk) Snapshot {
 	return snapshot
 }
 
-func (m Follow) term() uint64           { return m.Term }
-func (m Sync) term() uint64             { return m.Term }
-func (m SnapshotPart) term() uint64     { return m.Sync.Term }
-func (m Append) term() uint64           { return m.Term }
-func (m Heartbeat) term() uint64        { return m.Term }
-func (m Ack) term() uint64              { return m.Term }
-func (m NewerTerm) term() uint64        { return m.Term }
-func (m Forward) term() uint64          { return m.Term }
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Follow) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Sync) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m SnapshotPart) term() uint64 { return m.Sync.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Append) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Heartbeat) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Ack) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m NewerTerm) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m Forward) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
 func (m ReadIndexRequest) term() uint64 { return m.Term }
-func (m ReadIndexReply) term() uint64   { return m.Term }
-func (m IncompleteLog) term() uint64    { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m ReadIndexReply) term() uint64 { return m.Term }
+
+// term returns the sender's term, by which the receiver detects a stale message or a new primary.
+func (m IncompleteLog) term() uint64 { return m.Term }

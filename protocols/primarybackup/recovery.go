@@ -82,9 +82,10 @@ func (n *Node) recoveredCommit() uint64 {
 	return max(n.Snapshot.Last.Index, n.Log[len(n.Log)-1].Commit)
 }
 
-// resumeRole gives a restarted node its role. If the node was the primary of the term stored on its
-// disk, it starts a new term. If such a node has lost part of its log, it becomes a backup instead,
-// or halts if takeover is off. Any other node becomes a backup.
+// resumeRole decides whether a restarted node is the primary or a backup. A node that was the
+// primary before the restart starts a new term as the primary, provided that its log is intact.
+// With a damaged log it becomes a backup, or halts if the configuration lets no other node take
+// over. A former backup stays a backup.
 func (n *Node) resumeRole(out *protocols.Effects) {
 	own := n.Settings.primaryOf(n.Term) == n.Settings.Self
 	switch {
@@ -124,8 +125,8 @@ func (n *Node) finishRepair(out *protocols.Effects) {
 // tell how long that log was.
 const unknownIndex = math.MaxUint64
 
-// skippedTerms is the number of terms that a node skips after losing its disk, so that it does not
-// lead a term twice.
+// skippedTerms is how far a node jumps ahead in the terms when it next becomes the primary after
+// losing its disk. It has forgotten which terms it has led, and must not lead one of them again.
 const skippedTerms = 10_000
 
 // nextUnusedTerm returns a term higher than term that is assigned to this node and that it has

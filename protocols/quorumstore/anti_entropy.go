@@ -262,10 +262,11 @@ func (m TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeID, ou
 	n.advanceRepair(out)
 }
 
-// advanceRepair moves the repair of a lost or damaged disk to its next step, if enough peers have
-// confirmed that they hold the same data as this node. The repair takes two passes of Merkle tree
-// comparisons. Pass one tells all peers about the loss; pass two picks up the writes that completed
-// meanwhile. After that the node answers reads again.
+// advanceRepair moves on the recovery of a node that has lost data from its disk. The node gets the
+// data back by comparing Merkle trees with its peers, in two passes. The first pass ends when all
+// peers have matched, and so know of the loss. The second picks up the writes that completed
+// meanwhile, and ends when enough replicas of every key have matched. After that the node answers
+// reads again.
 func (n *Node) advanceRepair(out *protocols.Effects) {
 	if !n.DamageAnnounced {
 		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {

@@ -129,8 +129,9 @@ func (n *Node) scheduleResend(number uint64, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerResend, Key: number}, n.Settings.Tick, n.Settings.Tick*5/4)
 }
 
-// fetchAll asks each of nodes for its versions of o's key, unless it has already replied. This
-// node's own versions are read last, because that may end the operation.
+// fetchAll asks each of nodes for its versions of the key of operation o, unless it has already
+// replied. If this node is among them, its own versions are read last, because they may complete
+// the quorum and so end the operation.
 func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeID, out *protocols.Effects) {
 	self := false
 	for _, node := range nodes {
@@ -183,10 +184,11 @@ func (n *Node) onFetchReply(
 	}
 }
 
-// continueRead continues the read o, given the merged versions of R replicas. If write-back is on,
-// it first stores merged on W replicas, so that every later reader sees that value or a newer one
-// (Attiya, Bar-Noy, Dolev 1995). Otherwise it replies at once. That is not linearizable even if R+W
-// > N: one reader may see an unfinished write that a later reader misses.
+// continueRead finishes the client's read o, once a read quorum (R replicas) has replied. merged
+// holds the newest versions among the replies. With Settings.WriteBack, the node first stores
+// merged on a write quorum, so that no later read returns an older value (Attiya, Bar-Noy, Dolev
+// 1995). Otherwise it replies at once. That is not linearizable even if the quorums overlap: one
+// reader may see an unfinished write that a later reader misses.
 func (n *Node) continueRead(o *Operation, merged []Version, out *protocols.Effects) {
 	o.Versions, o.Stored = merged, nil
 	for _, answer := range o.Responses {

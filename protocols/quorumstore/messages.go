@@ -117,8 +117,8 @@ type Entry struct {
 	Versions []Version
 }
 
-// CheckDurable verifies that the sender had the acknowledged versions on disk before it sent this
-// message. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the versions of
+// the key that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	held := versionsOnDisk(durable, m.RecordIndex, m.Key, m.HintFor)
 	for i := range m.Versions {

@@ -36,8 +36,8 @@ func (m Store) handle(n *Node, _ time.Duration, from protocols.NodeID, out *prot
 	n.onStore(from, m, out)
 }
 
-// onStore writes the versions of a Store to disk, unless they are there already, and acknowledges
-// them once they are durable.
+// onStore handles a request to store versions of a key. It writes them to disk, unless they are
+// there already, and acknowledges them to the node from once they are durable.
 func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effects) {
 	if store.HintFor == 0 && !n.OwnsKey(store.Key) || store.HintFor == n.Settings.Self {
 		return // The sender has a different ring.
@@ -142,8 +142,8 @@ func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
 	}
 }
 
-// acknowledge confirms to requester, which may be this node, that the versions in its request store
-// are on disk. index is the index of the log record that holds them.
+// acknowledge answers the request store: it tells requester, which may be this node, that the
+// versions to store are on disk. index is the index of the log record that holds them.
 func (n *Node) acknowledge(requester protocols.NodeID, store Store, index uint64, out *protocols.Effects) {
 	if requester == n.Settings.Self {
 		n.onStoreReply(requester, store.Number, store.HintFor, out)

@@ -88,9 +88,9 @@ func (v *Version) supersedes(other *Version) bool {
 	return vectorCovers(v.Context, other.Stamp)
 }
 
-// covers reports whether merging version into held would change nothing. That is so if held
-// contains or supersedes version, and each element that does so includes the version vector of
-// version.
+// covers reports whether held, a replica's versions of a key, would stay unchanged if version were
+// merged into it. For that, held must contain version or one that supersedes it. Every such version
+// in held must also have a version vector that includes version.Context.
 func covers(held []Version, version *Version) bool {
 	covered := false
 	for i := range held {
@@ -144,9 +144,9 @@ func mergeVersions(a, b []Version) []Version {
 	return kept
 }
 
-// propagateContexts extends the version vector of each of versions with the vectors of those that
-// it supersedes. This makes superseding transitive. Without it, an old version could reappear once
-// its successor is superseded by a write whose coordinator never read the old version.
+// propagateContexts makes superseding transitive among versions: if C supersedes B and B supersedes
+// A, it extends C's version vector to cover A. Otherwise, once B is discarded, a stale copy of A
+// would look concurrent with C and reappear.
 func propagateContexts(versions []Version) {
 	for again := true; again; {
 		again = false

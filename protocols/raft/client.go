@@ -75,10 +75,10 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	}
 }
 
-// answerFromSession tries to settle the write w from its client's session, and reports whether it
-// did. That is possible if the write was already executed, a later request replaced it, or the
-// session has ended. The client gets the cached result if there is one. It gets a refusal if the
-// session ended before the write was proposed or forwarded.
+// answerFromSession reports whether the write w must not be proposed, according to its client's
+// session. That is so if w was already executed, a later request has replaced it, or the session
+// has ended. The client gets the cached result if there is one. If the session has ended and w was
+// never proposed or forwarded, the client gets a refusal.
 func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 	client, request := w.Command.Origin()
 	result, answered, superseded := n.Sessions.CachedResult(client, request)

@@ -143,9 +143,10 @@ func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, vi
 	return tested, i18n.Message{}
 }
 
-// leaderLacks reports whether entry was missing from the log of the leader of term when that leader
-// was elected. It reconstructs that log backwards from w.Elected: the entries of each term follow
-// the log with which that term's leader was elected.
+// leaderLacks reports whether the leader of term did not have entry in its log when it was elected.
+// w.Elected holds only the last entry of each new leader's log, but that suffices. If a log ends
+// with an entry of term t, then its entries before term t are the log with which the leader of t
+// was elected. leaderLacks follows this chain back to the term of entry.
 func (w *LeaderCompleteness) leaderLacks(term uint64, entry Position) bool {
 	end := Position{Term: term}
 	for end.Term > entry.Term {

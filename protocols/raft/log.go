@@ -108,9 +108,10 @@ func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.posi
 // entriesAfter returns the entries after index, which must be at least Base.Index.
 func (l *Log) entriesAfter(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
 
-// findConflictByTerm finds where this log may last agree with another log that contains the entry
-// p. It returns the position of the last entry whose index and term do not exceed those of p, and
-// true. It returns false if that entry has been replaced by a snapshot.
+// findConflictByTerm returns the last entry at which this log can match another log that contains
+// the entry p. That is the last entry whose index and term are both at most those of p. It lets a
+// leader skip whole terms after a rejected AppendEntries. The second result is false if that entry
+// has been replaced by a snapshot.
 func (l *Log) findConflictByTerm(p Position) (Position, bool) {
 	count := sort.Search(len(l.Entries), func(i int) bool {
 		return l.Entries[i].At.Index > p.Index || l.Entries[i].At.Term > p.Term

@@ -35,8 +35,8 @@ type Configuration struct {
 }
 
 // Origin returns the client that requested this membership change, and the client's sequence number
-// for the request. For a joint configuration it returns zeros, because that does not yet complete
-// the request.
+// for the request. It returns zeros for a joint configuration (old and new voters together),
+// because only the final configuration completes the request.
 func (c Configuration) Origin() (protocols.ClientID, uint64) {
 	if c.isJoint() {
 		return 0, 0
@@ -178,9 +178,9 @@ func (n *Node) advanceMembership(out *protocols.Effects) {
 	}
 }
 
-// hasReplacement reports whether voter.Node has had its disk replaced and has since caught up with
-// the leader. With its new disk the node counts as a new server, which then takes the place of
-// voter by an ordinary change of members (recovery.go).
+// hasReplacement reports whether the node of voter now runs with a different disk and has caught up
+// with the leader. A node with a new disk has forgotten its votes, and so counts as a new server.
+// Once it has caught up, the leader swaps it for voter by an ordinary membership change.
 func (n *Node) hasReplacement(voter Server) bool {
 	p := n.progressOf(voter.Node)
 	return p != nil && p.Server != voter && n.isCaughtUp(p)

@@ -184,16 +184,35 @@ type RepairReply struct {
 // term.
 type termMessage interface{ term() uint64 }
 
-func (m PreVote) term() uint64         { return m.Term }
-func (m PreVoteReply) term() uint64    { return m.Term }
-func (m RequestVote) term() uint64     { return m.Term }
-func (m Vote) term() uint64            { return m.Term }
-func (m TimeoutNow) term() uint64      { return m.Term }
-func (m AppendEntries) term() uint64   { return m.Term }
-func (m AppendReply) term() uint64     { return m.Term }
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m PreVote) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m PreVoteReply) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m RequestVote) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m Vote) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m TimeoutNow) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m AppendEntries) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m AppendReply) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
 func (m InstallSnapshot) term() uint64 { return m.Term }
-func (m SnapshotReply) term() uint64   { return m.Term }
-func (m StaleTerm) term() uint64       { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m SnapshotReply) term() uint64 { return m.Term }
+
+// term returns the Raft term that the message carries, which the receiver compares with its own.
+func (m StaleTerm) term() uint64 { return m.Term }
 
 // IsAdvisory is a marker method. It tells the model checker that pre-votes affect only liveness, so
 // that fewer delivery orders need exploring.
@@ -203,8 +222,8 @@ func (PreVote) IsAdvisory() {}
 // liveness, so that fewer delivery orders need exploring.
 func (PreVoteReply) IsAdvisory() {}
 
-// CheckDurable verifies that the sender had this vote, or a later term, on disk before it sent the
-// message. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that disk, the fsynced part of the voter's disk, holds the vote in m, or
+// else a later term. It returns a description of what is missing, or an empty text.
 func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	if meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For {
@@ -213,9 +232,9 @@ func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	return i18n.New("raft.not-durable.vote", "Term", m.Term)
 }
 
-// CheckDurable verifies that the sender had the term and the acknowledged entry, or a later term,
-// on disk before it sent the message. The result is a text that describes what is missing, and is
-// empty if nothing is.
+// CheckDurable verifies that disk, the fsynced part of the follower's disk, holds m.Term and the
+// entry that m acknowledges, or else a later term. It returns a description of what is missing, or
+// an empty text.
 func (m AppendReply) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)

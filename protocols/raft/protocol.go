@@ -99,8 +99,8 @@ func parameters() []protocols.Parameter {
 
 // latencies returns the minimum of the parameter electionTimeout, as a multiple of the commit
 // latency (a round trip plus two fsyncs). With a shorter timeout, even a healthy cluster may lose
-// its leader. An election takes two: the vote is written to the candidate's disk and then to the
-// voters'.
+// its leader. An election needs two commit latencies, because the vote is written to the
+// candidate's disk and then to the voters'.
 func latencies(map[string]string) map[string]int { return map[string]int{"electionTimeout": 2} }
 
 // Options holds the parsed protocol parameters of a Node.

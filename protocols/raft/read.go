@@ -181,8 +181,9 @@ func (n *Node) renewLease(now time.Duration) {
 	}
 }
 
-// isBoundByLease reports whether a leader's lease may depend on this node not voting for another
-// candidate.
+// isBoundByLease reports whether this node must refuse its vote to candidates because a leader may
+// still hold a read lease. That is so if leases are on, and the node leads or has heard from a
+// leader within the last election timeout.
 func (n *Node) isBoundByLease(now time.Duration) bool {
 	return n.Options.Lease > 0 && (n.Role == Leader || n.LeaderLeaseEnd != 0 && now < n.LeaderLeaseEnd)
 }

@@ -92,9 +92,9 @@ func (s *Storage) salvage(e Entry) {
 // isDamaged reports whether the log may lack entries that the node has acknowledged.
 func (n *Node) isDamaged() bool { return n.Log.last().isBefore(n.Meta.LastBeforeDamage) }
 
-// discardDamage removes the damaged part of the log from disk, so that the disk agrees with memory.
-// It is called only when the log is about to change, because the readable entries in that part may
-// be the only copies.
+// discardDamage truncates the log on disk at its first damaged record, so that the disk agrees with
+// the log in memory. Callers put this off until they must write to the log, because the intact
+// entries after the damage may be the only copies in the cluster.
 func (n *Node) discardDamage(out *protocols.Effects) {
 	if n.Storage.Damaged {
 		n.persist(out, protocols.Truncate{From: n.Storage.recordNumber(n.Log.last().Index + 1)})
@@ -103,13 +103,13 @@ func (n *Node) discardDamage(out *protocols.Effects) {
 	n.Storage.Damaged, n.Storage.Salvaged = false, nil
 }
 
-// repairLog tries to rebuild a log that has damaged records on disk, without the help of a leader.
-// It walks back from the log's former end through n.Storage.Salvaged, the intact entries that the
-// node has kept or fetched. If an entry is missing, it asks all nodes for it. Once the entries
-// connect to the undamaged part of the log, it appends them.
+// repairLog rebuilds a log that has damaged records on disk, without the help of a leader. It walks
+// backwards from the log's former last entry, using the intact entries in n.Storage.Salvaged. At
+// the first entry that is missing, it asks all other nodes for a copy and returns. Once the walk
+// reaches the undamaged part of the log, it appends the entries.
 //
-// A crash during that rewrite loses this node's copies, but cannot lead to a wrong vote: the node
-// still knows where its log used to end.
+// A crash during the rewrite may lose those entries again. That is safe, because the node remembers
+// where its log ended and votes accordingly.
 func (n *Node) repairLog(out *protocols.Effects) {
 	if !n.isDamaged() {
 		return
@@ -150,10 +150,11 @@ func (n *Node) onRepairReply(e Entry, out *protocols.Effects) {
 	}
 }
 
-// checkDiskAccepted completes the recovery from a disk replacement, by storing the new disk's
-// serial number in n.Meta. It does so only if the committed configuration lists this node with the
-// new disk, or does not list the node at all. The node must have applied everything that its leader
-// has committed.
+// checkDiskAccepted ends this node's recovery from a disk replacement, once the cluster no longer
+// counts on its old disk. That is so if the committed configuration lists the node with its new
+// disk, or does not list it at all. The node then records the new disk's serial number in n.Meta.
+// It checks only after it has applied an entry of the current term, so that it does not rely on an
+// outdated configuration.
 func (n *Node) checkDiskAccepted(out *protocols.Effects) {
 	if n.Meta.Disk == n.Self.Disk || len(n.Configurations) > 1 || n.Log.positionAt(n.CommitIndex).Term != n.Meta.Term {
 		return

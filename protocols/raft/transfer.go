@@ -44,9 +44,9 @@ func (n *Node) tickTransfer() {
 	}
 }
 
-// finishTransfer sends TimeoutNow and steps down, once the target of a leadership transfer has the
-// whole log. The leader must step down at once, because that message lets the target be elected
-// despite the leader's read lease, however late it arrives.
+// finishTransfer completes a leadership transfer once the successor has the whole log: the leader
+// sends it TimeoutNow and steps down. The leader must not keep serving reads under its lease,
+// because TimeoutNow lets the successor win an election before that lease ends.
 func (n *Node) finishTransfer(out *protocols.Effects) {
 	if p := n.progressOf(n.Leadership.Transferee); p != nil && p.Match == n.Log.last().Index {
 		out.Send(p.Server.Node, TimeoutNow{Term: n.Meta.Term})

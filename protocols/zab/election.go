@@ -75,9 +75,9 @@ func (n *Node) startElectionRound(out *protocols.Effects) {
 	n.requestRepair(out)
 }
 
-// initialVote returns the vote with which this node begins an election, normally for itself. If the
-// node may not lead at present, the vote names no leader and only states how recent a leader's log
-// must be.
+// initialVote returns the vote with which this node begins an election, normally for itself. A node
+// that may not lead, for example because its log is damaged, returns a vote that names no leader.
+// The zxid and epoch in that vote are the least that a candidate needs for this node's support.
 func (n *Node) initialVote() Vote {
 	vote := Vote{Zxid: n.LastZxidBeforeDamage, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
 	switch {
@@ -198,10 +198,12 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// onLookingVote handles the vote of n.Nodes[position], which is also looking for a leader. This
-// node adopts the vote if it is better than its own. A node without voting rights takes part too,
-// since other nodes' logs may list it as a voter. Such a node replies only when its own vote
-// changes, so that two nodes do not answer each other forever.
+// onLookingVote handles the vote m of n.Nodes[position], which like this node is looking for a
+// leader. This node adopts the vote if it is better than its own.
+//
+// This node takes part even if it believes that it has no vote, because other nodes' logs may list
+// it as a voter. In that case it replies only when its own vote changes, so that two such nodes do
+// not answer each other forever.
 func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	switch {
@@ -240,9 +242,10 @@ func (n *Node) sendVoteToNonMember(position int, out *protocols.Effects) {
 	}
 }
 
-// tallyVotes ends the election at once if all members support this node's vote and none knows a
-// newer configuration. If only a quorum supports it, the node starts a timer to wait briefly for a
-// better vote. A member whose disk was lost or damaged starts no such timer.
+// tallyVotes checks whether this node's vote has won the election. If all members support the vote
+// and none knows of a newer membership, the election ends at once. If only a quorum supports it,
+// the node sets a short timer, and ends the election when that fires unless a better vote has
+// arrived. A member whose disk was lost or damaged does not set the timer.
 func (n *Node) tallyVotes(out *protocols.Effects) {
 	e := &n.Election
 	if !n.isMember(n.Position) || e.Vote.Leader == 0 || !n.voteHasQuorum() {

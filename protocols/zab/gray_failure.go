@@ -116,10 +116,10 @@ func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 	}
 }
 
-// checkLeadership reports whether an established leader still leads; tick is the number of ticks
-// since it was elected. The leader steps down if it is testing its links with oversized pings and
-// no quorum has answered in time. Once it has led for long enough, its earlier failures as a leader
-// are forgotten.
+// checkLeadership runs periodically on a leader, and reports whether the node still leads
+// afterwards. tick is the number of ticks since its election. The leader steps down if it has sent
+// large pings to test its links and no quorum has answered in time. A leader that has lasted long
+// enough has its earlier failures forgiven, so that they no longer delay it in elections.
 func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	leading := &n.Leading
 	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSnapshot() {

@@ -278,10 +278,11 @@ func (n *Node) takeSnapshot() Snapshot {
 	}
 }
 
-// trimHistory discards old delivered transactions from memory; the disk still has them. It keeps
-// the last Options.CommitLogCount for lagging followers. It keeps more if together they are smaller
-// than a snapshot, which such a follower would otherwise need. The kept commands take at most 4 MiB
-// or an eighth of the state machine's size, whichever is more.
+// trimHistory frees memory by discarding the oldest applied transactions from n.History; the disk
+// still has them. It keeps the latest Options.CommitLogCount of them, so that a lagging follower
+// can catch up without a snapshot. It keeps more as long as sending them would be cheaper than
+// sending a snapshot. In either case the kept commands take at most 4 MiB or an eighth of the state
+// machine's size, whichever is more.
 func (n *Node) trimHistory() {
 	h := &n.History
 	count, maxBytes := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)

@@ -283,10 +283,10 @@ func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 	}
 }
 
-// votingDisks returns, for each of members, the serial number of the disk that it must have for its
-// vote to count in a new configuration. That is normally the member's current disk. An existing
-// member that has not synchronized with the leader keeps the serial number from the old
-// configuration.
+// votingDisks returns the disk serial numbers to record for members in a new configuration. A
+// member's vote counts only while it has the recorded disk, because a replacement disk lacks its
+// promises. Each member gets its current disk, except that an existing member that has not
+// synchronized with this leader keeps the disk recorded for it before.
 func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))
 	for i, id := range members {

@@ -261,8 +261,8 @@ type Ping struct {
 // when it received the ping of Round.
 type Pong Ping
 
-// Touch keeps alive the sessions of clients that have contacted the sender but not the leader. In
-// ZooKeeper the answer to PING does this.
+// Touch tells the leader which clients have recently read at the sending follower or observer, so
+// that the leader does not expire their sessions. ZooKeeper sends this list in the answer to PING.
 type Touch struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
@@ -295,8 +295,9 @@ type RequestRefused struct {
 	Refusal string
 }
 
-// ReadIndex (ZooKeeper's SYNC, sent to the leader) asks up to which zxid the sender must apply
-// transactions before it answers a read.
+// ReadIndex is a follower's or observer's request for the leader's last committed zxid. The sender
+// must apply transactions up to that zxid before it answers a client's read. In ZooKeeper this
+// message is SYNC.
 type ReadIndex struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch

@@ -192,17 +192,19 @@ func forgetAcceptedEpoch(_ *Node, _ protocols.Event, effects *protocols.Effects)
 	mutant.RewriteMeta(*effects, func(meta *Meta) { meta.AcceptedEpoch = meta.CurrentEpoch })
 }
 
-// orphanScenario is the YAML of a scenario in which n3, a former leader, is down with a logged
-// transaction that the next leader lacks. The text is incomplete: callers append the number of
-// further crashes to explore and a closing brace.
+// orphanScenario is the YAML of a simulation that leads to the state from which the model checker
+// searches for some planted bugs. In that state the former leader n3 is down, with a logged
+// transaction that the next leader lacks. Callers complete the text with the number of further
+// crashes to explore and a closing brace.
 const orphanScenario = `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 11s, write: x, value: b}]}
 timeline: [{at: 5s, partition: {isolate: n3}}, {at: 7s, crash: n3}, {at: 8s, heal: all}]
 check: {from: 12s, crashes: `
 
-// missedWriteScenario is a scenario in which n1 has missed a write, all nodes are down, and a disk
-// may be lost.
+// missedWriteScenario is the YAML of a simulation that leads to the state from which the model
+// checker searches for some planted bugs. In that state node n1 has missed a write and all nodes
+// are down. The search may then make a node lose its disk.
 const missedWriteScenario = `
 clients: [{at: n3, retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
@@ -324,8 +326,8 @@ func ackEpochEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	})
 }
 
-// ackProposalEarly is a planted bug that makes a follower acknowledge the proposals of its
-// synchronization before it acknowledges NEWLEADER.
+// ackProposalEarly is a planted bug that makes a joining follower send ACKs for the transactions
+// that it receives while catching up, before it has acknowledged NEWLEADER.
 func ackProposalEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)

@@ -170,8 +170,9 @@ func commitTooFar(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// snapBehindNewLeader is a planted bug that makes a leader label a snapshot with the zxid of
-// NEWLEADER, although its state is older. The transactions in between are never sent.
+// snapBehindNewLeader is a planted bug in how a leader synchronizes a follower by snapshot. The
+// leader claims that the snapshot reaches the end of its log (the zxid in NEWLEADER), although it
+// holds an older state. The follower never gets the transactions in between.
 func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i := 0; i < len(*effects); i++ {
 		send, _ := (*effects)[i].(protocols.Send)
@@ -249,11 +250,10 @@ func overflowCounter(n *Node, s mutant.Step) {
 	}
 }
 
-// proposeEarly is a planted bug that makes a leader send its proposals to all connected nodes, even
-// those that have not yet acknowledged the epoch, and makes a follower log them while it is still
-// accepting the epoch. The follower then acknowledges the epoch with a log whose end the leader
-// knows but whose middle is missing: the leader mistakes it for a prefix of its own log and sends
-// the rest.
+// proposeEarly is a planted bug that leaves a hole in a follower's log. It makes a leader send new
+// proposals to a follower that is still joining, and makes that follower log them although it lacks
+// earlier ones. The follower then reports the last of them as the end of its log, so the leader
+// never sends the missing transactions.
 func proposeEarly(n *Node, s mutant.Step) {
 	received, _ := s.Event.(protocols.Received)
 	if propose, ok := received.Message.(Propose); ok && logEarly(n, received.From, propose) {
@@ -269,9 +269,10 @@ func proposeEarly(n *Node, s mutant.Step) {
 	}
 }
 
-// logEarly is part of a planted bug. It makes a follower log a proposal before it has acknowledged
-// the epoch. It reports whether the proposal was consumed, that is, logged or dropped. Dropped
-// proposals are sent again with the history.
+// logEarly is the follower's half of the planted bug proposeEarly. It makes a follower log a
+// proposal from its leader before it has acknowledged the leader's epoch, and so before it has
+// caught up. It returns true if it has logged or dropped the proposal, and false if the correct
+// node should handle it.
 func logEarly(n *Node, from protocols.NodeID, propose Propose) bool {
 	f := &n.Following
 	if f.Leader != from || f.Epoch != propose.Epoch || f.Stage < PersistingAcceptedEpoch || f.Stage > AwaitingSyncMode {

@@ -65,13 +65,14 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	return why
 }
 
-// readableRecords returns the intact log records on disk that follow the saved snapshot. If a crash
-// after writing a snapshot left obsolete records behind, the caller must remove those before index
-// keepFrom; otherwise keepFrom is 0. ok is false if a record belongs to another protocol.
+// readableRecords returns the log records on disk that a restarting node can use: those after the
+// saved snapshot and before the first damaged record. The rest of the log is set aside in
+// n.DamagedTail for repair, because the node must not vote or lead with a hole in its log. Damage
+// that the snapshot covers is ignored.
 //
-// Everything from the first damaged record on is set aside in n.DamagedTail, unless the snapshot
-// covers the damaged records. Going on with a hole would mean voting, and perhaps leading, without
-// acknowledged transactions.
+// keepFrom is normally 0. If a crash left records on disk that the snapshot has replaced, the
+// caller must remove those before index keepFrom. ok is false if the disk holds records of another
+// protocol.
 func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, keepFrom uint64, ok bool) {
 	if disk.SnapshotDamaged { // Without the snapshot, no record can be applied.
 		n.DamagedTail = DamagedTail{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, SnapshotDamaged: true}

@@ -55,9 +55,10 @@ type RepairReply struct {
 	Transactions []protocols.Record
 }
 
-// firstGap locates the first run of damaged records in the log, as n.DamagedTail.Records[from:to].
-// The range is empty if no record is damaged. next is the zxid that directly follows the run, or
-// would follow if the log went on. It is 0 if that zxid is unknown.
+// firstGap locates the first run of consecutive damaged records in the log, which is
+// n.DamagedTail.Records[from:to]. The range is empty if no record is damaged. next is the zxid that
+// comes after the run, by which peers can tell which transactions are missing. It is 0 if that zxid
+// cannot be determined.
 func (n *Node) firstGap() (from, to int, next Zxid) {
 	records := n.DamagedTail.Records
 	for from < len(records) && records[from] != nil {

@@ -97,9 +97,11 @@ func (m Close) handle(n *Node, position int, out *protocols.Effects) {
 	n.closeConnection(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
 }
 
-// closeConnection ends this node's leader-follower connection with n.Nodes[position], if matches is
-// true for the connection's attempt number (see FollowerState.Attempt). A leader drops the
-// follower. A follower starts an election, and records reason in the trace.
+// closeConnection ends this node's leader-follower connection with n.Nodes[position]. A leader
+// drops the follower. A follower starts an election, and records reason in the trace. A follower
+// numbers its successive connections (attempts to join), and closeConnection does nothing unless
+// matches is true for the current one's number. That keeps a late message from closing a newer
+// connection.
 func (n *Node) closeConnection(position int, matches func(attempt uint64) bool, reason string, out *protocols.Effects) {
 	if matches(n.EarlyFollowers[position].Attempt) {
 		n.EarlyFollowers[position] = FollowerInfo{}
@@ -134,9 +136,9 @@ func (n *Node) dropLearner(position int, out *protocols.Effects) {
 	n.stepDownUnlessQuorum(out)
 }
 
-// stepDownUnlessQuorum makes a leader that has chosen its epoch step down if too few nodes are
-// connected to form a quorum. The other nodes are already looking, and may need this node to elect
-// a leader.
+// stepDownUnlessQuorum makes a leader step down if too few followers are connected to form a
+// quorum. It does not wait for a timeout, because the nodes that have left may need its vote to
+// elect a new leader. It does nothing before the leader has chosen its epoch.
 func (n *Node) stepDownUnlessQuorum(out *protocols.Effects) {
 	if n.Leading.Epoch == 0 {
 		return
@@ -194,10 +196,11 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	n.readmitReplacedDisks(out)
 }
 
-// learnerTimedOut reports whether the follower or observer n.Nodes[position] has taken too long to
-// send any message, to join, or to acknowledge its oldest proposal. tick is the current time, in
-// ticks since the leader was elected. If the follower has met its last deadline for an ACK, the
-// next deadline is set.
+// learnerTimedOut reports whether the leader should drop the follower or observer
+// n.Nodes[position], because that node has been silent, has taken too long to join, or is late with
+// an ACK. tick is the current time, in ticks since the leader was elected. As a side effect, a
+// follower that has sent the ACK that was due gets a deadline for acknowledging the latest
+// proposal.
 func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
 	switch {

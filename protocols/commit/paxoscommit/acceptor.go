@@ -81,9 +81,9 @@ func (n *Node) onProposePrepared(from protocols.NodeID, m ProposePrepared, out *
 	n.sendPhase2b(a, out)
 }
 
-// sendPhase2b reports the accepted values to the leader of their ballot once they are durable. For
-// ballot 0 that is the coordinator, and in Faster Paxos Commit the resource managers (the
-// participants that write) get the message too.
+// sendPhase2b reports the votes that acceptor a has accepted, once they are on disk. The Phase2b
+// message goes to the leader of their ballot, which for ballot 0 is the coordinator. In Faster
+// Paxos Commit, the message for ballot 0 also goes to the participants that write.
 func (n *Node) sendPhase2b(a *Acceptor, out *protocols.Effects) {
 	id := a.Transaction
 	m := Phase2b{Transaction: id, Ballot: a.Ballot, Values: a.Values}
@@ -187,9 +187,9 @@ func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 	}
 }
 
-// forgetBelow makes the acceptor discard its state for the transactions of coordinator whose
-// sequence number s satisfies firstSeq <= s < watermark. Those transactions must have finished at
-// all participants that write.
+// forgetBelow makes the acceptor discard its state for the transactions of coordinator with
+// sequence numbers from firstSeq up to, but excluding, watermark. The caller must know that those
+// transactions have finished at all participants that write.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uint64, out *protocols.Effects) {
 	from, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
 	to, _ := n.Acceptors.Search(resource.NewID(coordinator, max(watermark, 1)))
@@ -212,9 +212,10 @@ func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	out.CancelTimer(txnmanager.TimerOf(timerForget, a.Transaction))
 }
 
-// raiseFloor is called before the acceptor discards a, its state for one transaction. It raises the
-// entry in n.Floors for the transaction's coordinator to at least the ballot that a has promised. A
-// late message from an old leader then cannot get a promise for a lower ballot.
+// raiseFloor keeps the promise in a in force after the acceptor has discarded a, its state for one
+// transaction. n.Floors holds, for each coordinator, the lowest ballot that the acceptor still
+// takes part in for discarded transactions. raiseFloor raises that entry to at least the ballot
+// that a promised, so that a late message from an old leader is rejected.
 func (n *Node) raiseFloor(a *Acceptor) {
 	if a.minBallot() == 0 {
 		return

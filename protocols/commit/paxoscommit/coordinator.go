@@ -12,9 +12,9 @@ import (
 // This file holds the coordinator. It asks all resource managers to propose, and learns from the
 // acceptors what was chosen. It logs nothing, because the acceptors hold the decision.
 
-// watermark returns the sequence number below which other nodes may forget this coordinator's
-// transactions. It is the lowest among the unfinished transactions begun since the node's latest
-// restart, or the next sequence number if there is none.
+// watermark returns the sequence number of the oldest unfinished transaction that this coordinator
+// has begun since its latest restart. If there is none, it returns the next unused number. The
+// coordinator sends the number to other nodes, so that they can forget its finished transactions.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
 	for ; at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction); at++ {
@@ -48,8 +48,9 @@ func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols
 	n.sendRequests(l, out)
 }
 
-// sendRequests sends the request of the current phase to all nodes that have not answered, and sets
-// the retry timer.
+// sendRequests sends the request of l's current phase, such as Prepare or Phase1a, to all nodes
+// that have not answered it, and sets the timer to resend it. l is this node's state as the leader
+// of one transaction.
 func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
 	for _, to := range l.Unanswered {
 		n.sendRequest(l, to, out)
@@ -77,8 +78,8 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 	}
 }
 
-// readOnlyParticipants returns the participants that are not resource managers, because they only
-// read.
+// readOnlyParticipants returns the participants that only read in l's transaction. Their votes go
+// straight to the coordinator, without Paxos.
 func (l *Leader) readOnlyParticipants() []protocols.NodeID {
 	return slices.DeleteFunc(resource.Nodes(l.ClientRequest.Parts), func(node protocols.NodeID) bool {
 		return slices.Contains(l.Managers, node)

@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Prepare asks a participant to execute its part, unless it has done so, and to vote.
+// Prepare is the coordinator's request for a participant's vote. The participant first executes its
+// commands of the transaction, unless it has already done so.
 type Prepare struct {
 	// Request holds the participant's commands.
 	Request resource.Request
@@ -159,8 +160,9 @@ type Finished struct {
 	Transaction resource.ID
 }
 
-// CheckDurable verifies that a sender that claims to have logged its NO has the abort on its disk.
-// The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the abort record
+// for its NO vote. It checks nothing unless m.Forced says that the record was written. It returns a
+// description of what is missing, or an empty text.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !m.Forced {
 		return i18n.Message{}
@@ -168,16 +170,16 @@ func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, resource.Abort)
 }
 
-// CheckDurable requires the resource manager (a participant that writes) to have the prepared
-// record on its disk. The result is a text that describes what is missing, and is empty if nothing
-// is.
+// CheckDurable verifies that durable, the fsynced part of the participant's disk, holds the
+// prepared record that must precede its YES vote. It returns a description of what is missing, or
+// an empty text.
 func (m ProposePrepared) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
-// CheckDurable verifies that a sender that is a participant in doubt had m.Ballot on disk before it
-// sent this message. Otherwise it could lead the same ballot again after a restart. It returns a
-// description of what is missing, or an empty text.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds m.Ballot, so
+// that the sender cannot reuse that ballot after a restart. This is required only of a participant
+// that is in doubt. It returns a description of what is missing, or an empty text.
 func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
 	inDoubt := resource.IsPrepared(durable, id) &&
@@ -188,9 +190,9 @@ func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable verifies that the acceptor had its promise and the reported values on disk before it
-// sent this message. The result is a text that describes what is missing, and is empty if nothing
-// is.
+// CheckDurable verifies that durable, the fsynced part of the acceptor's disk, holds the promise
+// and the accepted values that m reports. It returns a description of what is missing, or an empty
+// text.
 func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	a, _ := readDurableState(durable, m.Transaction)
 	switch {
@@ -202,8 +204,8 @@ func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable verifies that the acceptor's disk held the accepted values before this message was
-// sent. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the acceptor's disk, holds the accepted
+// values that m reports. It returns a description of what is missing, or an empty text.
 func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
 	if a, _ := readDurableState(durable, m.Transaction); a.Values == nil || a.Ballot < m.Ballot {
 		return i18n.New("commit.missing.accepted", "Ballot", m.Ballot, "Transaction", m.Transaction)
@@ -211,9 +213,9 @@ func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// CheckDurable verifies that the sender's disk held the acknowledged decision before this message
-// was sent. A participant that never prepared needs no record of an abort. The result is a text
-// that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the decision
+// that m acknowledges. A participant that never prepared needs no record of an abort. It returns a
+// description of what is missing, or an empty text.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Abort && !resource.IsPrepared(durable, m.Transaction) {
 		return i18n.Message{}

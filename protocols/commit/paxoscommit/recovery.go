@@ -74,8 +74,9 @@ func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 	n.enterPhase(l, Waiting, nil, out)
 }
 
-// onBallotForced starts phase 1 of a ballot whose record has become durable, unless the resource
-// manager (a participant that writes) has learned the decision in the meantime.
+// onBallotForced runs when a participant that is taking over p's transaction has written its new
+// ballot number to disk. It starts Paxos phase 1 in that ballot, unless the participant has learned
+// the decision in the meantime.
 func (n *Node) onBallotForced(p *Process, out *protocols.Effects) {
 	if l := n.Leaders.Find(p.Transaction); l != nil && l.Phase == Waiting && l.Ballot == p.Ballot && p.State == StatePrepared && p.Mark <= n.DurableMark {
 		n.enterPhase(l, Promising, n.Settings.acceptors(l.Transaction), out)
@@ -98,8 +99,9 @@ func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
 }
 
 // onNack handles an acceptor's rejection of this leader's ballot. Normally the leader yields to the
-// higher ballot m.Ballot. If m.IsFloor says that no node leads that ballot, the leader instead
-// starts a still higher one at once.
+// node that leads the higher ballot m.Ballot. But if m.IsFloor is true, m.Ballot is only the lowest
+// ballot that the acceptor allows, and no node leads it. The leader then retries at once with a
+// higher one.
 func (n *Node) onNack(m Nack, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
@@ -183,9 +185,10 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 	}
 }
 
-// learnChosen returns the decision on transaction id that follows from m.Values, which a quorum has
-// accepted: Commit if all are Prepared, and Abort otherwise. It also reports the chosen value of
-// each of managers, the participants that write, in the trace.
+// learnChosen returns the decision on transaction id, once a quorum of acceptors has accepted the
+// votes in m.Values. The decision is Commit if all votes are Prepared, and Abort otherwise.
+// managers lists the participants that the votes belong to; each vote is reported in the trace as
+// chosen.
 func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{

@@ -17,7 +17,8 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
-// onPrepare executes the participant's part, unless it has done so, and votes.
+// onPrepare handles the coordinator's request for this participant's vote. It executes the
+// participant's commands of the transaction, unless that has been done, and votes.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	n.forgetBelow(from, m.Watermark, m.FirstSeq, out)
 	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
@@ -61,8 +62,10 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 	}
 }
 
-// Refuse aborts the transaction at this node and answers NO. Unless the coordinator is the only
-// acceptor, a NO vote is sent only after the abort is on disk. It implements txnmanager.Voter.
+// Refuse aborts transaction id at this participant and answers NO, with the reason in answer. task
+// says what the coordinator asked for: a one-phase commit, execution only, or a vote. A NO vote is
+// sent only after the abort is on disk, unless the coordinator is the only acceptor. It implements
+// txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	first, votes := n.Processes.Find(id) != nil, task == txnmanager.TaskVote
 	if votes && n.Settings.Faults > 0 {
@@ -174,7 +177,8 @@ func (n *Node) onDecideWithoutProcess(from protocols.NodeID, m Decide, done Done
 	}
 }
 
-// onResolvedForced applies a decision that has become durable.
+// onResolvedForced commits or aborts p's transaction in the key-value store, now that this
+// participant's record of the decision has been fsynced.
 func (n *Node) onResolvedForced(p *Process, out *protocols.Effects) {
 	if p.VotingNo {
 		txnmanager.NoteVote(p.Transaction, resource.No, out)
@@ -196,10 +200,10 @@ func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protoc
 	}
 }
 
-// onAskFinished tells an acceptor that a transaction has finished at this node, unless it is still
-// in progress here. If this node is a participant that writes, and has aborted the transaction or
-// does not know it, it first writes and fsyncs an abort. A late request to prepare then cannot
-// start the transaction again.
+// onAskFinished answers an acceptor that asks whether a transaction has finished here, so that it
+// can discard its state. The node stays silent while the transaction is in progress. A writing
+// participant that has aborted the transaction, or has never seen it, fsyncs an abort record before
+// it answers. That keeps a late Prepare from starting the transaction again.
 func (n *Node) onAskFinished(from protocols.NodeID, m AskFinished, out *protocols.Effects) {
 	id := m.Transaction
 	if n.Processes.Find(id) != nil || n.Leaders.Find(id) != nil {

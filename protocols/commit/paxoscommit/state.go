@@ -34,9 +34,10 @@ type Node struct {
 	Floors []Floor
 }
 
-// Floor is an upper bound on the promises that an acceptor made in the transactions of one
-// coordinator that it has since forgotten. The acceptor rejects lower ballots in those
-// transactions.
+// Floor is what an acceptor keeps of its promises after it has discarded its state for a
+// coordinator's finished transactions. It holds the highest ballot promised in any of them. The
+// acceptor rejects lower ballots in all those transactions, and so never breaks a forgotten
+// promise.
 type Floor struct {
 	// Coordinator is the node that began the forgotten transactions.
 	Coordinator protocols.NodeID
@@ -186,8 +187,8 @@ type AcceptorWrite struct {
 // TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.
 func (a Acceptor) TransactionID() resource.ID { return a.Transaction }
 
-// Proposal records that a resource manager (a participant that writes) has proposed Prepared in
-// ballot 0.
+// Proposal is a participant's YES vote as an acceptor has received it. In Paxos terms, the
+// participant has proposed the value Prepared in ballot 0.
 type Proposal struct {
 	// Manager is the participant that sent this YES vote to the acceptor.
 	Manager protocols.NodeID

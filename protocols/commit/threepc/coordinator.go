@@ -11,9 +11,10 @@ import (
 // This file holds the coordinator. It collects the votes, tells all processes that all have voted
 // YES, and only then commits, which takes three round trips.
 
-// watermark returns a sequence number below which all transactions that this node coordinates have
-// finished, so that participants may forget them. That includes transactions that the node forgot
-// in a crash, because no participant can have precommitted without the coordinator's durable YES.
+// watermark returns the sequence number of the oldest transaction that this node still coordinates,
+// or the next unused number if there is none. Participants may forget this coordinator's
+// transactions below that number. That is safe even for a transaction that the node lost in a
+// crash: its own YES was not on disk, so no participant can have precommitted.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
 	if at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction) {
@@ -50,8 +51,9 @@ func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols
 	n.sendRequests(l, out)
 }
 
-// sendRequests sends the request of the current phase to all nodes that have not answered, and sets
-// the retry timer.
+// sendRequests sends the request of l's current phase, such as CanCommit or PreCommit, to all nodes
+// that have not answered it, and sets the timer to resend it. l is this node's state as the
+// coordinator or backup coordinator of one transaction.
 func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
 	for _, to := range l.Unanswered {
 		n.sendRequest(l, to, out)
@@ -87,8 +89,9 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 	}
 }
 
-// onRetryTimer repeats a leader's unanswered requests. If the phase has timed out, the leader
-// instead aborts for lack of votes, or goes on with the answers that it has.
+// onRetryTimer resends this node's unanswered requests as the coordinator or backup coordinator of
+// transaction id. After a timeout it stops waiting instead: it aborts if votes are missing, and in
+// later phases tries to decide with the answers that it has.
 func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil {

@@ -7,7 +7,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// CanCommit asks a participant to execute its part, unless it has done so, and to vote.
+// CanCommit is the coordinator's request for a participant's vote, the first phase of three-phase
+// commit. The participant first executes its commands of the transaction, unless it has already
+// done so.
 type CanCommit struct {
 	// Request holds the participant's commands. There are none for a coordinator that owns no key
 	// of the transaction.
@@ -37,7 +39,8 @@ type PreCommit struct {
 	Up []protocols.NodeID
 }
 
-// PreAbort asks a participant to move to Preaborted.
+// PreAbort is a backup coordinator's request that a participant prepare to abort (the state
+// Preaborted). It is the counterpart of PreCommit in the quorum-based termination protocols.
 type PreAbort struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -77,7 +80,8 @@ type Done struct {
 	Decision resource.Decision
 }
 
-// Poll asks a participant for its state (STATE-REQ in Bernstein, Hadzilacos and Goodman).
+// Poll is a backup coordinator's request for a participant's state in a transaction, such as
+// waiting or precommitted. It is STATE-REQ in the textbook of Bernstein, Hadzilacos and Goodman.
 type Poll struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -112,8 +116,8 @@ type Report struct {
 	Forgotten bool
 }
 
-// CheckDurable verifies that the sender of a YES had that vote on disk before it sent this message.
-// The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the vote in m,
+// if that is a YES. It returns a description of what is missing, or an empty text.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
@@ -121,27 +125,27 @@ func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Waiting)
 }
 
-// CheckDurable verifies that the sender's disk held the acknowledged state before this message was
-// sent. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the precommit or
+// preabort that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, m.State)
 }
 
-// CheckDurable verifies that the sender's disk held the commit before this message was sent. The
-// result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the commit that
+// m announces. It returns a description of what is missing, or an empty text.
 func (m DoCommit) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Committed)
 }
 
-// CheckDurable verifies that the sender's disk held the abort before this message was sent. The
-// result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the abort that m
+// announces. It returns a description of what is missing, or an empty text.
 func (m DoAbort) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkStateDurable(durable, m.Transaction, Aborted)
 }
 
-// CheckDurable verifies that the sender's disk held the acknowledged decision before this message
-// was sent. A participant that never voted YES needs no record of an abort. The result is a text
-// that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the decision
+// that m acknowledges. A participant that never voted YES needs no record of an abort. It returns a
+// description of what is missing, or an empty text.
 func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Undecided {
 		return i18n.Message{}
@@ -152,9 +156,9 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
 
-// CheckDurable verifies that the sender had the reported state on disk before it sent this message.
-// In enhanced three-phase commit (E3PC) the reported ballot must be there too. The result is a text
-// that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the state that m
+// reports. In enhanced three-phase commit (E3PC) it must hold the ballot m.LastElected too. It
+// returns a description of what is missing, or an empty text.
 func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Forgotten {
 		return i18n.Message{}

@@ -19,7 +19,8 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
-// onCanCommit executes the participant's part, unless it has done so, and votes.
+// onCanCommit handles the coordinator's request for this participant's vote. It executes the
+// participant's commands of the transaction, unless that has been done, and votes.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
 	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
@@ -41,8 +42,9 @@ func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	}
 }
 
-// Vote votes YES or read-only for a participant that has executed its part. It implements
-// txnmanager.Voter.
+// Vote casts this participant's vote on p's transaction, after it has executed its commands
+// successfully. The vote is YES, or read-only if the participant has only read. answer holds the
+// results of the commands. It implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
 	switch {
 	case answer.Vote == resource.Yes:
@@ -59,8 +61,9 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 	}
 }
 
-// Refuse aborts the transaction at this node, without a log record, and answers NO. It implements
-// txnmanager.Voter.
+// Refuse aborts transaction id at this participant, without a log record, and answers NO, with the
+// reason in answer. task says what the coordinator asked for: a one-phase commit, execution only,
+// or a vote. It implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	if n.Processes.Find(id) != nil {
 		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
@@ -144,10 +147,11 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	}
 }
 
-// shouldPredecide reports whether a request in ballot to move to target (Precommitted or
-// Preaborted) changes p's durable state. Enhanced three-phase commit (E3PC) lets a participant
-// switch between those two states; the other protocols move it only from Waiting. Under Skeen's
-// original protocol it is also true if up, the nodes not known to have failed, differs from p.Up.
+// shouldPredecide reports whether participant p must write a new state to disk when the leader of
+// ballot asks it to move to target (Precommitted or Preaborted). In enhanced three-phase commit
+// (E3PC) it must unless it has already done so in this ballot. In the other variants it moves only
+// from the state Waiting. Skeen's original variant also writes if up, the leader's list of nodes
+// that have not failed, differs from the list that p has stored.
 func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
 	switch n.Settings.Termination {
 	case terminationE3PC:

@@ -167,14 +167,16 @@ func (n *Node) resumeTransactions(out *protocols.Effects) {
 	}
 }
 
-// terminateAfterRecovery tries to decide a transaction from the states that the other participants
-// have reported to this restarted one. If some participant has not crashed since it voted, the
-// decision is left to that participant. If all have crashed, the state of the last to fail
-// determines the decision.
+// terminateAfterRecovery lets a restarted participant decide a transaction after a total failure,
+// from the states that the others have reported in l.Reports. If some participant has not crashed
+// since it voted, the decision is left to that one.
 //
-// Each participant logs whom it has not seen fail (its UP set), and the last to fail is in all
-// these sets. So every node in their intersection must have answered (Skeen, "Determining the last
-// process to fail", 1985). With quorum-based termination this function decides nothing.
+// Otherwise the participant that failed last determines the decision (Skeen, "Determining the last
+// process to fail", 1985). Each report lists the nodes that its sender had not seen fail, so the
+// last to fail is in every list. Once all nodes that are in every list have reported, the
+// transaction commits if one of them has precommitted, and aborts if none has.
+//
+// With quorum-based termination this function decides nothing.
 func (n *Node) terminateAfterRecovery(l *Leader, out *protocols.Effects) {
 	if n.Settings.Termination != terminationSimple {
 		n.stopLeading(l, out)

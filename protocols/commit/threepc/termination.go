@@ -98,10 +98,10 @@ func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, ou
 	n.stopLeading(l, out)
 }
 
-// reportWithoutProcess answers a request m for this node's state in a transaction that has finished
-// here, or that this node never voted on. Unless the transaction committed or its decision is
-// forgotten, the node first writes an abort to disk. A late request to vote then cannot make it
-// vote YES.
+// reportWithoutProcess answers m, a backup coordinator's request for this node's state in a
+// transaction that is not in progress here. If the node has aborted the transaction or has never
+// seen it, it writes an abort to disk before it answers. That keeps a late request for its vote
+// from getting a YES.
 func (n *Node) reportWithoutProcess(to protocols.NodeID, m Poll, out *protocols.Effects) {
 	id := m.Transaction
 	report := Report{Transaction: id, Ballot: m.Ballot, State: Aborted}
@@ -170,7 +170,8 @@ func (n *Node) terminate(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// processesIn returns the participants that have reported the given state.
+// processesIn returns the participants that have told this backup coordinator that they are in the
+// given state, such as Precommitted.
 func (l *Leader) processesIn(state State) []protocols.NodeID {
 	var nodes []protocols.NodeID
 	for _, received := range l.Reports {
@@ -181,11 +182,12 @@ func (l *Leader) processesIn(state State) []protocols.NodeID {
 	return nodes
 }
 
-// terminateSimple applies Skeen's termination rule, which assumes that silent participants have
-// failed. If an operational participant has precommitted, no participant has aborted, so the leader
-// precommits the rest and commits. Otherwise no failed participant can have committed, so the
-// leader aborts (Skeen, 1981; Bernstein, Hadzilacos and Goodman, section 7.5). Recovered
-// participants do not count as operational.
+// terminateSimple lets a backup coordinator decide a transaction by Skeen's original rule, which
+// assumes that silent participants have failed. If a responding participant has precommitted, none
+// can have aborted, so the coordinator has the rest precommit and then commits. If none has
+// precommitted, none can have committed, so it aborts. Reports from participants that have
+// restarted since they voted are ignored (Skeen, 1981; Bernstein, Hadzilacos and Goodman, section
+// 7.5).
 func (n *Node) terminateSimple(l *Leader, out *protocols.Effects) {
 	l.Reports = slices.DeleteFunc(l.Reports, func(t ReceivedReport) bool { return t.Report.Recovered })
 	if len(l.processesIn(Precommitted)) == 0 {

@@ -14,15 +14,14 @@ import (
 // unless it is a presumed abort. It must not forget a decision while a participant could still
 // inquire and get a different answer from the presumption.
 
-// HandleDuplicate reports whether the client's request r is in progress or already committed. If r
-// is committed, it repeats the reply. If r is new, the coordinator forgets any pending one-phase
-// transaction of the same client; a transaction with several participants continues, because they
-// need a decision. It implements txnmanager.Protocol.
+// HandleDuplicate reports whether the client's request r is a retry that needs no new transaction,
+// because it is in progress or has committed. For a committed request it repeats the reply. If r is
+// new, the client has given up its previous request, so the coordinator drops that request's
+// transaction if it has a single participant. It implements txnmanager.Protocol.
 //
-// A retry must get the same answer even after a restart. The participants cannot guarantee that,
-// because they keep only the answer to the client's last request, and read-only participants keep
-// none. The coordinator therefore logs the client's result with its decision, and caches it in
-// n.Replies.
+// The repeated reply comes from n.Replies, which the coordinator logs with each commit, so it
+// survives a restart. The participants could not supply it: they keep only the answer to a client's
+// last request, and none if they only read.
 func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
 	active, busy := n.ActiveRequests[r.Client]
 	switch {
@@ -89,8 +88,9 @@ func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
-// requestFor returns the request for one participant, including the nodes that the participant can
-// ask when it is in doubt.
+// requestFor returns the request that asks the participant node to execute its commands of t. The
+// request also lists the participants that write, whom node can ask for the decision if the
+// coordinator fails.
 func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
 	r := t.ClientRequest.RequestFor(t.ID, node)
 	r.Writers = resource.Writers(t.ClientRequest.Parts)
@@ -144,8 +144,9 @@ func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *pro
 	n.sendRequests(t, out)
 }
 
-// onVote records a participant's vote. A NO aborts the transaction at once, unless it only reports
-// a duplicate request.
+// onVote records a participant's vote at the coordinator. A NO normally aborts the transaction at
+// once. If the NO only says that the client's request was executed before, the coordinator may wait
+// for the other votes, to collect the original results for the client.
 func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	t, p := n.findParticipant(m.Transaction, from)
 	if p == nil || p.Vote != "" || t.Stage != StageVoting && t.Stage != StageExecuting {
@@ -163,8 +164,9 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	n.countVotes(t, out)
 }
 
-// countVotes decides the transaction if all participants have voted. Votes that report a duplicate
-// request are collected too: if all votes do, the client gets the original result.
+// countVotes decides transaction t once all participants have voted: it aborts if any voted NO, and
+// commits otherwise. If all participants only read, the client gets its reply without a decision
+// being logged or sent.
 func (n *Node) countVotes(t *Transaction, out *protocols.Effects) {
 	yes, no := 0, 0
 	for i := range t.Participants {
@@ -241,9 +243,10 @@ func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols
 	n.Journal.Force(record, t.ID, reasonDecision, out)
 }
 
-// needsDecision reports whether the decision must be sent to a participant. A participant that
-// voted NO needs it only under presumed commit, where it must log the abort: otherwise a late copy
-// of Prepare could make it vote YES, and its inquiry would be answered with the presumed commit.
+// needsDecision reports whether the coordinator must send its decision to participant p. A
+// read-only participant never needs it. One that voted NO needs it only under presumed commit,
+// where it must log the abort. Without that record, a late copy of Prepare could make it vote YES,
+// and it would later be told to presume a commit.
 func (n *Node) needsDecision(p *ParticipantStatus) bool {
 	switch p.Vote {
 	case resource.ReadOnly:

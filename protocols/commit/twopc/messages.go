@@ -10,7 +10,9 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Prepare asks a participant to execute its part, unless it has done so, and to vote.
+// Prepare is the coordinator's request for a participant's vote, the first phase of two-phase
+// commit. The participant first executes its commands of the transaction, unless it has already
+// done so.
 type Prepare struct {
 	// Request holds the participant's commands.
 	Request resource.Request
@@ -25,8 +27,9 @@ type Prepare struct {
 // Vote is a participant's response to Prepare.
 type Vote txnmanager.Response
 
-// CheckDurable verifies that the sender of a YES had its prepared record on disk before it sent
-// this message. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the
+// transaction's prepared record if m is a YES. It returns a description of what is missing, or an
+// empty text.
 func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
 		return i18n.Message{}
@@ -46,9 +49,9 @@ type Decide struct {
 	Logged bool
 }
 
-// CheckDurable verifies that a sender that claims to have logged the decision had it on disk before
-// it sent this message. The result is a text that describes what is missing, and is empty if
-// nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the decision
+// that m announces. It checks nothing unless m.Logged is true. It returns a description of what is
+// missing, or an empty text.
 func (m Decide) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !m.Logged || hasDecisionRecord(durable, m.Transaction, m.Decision):
@@ -72,8 +75,8 @@ type Ack struct {
 	Global resource.Decision
 }
 
-// CheckDurable verifies that the sender's disk held the acknowledged decision before this message
-// was sent. The result is a text that describes what is missing, and is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the decision
+// that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }

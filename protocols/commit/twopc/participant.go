@@ -126,7 +126,10 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	}
 }
 
-// voteNo sends a NO vote. It logs nothing, because a different vote after a restart does no harm.
+// voteNo sends this participant's NO on transaction id to the coordinator, with the reason in
+// answer. The vote is not logged. After a restart the participant may therefore vote YES on a
+// repeated Prepare, which is safe because the coordinator counts only the first vote that it
+// receives.
 func (n *Node) voteNo(to protocols.NodeID, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	n.Rejected[id] = true
 	txnmanager.NoteVote(id, resource.No, out)
@@ -289,8 +292,9 @@ func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *proto
 	}
 }
 
-// onOnePhaseForced applies a one-phase commit or refusal that has become durable, and responds to
-// the coordinator. Before that, a crash and a retry could have led to another outcome.
+// onOnePhaseForced commits or aborts transaction id, which has no other participant, now that its
+// log record has been fsynced. It then reports the outcome to the coordinator. An earlier report
+// would be unsafe, because after a crash a retry could end differently.
 func (n *Node) onOnePhaseForced(id resource.ID, out *protocols.Effects) {
 	record := n.OnePhase[id]
 	delete(n.OnePhase, id)

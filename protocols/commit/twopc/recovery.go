@@ -15,8 +15,9 @@ import (
 // not have received. A coordinator aborts the transactions that it had not decided: implicitly
 // through the presumption or, under presumed commit, by an explicit decision.
 
-// Recover starts the timers of the transactions in doubt, and resumes the node's work as
-// coordinator. It implements txnmanager.Protocol.
+// Recover resumes two-phase commit after a restart. As a participant, the node sets timers to ask
+// for the decision on each transaction in doubt. As a coordinator, it continues the transactions in
+// found, the protocol's records read from disk. It implements txnmanager.Protocol.
 func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocols.Effects) {
 	n.ReserveIDs(out)
 	for _, branch := range n.Store.PreparedBranches() {
@@ -64,9 +65,10 @@ func (n *Node) recoverCoordinator(found resource.Recovered, out *protocols.Effec
 	}
 }
 
-// restoreTransaction recreates, during recovery, the coordinator's state for transaction id. That
-// state holds only decision and recipients, the participants that must receive it. No state is
-// needed for an abort under presumed abort or a commit under presumed commit.
+// restoreTransaction recreates the coordinator's state for transaction id during recovery, so that
+// it can send decision to the participants in recipients. It keeps no state if decision is the
+// presumed outcome (an abort under presumed abort, a commit under presumed commit), because a
+// participant that asks gets that answer anyway.
 func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, recipients []protocols.NodeID) {
 	n.Transactions.Remove(id)
 	if decision == resource.Undecided || n.Settings.mustLog(decision) {
@@ -233,9 +235,9 @@ func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
 }
 
-// learnGlobalDecision starts to write and fsync decision, the coordinator's decision on a
-// transaction that this participant had decided unilaterally as h records. If decision is already
-// durable, it repeats the acknowledgement instead.
+// learnGlobalDecision handles the coordinator's decision on a transaction that this participant had
+// already decided unilaterally; h is the record of that unilateral decision. It starts to write and
+// fsync decision or, if decision is on disk already, acknowledges it again.
 func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out *protocols.Effects) {
 	id := h.Transaction
 	if h.Global != resource.Undecided {
@@ -249,8 +251,9 @@ func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out 
 	n.Journal.Force(HeuristicResolved{Transaction: id, Decision: decision}, id, reasonHeuristicResolved, out)
 }
 
-// onHeuristicResolvedForced stops the inquiries about a heuristically decided transaction once the
-// coordinator's decision is durable, and reports damage if the two differ.
+// onHeuristicResolvedForced runs when a participant that had decided transaction id unilaterally
+// has fsynced the coordinator's real decision. The participant stops asking for the decision, and
+// reports heuristic damage if the two decisions differ.
 func (n *Node) onHeuristicResolvedForced(id resource.ID, out *protocols.Effects) {
 	h := n.Heuristics[id]
 	out.CancelTimer(txnmanager.TimerOf(timerDoubt, id))

@@ -85,9 +85,10 @@ func (j *Journal) Persisted(mark uint64) []PendingForce {
 	return ready
 }
 
-// SnapshotDue returns the last log index that a snapshot could replace now, and whether a snapshot
-// is due. interval is the number of records between snapshots, or 0 for never. A record whose fsync
-// is still pending has not taken effect in memory, so it and all later records stay in the log.
+// SnapshotDue reports whether it is time for a snapshot, which is taken every interval records, or
+// never if interval is 0. through is the last log index that the snapshot may replace. It stops
+// before the first record that still waits for its fsync, because that record has not taken effect
+// in memory.
 func (j *Journal) SnapshotDue(interval uint64) (through uint64, due bool) {
 	through = j.Next - 1
 	if len(j.Forcing) > 0 {

@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovered holds the data that recovery found on disk and that the commit protocol, rather than
-// the key-value store, has to handle.
+// Recovered holds the commit protocol's own data that a restarting node has read from its disk.
+// Store.Recover restores the keys and locks itself, and returns the rest in this struct.
 type Recovered struct {
 	// Reserved is the first transaction sequence number that the node had not reserved on disk.
 	// Lower ones may have been used before the restart.
@@ -24,9 +24,10 @@ type Recovered struct {
 	Records []protocols.Record
 }
 
-// Recover rebuilds a new store from a disk, and takes the locks of all prepared transactions again.
-// It returns an error if the disk is damaged or was replaced. The node must then halt, because no
-// other node has the lost data.
+// Recover loads the empty store s from disk after a restart, and takes the locks of all prepared
+// transactions again. It returns the data on disk that belongs to the commit protocol. It returns
+// an error if the disk is damaged or was replaced. The node must then halt, because no other node
+// has the lost data.
 func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	if damage := disk.DescribeDamage(); damage != "" {
 		return Recovered{}, errors.New(damage)

@@ -14,8 +14,9 @@ import (
 // keeps the request number of an expired session, so that it can refuse a retry with
 // protocols.SessionExpired instead of executing the request again.
 
-// checkDuplicate returns the answer to r and true if r must not be executed, because the client's
-// session shows that r is a retry or is out of date. Read-only requests are always executed again.
+// checkDuplicate keeps a client's write from being executed twice. If r is a retry, or is older
+// than its client's latest request, it returns the answer to give instead of executing r, and true.
+// It returns false for a new request and for any read-only one.
 func (s *Store) checkDuplicate(r *Request) (ExecResult, bool) {
 	if r.Client == 0 || r.IsReadOnly() {
 		return ExecResult{}, false
@@ -70,9 +71,9 @@ func (s *Store) updateSession(branch *Branch, refusal string) {
 	}
 }
 
-// expireOldestSessions expires the oldest eighth of the client sessions. If s.ExpiredSessions is
-// then too long, it forgets the lowest client IDs, which were assigned first and are least likely
-// to return.
+// expireOldestSessions frees memory by expiring the oldest eighth of the client sessions. Of each
+// it keeps only the last request number, in s.ExpiredSessions. If that list grows too long, it
+// drops the lowest client IDs, which belong to the oldest clients.
 func (s *Store) expireOldestSessions() {
 	clients := slices.SortedFunc(maps.Keys(s.Sessions), func(x, y protocols.ClientID) int {
 		return cmp.Or(cmp.Compare(s.Sessions[x].StartTime, s.Sessions[y].StartTime), cmp.Compare(x, y))

@@ -303,7 +303,7 @@ func (s *Store) PreparedBranches() []Branch {
 	return prepared
 }
 
-// Locked returns the number of locks that a transaction holds according to the lock table. It
+// Locked returns the number of locks that the transaction with the given ID holds at this node. It
 // implements commit.Resource.
 func (s *Store) Locked(transaction uint64) int {
 	branch := s.Branches[ID(transaction)]
@@ -321,7 +321,8 @@ func (s *Store) Locked(transaction uint64) int {
 	return held
 }
 
-// Balance returns the sum of all committed values that are integers. It implements commit.Resource.
+// Balance returns the sum of this node's committed values that are integers. Checkers treat these
+// as account balances, whose total a transfer must preserve. It implements commit.Resource.
 func (s *Store) Balance() int64 {
 	sum := int64(0)
 	for _, key := range slices.Sorted(maps.Keys(s.Committed.Values)) {
@@ -367,7 +368,8 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 
 // findConflicts checks whether r can lock the keys in shared for reading and the keys in exclusive
 // for writing. blocked is true if another transaction holds a conflicting lock. mayWait is true if
-// the wait-die rule lets r wait. blocker is one conflicting transaction that is prepared, or 0.
+// r can wait without risking a deadlock: r is older than all holders (wait-die), or has no other
+// participant. blocker is a holder that is prepared, or 0 if none is.
 func (s *Store) findConflicts(r *Request, shared, exclusive []string) (mayWait, blocked bool, blocker ID) {
 	mayWait = true
 	addHolder := func(holder ID) {

@@ -50,9 +50,10 @@ type Answer struct {
 	Superseded bool
 }
 
-// NeedsExecuteRound reports whether all participants must execute before any is asked to vote. That
-// is so if there are several and one is read-only, because a read-only participant releases its
-// locks when it votes.
+// NeedsExecuteRound reports whether the coordinator needs an extra round before the vote, in which
+// all participants execute their commands and take their locks. It does if one of several
+// participants is read-only. Such a participant releases its locks when it votes, and two-phase
+// locking forbids that while others are still taking theirs.
 func (c *ClientRequest) NeedsExecuteRound() bool {
 	return len(c.Parts) > 1 && slices.ContainsFunc(c.Parts, func(p resource.Part) bool { return p.IsReadOnly() })
 }
@@ -92,8 +93,9 @@ func (c *ClientRequest) RecordAnswer(from protocols.NodeID, answer Answer) {
 	c.Refusal = cmp.Or(c.Refusal, answer.Refusal)
 }
 
-// Reply sends the client the result or the refusal that follows from the decision. It sends nothing
-// if the results are incomplete, or if the request may have been executed by another transaction.
+// Reply tells the client the outcome of its transaction: the result after a commit, or a refusal
+// after an abort. It stays silent after a commit if some participant's results are missing. It also
+// withholds a refusal if an earlier copy of the request may have been executed.
 func (c *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects) {
 	switch {
 	case c.Client == 0: // The request was made before the node restarted.

@@ -6,9 +6,9 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// CheckPrepared verifies that disk shows transaction id as prepared. It returns a text that names
-// the missing record, or an empty text if none is missing. The CheckDurable methods of messages
-// call it.
+// CheckPrepared verifies that disk holds the prepared record of transaction id, as it must before a
+// participant sends a YES vote. It returns a description of the missing record, or an empty text if
+// the record is there.
 func CheckPrepared(disk protocols.Disk, id resource.ID) i18n.Message {
 	if resource.IsPrepared(disk, id) {
 		return i18n.Message{}
@@ -16,9 +16,9 @@ func CheckPrepared(disk protocols.Disk, id resource.ID) i18n.Message {
 	return i18n.New("commit.missing.prepared", "Transaction", id)
 }
 
-// CheckResolved verifies that disk shows that transaction id ended with decision. It returns a text
-// that names the missing record, or an empty text if none is missing. The CheckDurable methods of
-// messages call it.
+// CheckResolved verifies that disk records decision (commit or abort) for transaction id, as it
+// must before a node acknowledges that decision. It returns a description of the missing record, or
+// an empty text if the record is there.
 func CheckResolved(disk protocols.Disk, id resource.ID, decision resource.Decision) i18n.Message {
 	switch {
 	case resource.IsResolved(disk, id, decision):

@@ -36,9 +36,9 @@ type Performed struct {
 	Logged bool
 }
 
-// CheckDurable verifies that a sender that claims to have logged its one-phase commit or abort had
-// it on disk before it sent this message. The result is a text that describes what is missing, and
-// is empty if nothing is.
+// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the one-phase
+// commit or abort that m reports. It checks nothing unless m.Logged is true. It returns a
+// description of what is missing, or an empty text.
 func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	switch {
 	case !m.Logged:
@@ -73,9 +73,10 @@ func NoteStarted(id resource.ID, request *ClientRequest, out *protocols.Effects)
 	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
 }
 
-// ExecutePhase returns the phase with which the coordinator must begin the transaction: Performing
-// (one-phase commit) if there is a single participant, or Executing (locking before the vote) if
-// one of several is read-only. It returns false if the coordinator can request the votes at once.
+// ExecutePhase returns the phase with which the coordinator begins a transaction that does not
+// start with a vote. That is Performing (one-phase commit) if there is a single participant. It is
+// Executing (all take their locks before any votes) if one of several participants is read-only.
+// For any other transaction it returns false.
 func (l *LeaderState) ExecutePhase() (Phase, bool) {
 	switch {
 	case len(l.ClientRequest.Parts) == 1:
@@ -131,9 +132,10 @@ func (l *LeaderState) RecordExecuted(from protocols.NodeID, m Executed) Progress
 	return l.ProgressAfter(Response(m))
 }
 
-// ProgressAfter returns how the coordinator must go on after it has recorded the response r. A
-// refusal aborts the transaction at once. A duplicate request aborts it only after all participants
-// have responded, so that the client can get the original results.
+// ProgressAfter returns whether the coordinator must keep waiting, abort or proceed, now that it
+// has recorded the participant's response r. A NO normally aborts the transaction at once. If the
+// NO only says that the client's request was executed before, the coordinator first waits for all
+// responses, to collect the original results for the client.
 func (l *LeaderState) ProgressAfter(r Response) Progress {
 	switch {
 	case r.Vote == resource.No && !r.Answer.Duplicate:

@@ -53,8 +53,8 @@ func (l *LeaderState) Enter(phase Phase, awaited []protocols.NodeID) {
 	l.Phase, l.Unanswered, l.Retries = phase, slices.Clone(awaited), 0
 }
 
-// CountRetry counts one firing of the retry timer, and reports whether the current phase has timed
-// out.
+// CountRetry records that the coordinator has waited one more tick for the answers of its current
+// phase, and reports whether the timeout in timing has now passed.
 func (l *LeaderState) CountRetry(timing Timing) bool {
 	limit := timing.WithBackoff(l.Backoff).TimeoutTicks
 	l.Retries = min(l.Retries+1, limit) // The cap keeps the model checker's state space finite.
@@ -138,7 +138,8 @@ func (t Timing) Timeout() time.Duration { return time.Duration(t.TimeoutTicks) *
 // answered. The timer's key is the transaction.
 const TimerRetry = "retry"
 
-// SetRetryTimer sets the timer at which the leader repeats the request of the current phase.
+// SetRetryTimer sets the timer at which the transaction's coordinator, or the node that has taken
+// over, resends its request to the nodes that have not answered.
 func (l *LeaderState) SetRetryTimer(timing Timing, out *protocols.Effects) {
 	interval := timing.Tick
 	if l.Phase == Performing || l.Phase == Announcing {

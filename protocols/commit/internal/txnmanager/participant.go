@@ -49,7 +49,8 @@ const (
 	ReasonOnePhase = "one-phase"
 )
 
-// stateOf returns the ParticipantState that *p embeds.
+// stateOf returns the ParticipantState that is embedded in *p. P is the struct in which three-phase
+// commit or Paxos Commit keeps a participant's state for one transaction.
 func stateOf[P any](p *P) *ParticipantState {
 	return any(p).(interface{ participantState() *ParticipantState }).participantState()
 }
@@ -77,12 +78,12 @@ func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protoco
 	}
 }
 
-// Join returns this participant's state for the transaction in the coordinator's request m, and
-// creates that state if necessary. If there is nothing left to execute, Join instead repeats the
-// earlier answer, if any, and returns nil.
+// Join looks up or creates this participant's state for the transaction in the coordinator's
+// request m. It returns that state if the caller should go on to execute m. Otherwise, as for a
+// repeated request, Join sends any answer that is due and returns nil.
 //
 // task says what the coordinator asks for: a one-phase commit, execution only, or a vote. executed
-// is true if this node has already reported to the coordinator that it executed its commands.
+// is true if, according to the coordinator, this node has already executed its commands.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
 	n.Store.AdvanceWatermark(from, m.Watermark)
 	id := m.Request.Transaction
@@ -124,9 +125,9 @@ func (n Participant[P]) Respond(task Task, r Response, out *protocols.Effects) {
 	}
 }
 
-// onePhaseResponse returns the response to r, a repeated request for a one-phase transaction that
-// has already finished with decision. The response is marked as superseded if the client's session
-// has moved on to another request.
+// onePhaseResponse rebuilds the response to r, a repeated request for a single-participant
+// transaction that has already finished with decision. The results come from the client's session.
+// If the session no longer holds them, the response says that a later request has superseded r.
 func (n Participant[P]) onePhaseResponse(r *resource.Request, decision resource.Decision) Response {
 	done := Response{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
 	if session := n.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
@@ -176,8 +177,9 @@ func (n Participant[P]) Resume(requests []resource.Request, out *protocols.Effec
 	}
 }
 
-// FinishReadOnly sends the response of a read-only participant and releases its locks. That is safe
-// because the transaction has taken all its locks by now.
+// FinishReadOnly ends a transaction in which this participant has only read. It sends answer to the
+// coordinator and releases the read locks, which is safe because all other participants hold their
+// locks by now. task says whether the coordinator asked for a vote or for a one-phase commit.
 func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocols.Effects) {
 	id, release := answer.Transaction, n.Store.Release
 	n.Processes.RemoveAndCancel(id, TimerTimeout, out)

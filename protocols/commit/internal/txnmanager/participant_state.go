@@ -39,7 +39,8 @@ func (s ParticipantState) TransactionID() resource.ID { return s.Transaction }
 // protocol's own per-transaction struct.
 func (s *ParticipantState) participantState() *ParticipantState { return s }
 
-// WithoutVolatile returns a copy of s without the fields that do not belong in a snapshot.
+// WithoutVolatile returns a copy of s to store in a snapshot. It clears what need not survive a
+// restart: the unsent messages, the count of timeouts and the backoff.
 func (s ParticipantState) WithoutVolatile() ParticipantState {
 	s.Outbox, s.Timeouts, s.Backoff = Outbox{}, 0, Backoff{}
 	return s
@@ -166,9 +167,9 @@ type DeferredMessage struct {
 	Message protocols.Message
 }
 
-// Force starts to write and fsync record, which is about transaction id, and makes later messages
-// in outbox wait for it. reason is a tag that Protocol.OnForced receives when the record is
-// durable.
+// Force starts to write and fsync record, a log record about transaction id. Messages that are
+// later put in outbox are held back until the record is durable. reason is a tag, such as
+// "prepared", that is then passed to Protocol.OnForced to say which record it was.
 func (s *Site) Force(outbox *Outbox, id resource.ID, record protocols.Record, reason string, out *protocols.Effects) {
 	s.Journal.Force(record, id, reason, out)
 	outbox.Mark = s.Journal.Mark
@@ -194,7 +195,8 @@ func (s *Site) SendWhenDurable(outbox *Outbox, recipient protocols.NodeID, messa
 	outbox.Messages = append(outbox.Messages, DeferredMessage{Mark: outbox.Mark, To: recipient, Message: message})
 }
 
-// FlushOutbox sends the messages in the outbox whose records have become durable.
+// FlushOutbox sends those messages in outbox that were waiting for a disk write that has now
+// completed.
 func (s *Site) FlushOutbox(outbox *Outbox, out *protocols.Effects) {
 	done := 0
 	for done < len(outbox.Messages) && outbox.Messages[done].Mark <= s.DurableMark {

@@ -99,9 +99,10 @@ func (s *Site) Resource() commit.Resource {
 	return &s.Store
 }
 
-// Step handles one event by calling the commit protocol p, then delivers the node's messages to
-// itself, and takes a snapshot if one is due. now is used only as the start time of new
-// transactions; in a lock conflict only the older transaction may wait.
+// Step is the event handler that all commit protocols share. It handles event, calling p for the
+// steps that depend on the protocol. It then delivers the messages that the node has sent to
+// itself, and takes a snapshot if one is due. now becomes the start time of any new transaction,
+// which decides who waits in a lock conflict (wait-die).
 func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if s.Halted {
 		return
@@ -242,8 +243,9 @@ func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Eff
 	Note(notes.Decided, id, string(decision), out)
 }
 
-// NoteBlocked reports in the trace if outcome, the result of executing r, shows that r ran into a
-// lock of a prepared but undecided transaction. The report says whether r waits or was refused.
+// NoteBlocked reports in the trace that the request r needs a lock that an in-doubt transaction
+// holds, and whether r waits or was refused. outcome is the result of trying to execute r.
+// NoteBlocked does nothing if outcome shows no such conflict.
 func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocols.Effects) {
 	if outcome.Blocker == 0 {
 		return
