@@ -50,8 +50,9 @@ func (w *World) applyNetworkFault(c Choice, step *Step) {
 	}
 }
 
-// breakStream breaks the TCP-like connection between c.Node and c.Peer, if it is established. Of
-// the packets in flight, c.Keep still reach c.Peer and c.ID still reach c.Node.
+// breakStream breaks the TCP-like connection between c.Node and c.Peer, if it is established. Some
+// packets in flight may still arrive: c.Keep is their number in the direction of c.Peer, and c.ID
+// is their number in the direction of c.Node.
 func (w *World) breakStream(c Choice, step *Step) {
 	if w.Network.Kind != protocols.Stream || !w.Network.Connection(c.Node, c.Peer).Established {
 		return
@@ -161,10 +162,11 @@ func (w *World) handle(machine *Machine, event protocols.Event, step *Step) {
 	}
 }
 
-// FromNewer simulates a node that runs a newer version of the program, as in a rolling upgrade. It
-// returns a copy of effects, the node's response to event, in which each message has been encoded
-// with an extra field and decoded again. If event is the node's start or a timer, each message is
-// also followed by one of an unknown type. FromNewer panics if a message cannot be decoded.
+// FromNewer makes a node's messages look as if a newer version of the program had sent them, as in
+// a rolling upgrade. effects is the node's response to event. The result is a copy of effects in
+// which each message was encoded with an extra field and decoded again. If event is a start or a
+// timer, each message is also followed by a message of an unknown type. FromNewer panics if a
+// message cannot be decoded.
 func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (newer protocols.Effects) {
 	for _, effect := range effects {
 		e, sends := effect.(protocols.Send)
@@ -233,8 +235,8 @@ func recordMarkers(markers []network.Marker, step *Step) {
 	}
 }
 
-// keepAll tells the network how many of a crashed node's messages in flight still arrive: all of
-// them, because only the process has died and they have already left the machine.
+// keepAll is a callback for Network.Crash that lets all messages in flight from the crashed node
+// arrive. Only the node's process has died, and the messages have already left its machine.
 func keepAll(_ protocols.NodeID, inFlight int) int { return inFlight }
 
 // count returns 1 if b is true, and 0 otherwise.

@@ -21,9 +21,9 @@ type auditor struct {
 	failure error
 }
 
-// before prepares a check that nodes are deterministic, which is made on a periodic sample of
-// events. It copies the node that is about to handle the event c, so that the copy can later handle
-// the same event.
+// before prepares a check that the node which is about to handle the event c is deterministic. It
+// copies the node, so that the copy can later handle the same event. Only every n-th event is
+// checked (Config.AuditEvery).
 func (a *auditor) before(s *Simulator, c Choice) {
 	a.copy = nil
 	if s.config.AuditEvery == 0 {

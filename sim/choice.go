@@ -12,8 +12,8 @@ import (
 // delivery, the firing of a timer or a crash.
 type Kind uint8
 
-// These are the kinds of event that a scheduler can choose to happen next. In each comment, ID,
-// Node, Peer, Keep and Client are the fields of Choice that the kind uses.
+// These are the kinds of event that can happen next in a simulation. A Choice describes one such
+// event, and each comment names the fields of Choice that the kind uses.
 const (
 	// Deliver passes the packet Choice.ID, sent by Choice.Node, to its receiver Choice.Peer. On a
 	// TCP-like link, it must be the oldest packet in flight.
@@ -57,8 +57,8 @@ const (
 	Lose
 )
 
-// These flags describe what a crash or a failed fsync does to the disk. Their sum is stored in the
-// ID field of the Choice.
+// These flags describe what a simulated crash or failed fsync does to the disk. The event that
+// describes the crash holds their sum in its field Choice.ID.
 const (
 	// Torn means that the first write that the crash loses was partly written.
 	Torn = 1

@@ -77,6 +77,7 @@ type Call struct {
 // Outcome is the result of an operation as its client sees it, in Jepsen's terms.
 type Outcome string
 
+// These are the outcomes of an operation as its client sees them. The names are Jepsen's.
 const (
 	// OK means that the operation took effect.
 	OK Outcome = "ok"

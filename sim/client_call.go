@@ -108,9 +108,9 @@ func (w *World) callIndex(id uint64) int {
 	return -1
 }
 
-// reaches reports whether a client's request or a reply can travel from node from to node to. A
-// client is represented by the node next to which it runs (Client.Place), or by 0 if no partition
-// affects it.
+// reaches reports whether the simulated network lets a client's request or its reply travel from
+// one node to another. For the client's end, the caller passes the node next to which the client
+// runs, or 0 if no partition affects the client.
 func (w *World) reaches(from, to protocols.NodeID) bool {
 	return from == to || from == 0 || to == 0 || w.Network.Reachable(from, to)
 }

@@ -49,9 +49,10 @@ func (s *Simulator) timeoutIsStale(c Choice) bool {
 	return over
 }
 
-// postponeTimeout delays c, the timeout of a client's request, by the given duration. It reports
-// whether the timeout was pending, and whether it also has an entry in the event queue. The caller
-// must delay that entry itself.
+// postponeTimeout delays c, the timeout of a client's request, by the given duration. pending is
+// false if no such timeout is waiting to happen. Not every pending timeout is in the simulator's
+// event queue yet; inQueue is true if this one is, and the caller must then delay the queue's entry
+// too.
 func (s *Simulator) postponeTimeout(c Choice, delay time.Duration) (pending, inQueue bool) {
 	timeout := &s.timeouts[c.Client-1]
 	if timeout.queued == 0 || timeout.last.choice != c || timeout.last.at > Forever-delay {

@@ -50,9 +50,9 @@ func (d *Disk) CompleteSync() uint64 {
 	return mark
 }
 
-// apply makes one write to the simulated disk durable. The exception is a snapshot that the node
-// allows to be written in the background. Such a write is only started here, and completes at the
-// latest when the next snapshot is written.
+// apply makes one write to the simulated disk durable. A snapshot that is marked Redundant is
+// treated differently, because it may be written in the background: apply only starts writing it.
+// Any snapshot that was still being written is completed before the next one begins.
 func (d *Disk) apply(write protocols.Write) {
 	save, saves := write.(protocols.SaveSnapshot)
 	if saves && d.Saving != nil {
@@ -144,9 +144,9 @@ func (d *Disk) CorruptRecord(position uint64) uint64 {
 	return index
 }
 
-// CorruptMeta makes the durable metadata record unreadable. It also increments the disk's serial
-// number, which tells the protocol that the node has forgotten its promises. It reports false if
-// there is no readable metadata.
+// CorruptMeta makes the disk's metadata record, such as a term and vote, unreadable. It also
+// increments the disk's serial number, from which the restarted node learns that it has lost state.
+// It reports false if there is no readable metadata.
 func (d *Disk) CorruptMeta() bool {
 	readable := d.Durable.Meta != nil && !d.Durable.MetaDamaged
 	if readable {
@@ -165,9 +165,8 @@ func (d *Disk) CorruptSnapshot() bool {
 }
 
 // Replace replaces the disk's contents with an earlier copy, as when an operator restores an old
-// backup. It increments the disk's serial number, which tells the protocol that the node may have
-// forgotten its promises. In reality the node would learn that from its peers. An undetectable
-// return to old disk contents is not modeled, because no protocol could be safe with it.
+// backup. It increments the disk's serial number, from which the restarted node learns that it may
+// have lost state, such as a vote.
 func (d *Disk) Replace(earlier protocols.Disk) {
 	serial := d.Durable.Serial + 1
 	d.Durable = (&Disk{Durable: earlier}).Copy()

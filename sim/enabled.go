@@ -70,8 +70,8 @@ func (c Choice) withKind(kind Kind) Choice {
 	return c
 }
 
-// addBreaks appends to choices every way in which the connection between nodes a and b can break:
-// one for each combination of how many messages in flight still arrive in each direction.
+// addBreaks appends to choices every way in which the connection between nodes a and b can break.
+// The ways differ in how many of the messages in flight still arrive in each direction.
 func (w *World) addBreaks(choices []Choice, a, b protocols.NodeID) []Choice {
 	for there := range w.Network.InFlight(a, b) + 1 {
 		for back := range w.Network.InFlight(b, a) + 1 {
@@ -104,8 +104,9 @@ func (m *Machine) addChoices(choices []Choice) []Choice {
 	return m.addCrashes(choices, Crash)
 }
 
-// addCrashes appends to choices one crash of this node for every content that its disk could have
-// afterwards. kind is Crash, or FailSync for a failed fsync, which also stops the node.
+// addCrashes appends to choices every way in which this node can crash. The ways differ in which
+// unsynced writes reach the disk. kind is Crash, or FailSync for a failed fsync, which also stops
+// the node.
 func (m *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 	for keep := range m.Disk.Unsynced() + 1 {
 		for id := range uint64(Torn + SnapshotLost + 1) {
@@ -117,8 +118,9 @@ func (m *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 	return choices
 }
 
-// canStop reports whether choice, a crash or a failed fsync, is possible now. The node must be up,
-// and must have the unsynced writes and the snapshot that choice keeps or loses.
+// canStop reports whether choice, a crash or a failed fsync, can happen to this node now. The node
+// must be up, and choice must fit its disk: for example, choice cannot keep three unsynced writes
+// if the disk has only two.
 func (m *Machine) canStop(choice Choice) bool {
 	keep, unsynced := uint64(choice.Keep), uint64(m.Disk.Unsynced())
 	return m.Up && keep <= unsynced && choice.ID <= Torn+SnapshotLost &&

@@ -245,7 +245,7 @@ func (w *World) heal(f *Fault) {
 }
 
 // InjectFault starts or ends a fault, such as a crash or a partition, at the current simulated
-// time. The simulation's observers are told of it as of any other event. If the fault restarts a
+// time. The simulation's observers are notified, as for any other event. If the fault restarts a
 // node and the node panics, the error is a *Failure.
 func (s *Simulator) InjectFault(f Fault) (err error) {
 	defer s.recoverPanic(&err)
@@ -325,11 +325,10 @@ func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node. Its first keep unsynced writes still reach the disk. If torn is true, the
-// first lost write is partly written.
-//
-// If keep is negative or too large, all writes survive, including a snapshot that is being written
-// in the background. If that snapshot is the only write and keep is 0, it is lost.
+// crash stops a node, and lets the first keep of its unsynced writes reach the disk. If torn is
+// true, the first lost write is partly written. If keep is negative or exceeds the number of
+// unsynced writes, nothing is lost. Otherwise a snapshot that is being written in the background
+// may be lost too.
 func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	disk := &s.World.machine(node).Disk
 	unsynced := disk.Unsynced()
@@ -367,9 +366,9 @@ func (s *Simulator) requeueDeferred(node protocols.NodeID) {
 	host.deferred = nil
 }
 
-// triggerCrashAtSync is called when the fsync c is about to complete. If a crash was scheduled for
-// that fsync, it crashes the node and returns true. The crash comes just before the fsync
-// completes, or just after and before the node is told.
+// triggerCrashAtSync crashes a node if an injected fault has scheduled its crash for the fsync c,
+// which is about to complete. It reports whether it did. Depending on the fault, the crash comes
+// just before the fsync completes, or just after it but before the node is notified.
 func (s *Simulator) triggerCrashAtSync(c Choice) bool {
 	machine, host := s.World.machine(c.Node), &s.nodes[c.Node-1]
 	if len(host.pendingCrashes) == 0 || !machine.Up || machine.Disk.Syncing == 0 {

@@ -10,7 +10,7 @@ import (
 // delivery is scheduled only when the peer has a way of finding out.
 
 // cutPower breaks the connections of a node that is about to lose power. On each connection, a
-// random suffix of its messages is lost because it had not left the machine.
+// random number of the node's latest messages are lost, as if they had not left the machine yet.
 func (s *Simulator) cutPower(node protocols.NodeID) {
 	n := &s.World.Network
 	if n.Kind != protocols.Stream || !s.World.machine(node).Up {
@@ -41,9 +41,12 @@ func (s *Simulator) detectHalfOpen() {
 	}
 }
 
-// probeState says how a node has used a half-open connection to a peer that lost power.
+// probeState says whether a node has sent anything to a peer since that peer lost power. The
+// connection is half open until then, because only sending lets the node discover that it is
+// broken.
 type probeState uint8
 
+// These are the states of a half-open connection, as seen by a node whose peer has lost power.
 const (
 	// notProbed means that the node has sent nothing on the connection since its peer lost power.
 	notProbed probeState = iota
@@ -55,9 +58,9 @@ const (
 	probedAlive
 )
 
-// revealPowerLoss schedules the moment at which survivor learns that its connection to victim is
-// broken, because victim lost power. It is called when either node sends to the other, and does
-// nothing unless the connection is half open.
+// revealPowerLoss schedules the moment at which the node survivor learns that its connection to the
+// node victim is broken, because victim has lost power. It is called when either node sends to the
+// other. It does nothing if there was no such power loss, or if survivor already knows.
 func (s *Simulator) revealPowerLoss(victim, survivor protocols.NodeID) {
 	l, back := s.link(victim, survivor), s.link(survivor, victim)
 	if l.powerLossMarker == 0 {
@@ -84,9 +87,9 @@ func (s *Simulator) revealPowerLoss(victim, survivor protocols.NodeID) {
 	}
 }
 
-// delayCrashNotice keeps the notification of a node's crash from reaching a peer across a
-// partition. It reports whether next, an event that has become due, is such a notification and has
-// been delayed. The peer then learns of the crash when the link heals or its own timeout expires.
+// delayCrashNotice keeps a node from learning of a peer's crash while a partition separates them.
+// next is a delivery that has become due. If next is the notification of such a crash,
+// delayCrashNotice postpones it until the link heals or the connection times out, and returns true.
 func (s *Simulator) delayCrashNotice(next *scheduledChoice) bool {
 	c := next.choice
 	l := s.link(c.Node, c.Peer)

@@ -53,8 +53,9 @@ func (s *Simulator) applyMTU(c Choice) bool {
 	return at == 0
 }
 
-// blockedTooLong reports whether a connection must break now: next is the timeout that was
-// scheduled when a message larger than the MTU blocked it, and that message still blocks it.
+// blockedTooLong reports whether a TCP-like connection must break now because a message larger than
+// the MTU is stuck on it. That is so if the due event next is the timeout that began when the
+// message got stuck, and the message is still stuck.
 func (s *Simulator) blockedTooLong(next *scheduledChoice) bool {
 	c := next.choice
 	l, inFlight := s.link(c.Node, c.Peer), s.World.Network.Link(c.Node, c.Peer)

@@ -6,9 +6,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// ExternalChange is a change to the simulated system that is not the result of a simulated event,
-// such as giving a client an extra operation. It is recorded separately, because a replay of the
-// events must repeat it.
+// ExternalChange records a change that was made to a simulation from outside, between two of its
+// steps, such as giving a client an extra operation. The steps do not show such a change, so a
+// replay needs this record to repeat it.
 type ExternalChange struct {
 	// After is the number of simulation steps that precede the change.
 	After uint64

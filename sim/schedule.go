@@ -47,8 +47,9 @@ func (s *Simulator) scheduleConsequences() {
 	}
 }
 
-// link returns the scheduler's state of the link from one node to another. It is created on first
-// use, because most pairs in a large cluster never communicate.
+// link returns the simulator's state for the network link from one node to another, such as its
+// delay and loss. The state is created on first use, because most pairs of nodes in a large cluster
+// never communicate.
 func (s *Simulator) link(from, to protocols.NodeID) *link {
 	i := (int(from)-1)*len(s.nodes) + int(to) - 1
 	if s.links[i] == nil {
@@ -168,9 +169,10 @@ func (s *Simulator) scheduleInvoke(client *Client) {
 	}
 }
 
-// advanceStream keeps the packets of a TCP-like link in order after the delivery c was attempted. A
-// packet that had to wait for an earlier one is delivered as soon as it is first in the queue. If a
-// partition prevented the delivery, the connection is scheduled to break after a timeout.
+// advanceStream follows up on c, an attempt to deliver a packet on a TCP-like link, where packets
+// must arrive in order. If the packet was delivered and its successor is overdue, the successor is
+// scheduled at once. If a partition prevented the delivery, the connection is scheduled to break
+// after a timeout.
 func (s *Simulator) advanceStream(c Choice) {
 	l := s.link(c.Node, c.Peer)
 	queue := s.World.Network.Link(c.Node, c.Peer).Queue

@@ -203,8 +203,8 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 	return false, nil
 }
 
-// callStop returns stop(). It marks the call as being outside any node, so that a panic in it is
-// not reported as a protocol bug.
+// callStop calls stop, the caller's condition for ending a simulation, and returns its result. It
+// makes sure that a panic in stop is not reported as a bug in a node.
 func (s *Simulator) callStop(stop func() bool) bool {
 	s.inCallback = true
 	stopped := stop()
@@ -228,6 +228,7 @@ type Failure struct {
 	Stack []StackFrame
 }
 
+// Error says which node failed, at which step of the simulation, and how.
 func (f *Failure) Error() string {
 	kind := "panics"
 	if !f.Deterministic {
@@ -256,10 +257,9 @@ func (s *Simulator) recoverPanic(err *error) {
 	}
 }
 
-// deferOrDiscard reports whether an event that has become due must not happen now. It defers the
-// events of a paused or slow node. It discards events that have become obsolete: the breaking of a
-// connection whose partition has healed, the timeout of a finished request, and the start of a
-// client operation that a user or test has already started.
+// deferOrDiscard reports whether next, an event that has become due, must not happen now. If the
+// event is for a paused or slow node, it is deferred. If it has become obsolete, like the timeout
+// of a request that was answered, it is discarded.
 func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
@@ -290,8 +290,8 @@ func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	return next.choice.Kind == Deliver && s.delayCrashNotice(next)
 }
 
-// handler returns the node whose Step method would be called for the event c, or 0 if no node's
-// would.
+// handler returns the ID of the node that would handle the event c, such as the receiver of a
+// packet. It returns 0 if the event involves no node's code.
 func (s *Simulator) handler(c Choice) protocols.NodeID {
 	switch c.Kind {
 	case Deliver:

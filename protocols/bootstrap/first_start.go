@@ -6,11 +6,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// advanceBootstrap moves a new cluster toward its first start, for which all initial members must
-// agree on the list of their disks' serial numbers. The node adopts a list that a peer has already
-// decided on. Otherwise it proposes one once all members have answered, and decides once all have
-// proposed the same. It reports whether the node's durable state has changed, in which case the
-// caller must save it.
+// advanceBootstrap takes the next step in forming a new cluster. Before the cluster first starts,
+// its initial members must agree on a list that names the disk of each member. The node proposes a
+// list once all members have answered, and decides on it once all have proposed the same. If a peer
+// has already decided, the node adopts that peer's list. The result is true if the node's durable
+// state has changed, and the caller must then save it.
 func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	for i := range n.Peers {
 		if hello := &n.Peers[i].Hello; hello.Complete {

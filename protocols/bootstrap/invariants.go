@@ -104,10 +104,10 @@ type NodeHistory struct {
 	Evidence []Observation
 }
 
-// Observe checks one report that a node makes about itself for errors in detecting a rolled-back
-// disk (one replaced by an older copy). It returns a violation if the node talks to a peer that has
-// seen a newer state of the node's disk, or if it reports a rollback that did not happen. The
-// result exercised is true if either check applied to the report.
+// Observe checks, from a node's report about itself, that rolled-back disks (those replaced by an
+// older copy) are detected correctly. There are two possible violations: the node talks to a peer
+// that has seen a newer state of the node's disk, or the node reports a rollback that did not
+// happen. exercised is true if the report was relevant to either check.
 func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	history := w.Nodes[event.Node]
 	switch value := event.Value.(type) {
@@ -139,8 +139,9 @@ func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, vi
 	return exercised || event.Kind == RolledBack, violation
 }
 
-// addEvidence adds o, a state of a peer's disk that the node has saved, to h.Evidence. It keeps the
-// entries sorted, so their order does not depend on when they were made.
+// addEvidence records, for the check that disk rollbacks are detected, that this node has saved o,
+// a state in which it saw a peer's disk. It keeps h.Evidence sorted, so that the order does not
+// depend on the timing of events.
 func (h *NodeHistory) addEvidence(o Observation) {
 	i, found := slices.BinarySearchFunc(h.Evidence, o, func(a, b Observation) int {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.Incarnation, b.Incarnation))
@@ -157,9 +158,9 @@ func (h *NodeHistory) wasReplaced() bool {
 	return slices.ContainsFunc(h.Boots, func(b Boot) bool { return b.Entropy != h.Boots[0].Entropy })
 }
 
-// hasLost reports whether the node's disk has been rolled back to before o, a state of that disk
-// that a peer has seen. That is so if the disk's history lacks the boot that o names, or has fewer
-// writes during that boot.
+// hasLost reports whether the node's disk has been rolled back past o, a state in which a peer once
+// saw that disk. o names one start of the node and a number of writes. The state is lost if the
+// disk no longer records that start, or records fewer writes for it.
 func (h *NodeHistory) hasLost(o Observation) bool {
 	ancestor, writesAtEnd := h.Boots[len(h.Boots)-1].Incarnation, uint64(math.MaxUint64)
 	for _, boot := range slices.Backward(h.Boots) {

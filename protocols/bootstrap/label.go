@@ -87,7 +87,7 @@ func nodesOf(disks []InitialDisk) []protocols.NodeID {
 	return nodes
 }
 
-// clone returns a copy of the record that can be changed without affecting the original. The slices
+// clone returns a copy of the Label that can be changed without affecting the original. The slices
 // InitialDisks and Nodes are shared, because they are only ever replaced as a whole.
 func (l Label) clone() Label {
 	l.Incarnations, l.Observations = slices.Clone(l.Incarnations), slices.Clone(l.Observations)
@@ -103,10 +103,10 @@ func (l *Label) currentIncarnation() Incarnation {
 	return l.Incarnations[len(l.Incarnations)-1]
 }
 
-// isBehind reports whether o, a peer's record of this disk, proves that the disk was replaced by an
-// older copy. That is so if the peer saw a boot of this node that the disk does not list, or saw
-// more writes during that boot than the disk accounts for. writeCount is the number of writes that
-// the disk holds now.
+// isBehind reports whether this disk must have been replaced by an older copy, given o, a state in
+// which a peer once saw it. That is so if the peer saw a start of this node that the disk does not
+// record, or more writes than the disk records for that start. writeCount is the number of writes
+// that the disk holds now.
 func (l *Label) isBehind(o Observation, writeCount uint64) bool {
 	if o.Serial != l.Serial {
 		return false

@@ -10,8 +10,8 @@ type Hello struct {
 	// after each start of the sender, and grows whenever either field changes.
 	Round uint64
 	// Echo acknowledges the last Hello that the sender has received on this connection, by
-	// repeating its version number (Round). It is 0 if none has arrived. A nonzero value also
-	// confirms that the sender has used that Hello to check that its own disk is not an older copy.
+	// repeating its Round. It is 0 if none has arrived. Before it sends an acknowledgement, the
+	// sender has checked against that Hello that its own disk is not an older copy.
 	Echo uint64
 	// Serial is the random number that identifies the sender's disk.
 	Serial uint64
@@ -41,8 +41,8 @@ type Progress struct {
 	Writes uint64
 }
 
-// The kinds of note that this package emits. A note is a node's report about itself, for logs and
-// invariant checks.
+// These are the kinds of note that this package emits. A note is a node's report about itself, for
+// logs and invariant checks.
 const (
 	// Booted is the kind of note (a node's report about itself) that a node emits when it starts.
 	// The note's value is a Boot, which describes the node's disk.

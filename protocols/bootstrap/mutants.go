@@ -40,9 +40,9 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// ignoreCompletedBootstrap injects a bug, to test the checkers. A node with an empty disk proposes
-// to start a new cluster. With the bug, it counts peers whose cluster is already running as
-// agreeing to that proposal.
+// ignoreCompletedBootstrap injects a bug, to test the checkers: when a node with an empty disk
+// proposes to start a new cluster, it counts peers that already belong to a running cluster as
+// agreeing.
 func ignoreCompletedBootstrap(n *Node, event protocols.Event) protocols.Event {
 	if n.Label.Complete {
 		return event

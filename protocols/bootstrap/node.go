@@ -213,9 +213,9 @@ func (n *Node) drawID() uint64 {
 	return max(1, (bits.RotateLeft64(n.Entropy, 20)+n.Label.Draws)&math.MaxInt64)
 }
 
-// changeSerial gives the node's disk a new serial number, so that peers treat it as a new disk. No
-// peer can have seen a newer state of a new disk, so the node also stops waiting for its peers'
-// answers before it starts.
+// changeSerial gives the node's disk a new serial number, so that peers treat it as a new disk. A
+// starting node normally waits for its peers to tell it whether its disk was rolled back. That
+// cannot be so for a new disk, so changeSerial also ends the wait.
 func (n *Node) changeSerial() {
 	n.Label.Serial = n.drawID()
 	n.Label.Incarnations = []Incarnation{n.Label.currentIncarnation()}
@@ -264,9 +264,9 @@ func (n *Node) mayStart() bool {
 	return n.StartDelayOver || !slices.ContainsFunc(n.Peers, func(p Peer) bool { return !p.HasAnswered && !p.WasUnreachable })
 }
 
-// startInner starts the wrapped consensus node with the content of the disk. It passes the serial
-// number 0 if the disk has been in use since the cluster first started. Otherwise it passes the
-// disk's real serial number, which tells the wrapped node that the disk is a replacement.
+// startInner starts the wrapped consensus node with the content of the disk. If this is not the
+// disk with which the cluster first started, it also sets Disk.Serial to a nonzero value. That
+// tells the wrapped node that its disk was replaced, and that it may have lost state.
 func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	disk := n.Recovered
 	if !slices.Contains(n.Label.InitialDisks, InitialDisk{n.Self, n.Label.Serial}) {
@@ -281,10 +281,11 @@ func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	n.stepInner(now, protocols.Recovered{Disk: disk}, out)
 }
 
-// stepInner passes event to the wrapped consensus node, if that is running, and adapts the effects
-// that the node appends to out. Disk writes get new sequence numbers, because n writes to the same
-// disk. Messages to a peer are held back until both nodes have checked that their disks are not
-// older copies. A message is preceded by the disk's count of writes if that has changed.
+// stepInner passes event to the wrapped consensus node, if that node is running, and then adjusts
+// its outputs in out. It renumbers the disk writes, because n writes to the same disk. It holds
+// back messages to a peer until the handshake with that peer is complete. Before each message, it
+// tells the peer the disk's count of writes if that has changed, so that the peer can later detect
+// a rollback of the disk.
 func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Phase != Running {
 		return
@@ -316,9 +317,9 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 	}
 }
 
-// countWrites returns the number of writes, leaving out snapshots that only compact the log. The
-// result is added to the disk's write counter, by which peers detect that the disk was replaced by
-// an older copy.
+// countWrites returns how much the given writes add to the disk's write counter, by which peers
+// detect that a disk was replaced by an older copy. Each write counts as one, except for snapshots
+// that only compact the log.
 func countWrites(writes []protocols.Write) (count uint64) {
 	for _, write := range writes {
 		if snapshot, ok := write.(protocols.SaveSnapshot); !ok || !snapshot.Redundant {
@@ -342,10 +343,9 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
 }
 
-// saveLabelAndWait requests a write of the node's durable state, and keeps the node from describing
-// its disk to peers until that write is done. It is called when the node boots, when its disk gets
-// a new serial number, and when the list of the cluster's initial disks changes. Peers then learn
-// of the change from a Hello with a higher version number.
+// saveLabelAndWait starts to write the node's Label, the record that identifies its disk and its
+// cluster. Until that write is durable, the node sends no handshake messages, so that peers never
+// learn of a state that a crash could erase.
 func (n *Node) saveLabelAndWait(out *protocols.Effects) {
 	n.saveLabel(out)
 	n.BarrierMark = n.LastMark

@@ -58,10 +58,9 @@ func (n *Node) peer(id protocols.NodeID) *Peer {
 	return &n.Peers[len(n.Peers)-1]
 }
 
-// onReceived handles an incoming message. It processes Hello and Progress, which describe a peer's
-// disk, itself. Any other message goes to the wrapped consensus node if it comes from a client, or
-// from a peer whose handshake is complete. event holds a protocols.Received; it is an interface so
-// that passing it on allocates nothing.
+// onReceived handles an incoming message; event must be a protocols.Received. The messages Hello
+// and Progress, which describe a peer's disk, are handled here. Any other message goes to the
+// wrapped consensus node, unless it comes from a peer whose handshake is not complete.
 func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received := event.(protocols.Received)
 	if received.From > protocols.MaxNodeID { // The sender is a client.
@@ -121,9 +120,9 @@ func (n *Node) isOtherCluster(m Hello) bool {
 	return n.Label.Complete && m.Complete && !slices.Equal(m.InitialDisks, n.Label.InitialDisks)
 }
 
-// onRollback gives a disk that has turned out to be an older copy a new serial number, so that it
-// counts as a new disk. If the wrapped consensus node is running, it is halted, because it cannot
-// change its identity.
+// onRollback is called when the node's disk turns out to have been replaced by an older copy. It
+// gives the disk a new serial number, so that peers treat it as a new disk. If the wrapped
+// consensus node is already running on the outdated state, it is halted.
 func (n *Node) onRollback(out *protocols.Effects) {
 	when := BeforeStart
 	if n.Phase == Running {
@@ -143,8 +142,9 @@ func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocol
 	}
 }
 
-// onDisconnected forgets a broken connection. It saves at once what it has seen of the peers'
-// disks, because the peer may have stopped in order to have its disk replaced.
+// onDisconnected resets the state of a broken connection. The peer may have stopped to have its
+// disk replaced by an older copy. So that this can be detected, the node saves at once what it has
+// seen of its peers' disks.
 func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *protocols.Effects) {
 	if e.Peer > protocols.MaxNodeID { // The peer is a client.
 		n.stepInner(now, e, out)
@@ -165,9 +165,9 @@ func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *
 	n.advance(now, out)
 }
 
-// updatePeer sends the peer a description of this node's disk (Hello) if it needs one. It lets
-// consensus messages pass once both nodes are running and each has checked, against the other's
-// records, that its own disk is not an older copy.
+// updatePeer advances the handshake with the peer p, in which each side checks that its own disk is
+// not older than the other side remembers. It sends p a Hello if p needs one. Once both sides have
+// passed the check and are running, it lets consensus messages through.
 func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	if !p.NeedsContact {
 		return

@@ -7,10 +7,10 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// Protocol returns the protocol "bootstrap", for simulation and model checking. It is the consensus
-// protocol inner with each node wrapped, as on a real server, in a Node that forms the cluster and
-// detects wiped or rolled-back disks. The simulator does not tell the nodes that their disks were
-// replaced: they have to find out. The default bounds of the model checker assume that inner is
+// Protocol returns the protocol "bootstrap", which tests this package in the simulator and the
+// model checker. Each of its nodes is a node of the consensus protocol inner, wrapped in a Node
+// that forms the cluster and detects wiped or rolled-back disks. As on a real server, nobody tells
+// a node that its disk was replaced. The default bounds of the model checker assume that inner is
 // Raft.
 func Protocol(inner protocols.Protocol) protocols.Protocol {
 	p := inner

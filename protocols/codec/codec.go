@@ -119,9 +119,9 @@ func (c *Codec) cacheSlot(t reflect.Type) **shape {
 	return &c.cache[uintptr(typeAddress(t))/32%uintptr(len(c.cache))]
 }
 
-// lookup returns the codec's description of t, the dynamic type of an interface value. If t is not
-// registered, a codec whose field open is set registers it. Any other codec panics with a
-// protocols.ContractError, because the protocol has failed to list the type.
+// lookup returns the codec's description of the type t. If t is not registered, lookup panics with
+// a protocols.ContractError, because a protocol has failed to list the type. The exception is a
+// codec with c.open set, which registers t instead.
 func (c *Codec) lookup(t reflect.Type) *shape {
 	if s := *c.cacheSlot(t); s != nil && typeAddress(s.typ) == typeAddress(t) {
 		return s
@@ -195,7 +195,8 @@ func (e *Encoder) Pieces(v any, size int, emit func(piece []byte) error) error {
 	return e.open().AppendPieces(v, size, emit)
 }
 
-// open returns the Encoder's codec, creating it on first use.
+// open returns the Codec that does the Encoder's work, and creates it on first use. That Codec
+// registers types as it meets them.
 func (e *Encoder) open() *Codec {
 	if e.codec == nil {
 		e.codec = newCodec()

@@ -10,9 +10,9 @@ import (
 	"unicode/utf8"
 )
 
-// maxGrowth is the factor by which the encoding of a struct in a list or map may grow between two
-// versions of the program that must read each other's data. The decoder needs this bound to reject
-// a forged number of elements.
+// maxGrowth is the largest factor by which a struct's encoding may grow from one version of the
+// program to another. With it, the decoder can bound how many structs from an older version fit
+// into its input, and reject a list or map that claims to have more.
 const maxGrowth = 4
 
 // Decode returns the value that b encodes in the codec's canonical (deterministic) form of CBOR. An
@@ -64,6 +64,7 @@ type UnknownTypeError struct {
 	Inside bool
 }
 
+// Error returns a message that gives the CBOR tag of the unknown type.
 func (e *UnknownTypeError) Error() string {
 	return fmt.Sprintf("tag %d belongs to no registered type", e.Tag)
 }
@@ -143,8 +144,8 @@ func (d *decoder) peek() byte {
 	return d.bytes[d.at]
 }
 
-// simple consumes the next byte if it is b, the encoding of null or a boolean, and reports whether
-// it was.
+// simple consumes the next byte of input if it equals b, and reports whether it did. b is the
+// one-byte CBOR encoding of null, true or false.
 func (d *decoder) simple(b byte) bool {
 	is := d.peek() == b
 	if is {
@@ -249,9 +250,10 @@ func (d *decoder) interfaceValue(target *shape, depth int) any {
 	return v
 }
 
-// shape returns the description of the dynamic type of the next interface value in the input. If
-// the value has a CBOR tag, shape consumes it and tagged is true. Otherwise it infers a built-in
-// type from the next byte. depth is the current nesting level.
+// shape determines the Go type of the next value in the input, and returns the codec's description
+// of that type. If the value begins with a CBOR tag that identifies its type, shape consumes the
+// tag and tagged is true. A value without a tag is a bool, an int, a string or a []byte. depth is
+// the current nesting level.
 func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 	switch first := d.peek(); {
 	case first == cborTrue, first == cborFalse:

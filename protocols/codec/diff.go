@@ -95,9 +95,10 @@ func (d *differ) walk(before, after reflect.Value, depth int) {
 	}
 }
 
-// within records the differences between before and after, which are one field or element of the
-// two values being compared. It prefixes their paths with the result of name, such as ".Log" or
-// "[3]". name is called only if there is a difference, because most parts are equal.
+// within compares before and after, which are the same field or element of two larger values, and
+// records their differences. name returns the step that leads to that part, such as ".Log" or
+// "[3]", which is put in front of each difference's path. It is a function so that it costs nothing
+// for parts that are equal.
 func (d *differ) within(before, after reflect.Value, depth int, name func() string) {
 	known := len(d.changes)
 	if d.walk(before, after, depth); len(d.changes) > known {
@@ -149,9 +150,8 @@ func (d *differ) text(v reflect.Value) string {
 	return string(d.shape(v.Type()).appendJSON(nil, v, 1))
 }
 
-// exactText formats v more precisely than as JSON, for a change whose old and new values have the
-// same JSON form. That happens with an int and an int64, with values whose String methods give the
-// same text, and with strings that are not UTF-8.
+// exactText formats v more precisely than JSON does. It is used when two values differ but have the
+// same JSON form, such as int(1) and int64(1).
 func (d *differ) exactText(v reflect.Value) string {
 	if v.Kind() == reflect.Interface {
 		v = v.Elem()

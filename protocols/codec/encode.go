@@ -141,9 +141,9 @@ func (c *Codec) appendCBOR(dst []byte, v any, out *pieceWriter) []byte {
 	return s.appendTagged(dst, value, 1, out)
 }
 
-// isBare reports whether the value at p is encoded without the CBOR tag that identifies its type,
-// as booleans, ints, strings and byte slices are. A string that is not UTF-8 needs the tag, because
-// it would otherwise be decoded as a []byte.
+// isBare reports whether the value at p, whose type s describes, can be encoded without a CBOR tag
+// to identify its type. That is so for a bool, an int, a []byte and a valid UTF-8 string. Any other
+// string needs the tag, or it would be decoded as a []byte.
 func (s *shape) isBare(p unsafe.Pointer) bool {
 	return s.bare && (s.kind != stringKind || utf8.ValidString(*(*string)(p)))
 }
@@ -157,8 +157,9 @@ func (s *shape) appendTagged(dst []byte, p unsafe.Pointer, depth int, out *piece
 	return s.appendCBOR(dst, p, depth, out)
 }
 
-// appendCBOR appends the CBOR encoding of the value at p, whose type s describes. If out is not
-// nil, the bytes produced so far are passed on to it in pieces after each element of a list.
+// appendCBOR appends to dst the CBOR encoding of the value at p, whose type s describes. If out is
+// not nil, the output is streamed: after each element of a list, the bytes collected in dst are
+// flushed to out. depth is the current nesting level.
 func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieceWriter) []byte {
 	switch s.kind {
 	case boolKind:

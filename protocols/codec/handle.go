@@ -2,10 +2,9 @@ package codec
 
 import "reflect"
 
-// Handle lets a node's state, which the codec copies and encodes, refer to an outside object such
-// as a running program. The object is not part of the state: clones share it, and it is not
-// encoded, compared or shown. The other fields of the enclosing struct must therefore determine
-// everything that is read through the handle.
+// Handle is a reference from a node's state to an object that cannot be copied or encoded, such as
+// a running process. The codec skips the object: clones share it, and it is never encoded, compared
+// or shown. Two states that differ only in their handles count as equal, so they must behave alike.
 type Handle struct{ to any }
 
 // HandleOf returns a reference to the given object that can be stored in a node's state. The codec

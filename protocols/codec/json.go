@@ -130,8 +130,8 @@ func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, isFirst boo
 	return append(dst, '}')
 }
 
-// empty reports whether v is zero or has no elements, so that it is left out of the JSON output
-// when it is a field of a struct.
+// empty reports whether v, whose type s describes, is zero or has no elements. The JSON output
+// leaves out struct fields with such values.
 func (s *shape) empty(v reflect.Value) bool {
 	switch s.kind {
 	case handleKind:

@@ -31,7 +31,8 @@ type sliceHeader struct {
 func typeAddress(t reflect.Type) unsafe.Pointer { return (*ifaceHeader)(unsafe.Pointer(&t)).data }
 
 // typeIn returns the dynamic type of the interface value at p, or nil if that value is nil.
-// hasMethods says whether its static type has methods, which changes the memory layout.
+// hasMethods must be true if the interface type has methods, because Go lays out such an interface
+// differently from an empty one.
 func typeIn(p unsafe.Pointer, hasMethods bool) reflect.Type {
 	if hasMethods { // All interfaces with methods have the same layout.
 		return reflect.TypeOf(*(*interface{ method() })(p))
@@ -39,7 +40,8 @@ func typeIn(p unsafe.Pointer, hasMethods bool) reflect.Type {
 	return reflect.TypeOf(*(*any)(p))
 }
 
-// memory holds the facts about a type that are needed to access its values through pointers.
+// memory holds cached facts about the Go type typ, which let the codec access values of that type
+// quickly through unsafe pointers.
 type memory struct {
 	typ reflect.Type
 	// pointer is a nil pointer to the type. It is cached because looking up the pointer type takes

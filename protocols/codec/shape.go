@@ -91,8 +91,9 @@ var (
 // refuse aborts the registration of a type, with the formatted reason as the error.
 func refuse(format string, args ...any) { fail("codec: "+format, args...) }
 
-// shape returns the codec's description of type t, computing it on first use. It aborts if t cannot
-// be encoded. path, such as "Node.Log[]", tells the user in that error where t occurs.
+// shape returns the codec's description of type t, computing it on first use. It panics if t cannot
+// be encoded. path says where t occurs, such as "Node.Log[]", and is used only in the error
+// message.
 func (c *Codec) shape(t reflect.Type, path string) *shape {
 	if s := c.shapes[t]; s != nil {
 		return s
@@ -139,8 +140,8 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 }
 
 // addFields completes s, the description of a struct type, with descriptions of the struct's
-// fields. It aborts if a field is unexported or two fields have the same JSON name. path, such as
-// "Node.Log[]", tells the user in that error where the struct occurs.
+// fields. It panics if a field is unexported or two fields have the same JSON name. path says where
+// the struct occurs, such as "Node.Log[]", and is used only in the error message.
 func (s *shape) addFields(path string) {
 	s.kind, s.minSize = structKind, headSize(uint64(s.typ.NumField()))
 	names := map[string]string{}
@@ -181,7 +182,7 @@ func checkKey(t reflect.Type, path string) {
 
 // register makes the type t known to the codec under name, and returns the codec's description of
 // it. Values of that type can then be encoded on their own or inside an interface. t may be a
-// pointer to a struct, although a field may not.
+// pointer to a struct, but must not have fields of pointer type.
 func (c *Codec) register(name string, t reflect.Type) *shape {
 	if s := c.registered[t]; s != nil {
 		if s.name != name {
@@ -227,8 +228,9 @@ func tagOf(name string) uint64 {
 	return uint64(hash.Sum32() | 1<<31)
 }
 
-// dynamicValue returns the type description and the address of the value that the interface at p
-// holds. Both are nil if the interface is nil.
+// dynamicValue unpacks the interface at p, whose static type s describes. It returns the
+// description of the dynamic type and the address of the dynamic value. Both are nil if the
+// interface is nil.
 func (s *shape) dynamicValue(p unsafe.Pointer) (*shape, unsafe.Pointer) {
 	t := typeIn(p, s.hasMethods)
 	if t == nil {

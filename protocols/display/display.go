@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Term formats a protocols.Note's Term for display: an epoch or term as a number, and a Paxos
-// ballot as "3.1" (counter and proposer).
+// Term formats a term, an epoch or a Paxos ballot for display. The first two appear as plain
+// numbers. A ballot, which packs a counter and a proposer into one number, appears as "3.1".
 func Term(term uint64) string {
 	if b := protocols.Ballot(term); b.Count() != 0 {
 		return b.String()
@@ -18,10 +18,11 @@ func Term(term uint64) string {
 	return fmt.Sprint(term)
 }
 
-// Slot formats a protocols.Note's Slot for display, telling from its high bits what it is. A log
-// index is a number. A zxid is "2:5" (epoch and counter). A distributed transaction is "3.17"
-// (coordinator and counter). In Paxos Commit, the consensus instance for one participant's vote is
-// "3.17 of n2".
+// Slot formats a number that identifies a log position or a transaction, as found in
+// protocols.Note.Slot. The number's high bits determine the format. A log index appears as a plain
+// number, a zxid as "2:5" (epoch and counter), and a distributed transaction as "3.17" (coordinator
+// and counter). In Paxos Commit, the consensus instance for n2's vote on that transaction appears
+// as "3.17 of n2".
 func Slot(slot uint64) string {
 	switch manager := slot >> 40 & 0xff; {
 	case slot>>48 != 0 && manager != 0:

@@ -12,11 +12,9 @@ import (
 )
 
 // Request is a client's request to an external program that speaks Jepsen's Maelstrom protocol. It
-// is the body of a Maelstrom message: a JSON object without msg_id.
-//
-// In Maelstrom's Kafka workload, a "poll" or "commit_offsets" request may have "keys" in place of
-// "offsets". The node then fills in the offsets at which the client's earlier polls of these keys
-// ended, as a Kafka consumer does.
+// is the body of a Maelstrom message: a JSON object without msg_id. In Maelstrom's Kafka workload,
+// a "poll" or "commit_offsets" request may list just "keys" instead of "offsets". The offsets are
+// then filled in from the client's earlier polls.
 type Request string
 
 // Describe returns the JSON text of the request.

@@ -21,9 +21,9 @@ type inputTree struct {
 	at      *recordedStep // the last step that process executed
 }
 
-// recordedStep is one input to an external program, with the program's output, in the tree of all
-// recorded input sequences. The inputs on its path from the root determine the state of the
-// process.
+// recordedStep records one input to an external program and the program's output. It is a node of a
+// tree whose parent is the preceding input, so replaying the path from the root brings a new
+// process into the same state.
 type recordedStep struct {
 	parent   *recordedStep
 	children []*recordedStep
@@ -36,7 +36,7 @@ type recordedStep struct {
 }
 
 // treePosition identifies the state of an external program's process by the inputs that it has
-// received: it points to the last of them in the tree of recorded input sequences.
+// received. The field at is the record of the latest input, which links to all earlier ones.
 type treePosition struct {
 	cluster *Cluster
 	at      *recordedStep
@@ -63,10 +63,10 @@ func (t *inputTree) step(previous *recordedStep, input Input) *recordedStep {
 	return next
 }
 
-// replay starts a new process of the external program, and restores an earlier state by repeating
-// the recorded inputs up to and including target. The clock reading of the first input seeds the
-// process's random numbers. If there is nothing to repeat, the first input is nextInput, which the
-// caller will send.
+// replay starts a new process of the external program, and brings it into an earlier state by
+// repeating the recorded inputs up to and including target. The process's random seed depends on
+// the time of its first input. nextInput, the input that the caller will send next, is used only
+// for that seed, and only if there is no input to repeat.
 func (t *inputTree) replay(target *recordedStep, nextInput Input) {
 	t.stop()
 	first := nextInput
@@ -93,8 +93,8 @@ func (t *inputTree) stop() {
 	t.process = nil
 }
 
-// failedProcess stands in for an external program's process that failed while its earlier inputs
-// were being replayed. It answers every input with this string as the reason for the failure.
+// failedProcess is a Process that answers every input with a failure; the string is the reason. It
+// replaces an external program's process that failed while its earlier inputs were being replayed.
 type failedProcess string
 
 // Step returns the stored failure, whatever the input.

@@ -127,8 +127,9 @@ func (n *programNode) cluster() *Cluster { return n.Position.Value().(treePositi
 // name returns the name by which Maelstrom messages address this node, such as "n1".
 func (n *programNode) name() string { return n.cluster().Names[n.Self-1] }
 
-// onMessage handles a message from another node. It is either a reply for one of this node's
-// clients, or input for the external program that this node runs.
+// onMessage handles a Maelstrom message from another node. If the message is addressed to one of
+// this node's clients, it is treated as a reply to that client. Otherwise it is input for the
+// external program that this node runs.
 func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
 	switch client := maelstrom.ClientNumber(m.Dest); {
 	case client >= 0:

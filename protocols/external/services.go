@@ -122,10 +122,10 @@ func (r *serviceRequest) apply(value string) (after, reply string) {
 	return maelstrom.CanonicalJSON(r.To), `{"type":"cas_ok"}`
 }
 
-// serveSequential executes a request to Maelstrom's sequentially consistent store, seq-kv. It uses
-// a random state of the store between the one that the client saw last and the latest. A request
-// that would change that state is executed in the latest state instead, which preserves a single
-// total order.
+// serveSequential executes a request to Maelstrom's sequentially consistent store, seq-kv, and
+// returns the body of the reply. A read may be stale: it sees a random version of the store, but
+// none older than the client has already seen. A request that changes the store is always executed
+// on the latest version, so that all writes have one order.
 func (s *servicesNode) serveSequential(client, key string, request *serviceRequest) string {
 	oldest := s.Latest - min(s.Latest, pastStates-1)
 	from := max(s.LastUsed[client], oldest)

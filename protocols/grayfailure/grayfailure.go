@@ -39,10 +39,10 @@ const minStallTimeout = 2 * time.Second
 // the time after which nodes suspect a silent peer.
 func StallTimeout(peerTimeout time.Duration) time.Duration { return max(peerTimeout, minStallTimeout) }
 
-// Watchdog measures how long a node has waited for progress, such as the end of an fsync. It uses
-// the clock reading that the node gets with each event, and so needs no timer. In the model
-// checker, where time usually stands still, it stays zero and adds no states. To record progress,
-// assign the zero value.
+// Watchdog measures how long a node has waited for progress, such as the end of an fsync. The node
+// calls Check with its clock reading after each event, so no timer is needed. To record progress,
+// the node resets the Watchdog to its zero value. In the model checker, time usually stands still,
+// so a Watchdog adds no states to explore.
 type Watchdog struct {
 	// Waited is the time since the wait began or last made progress.
 	Waited time.Duration
@@ -106,15 +106,15 @@ const (
 	// the node may be the only one that can lead.
 	maxDoublings = 2
 	// backoffsRemembered is how long a node remembers that it failed as a leader, as a multiple of
-	// the initial delay that such a node adds to its candidacy. If it forgot as soon as another
-	// node leads, two faulty nodes could take turns for ever.
+	// the initial delay of its next candidacy. If nodes forgot as soon as another node leads, two
+	// faulty nodes could take turns as leader for ever.
 	backoffsRemembered = 32
 )
 
-// Candidacy keeps a node that fails as a leader from winning every election with its longer log.
-// Such a node waits before it becomes a candidate. The wait is finite, so a leader is eventually
-// elected even if every node has failed before. The methods' parameter baseDelay is the initial
-// length of that wait. It must be long enough for the other nodes to elect a leader.
+// Candidacy delays a node's candidacy in elections after the node has failed as a leader. Without
+// the delay, a faulty node with the longest log could win every election. The delay is finite, so a
+// leader is eventually elected even if every node has failed before. The methods take the initial
+// delay as baseDelay, which must be long enough for the other nodes to elect a leader.
 type Candidacy struct {
 	// Failures counts the node's recent failures as a leader.
 	Failures uint8
@@ -130,9 +130,9 @@ func (c *Candidacy) Fail(baseDelay time.Duration, out *protocols.Effects) {
 	c.GiveWay(FailedRepeatedly, baseDelay, out)
 }
 
-// GiveWay makes the node delay its candidacy in the next elections, at first by baseDelay, and
-// reports reason to the trace. Unlike Fail, it takes effect at the node's first failure as a
-// leader. It is for failures that are certainly the node's own fault.
+// GiveWay makes the node delay its candidacy in the next elections, so that another node can become
+// leader. The delay starts at baseDelay, and reason is reported in the trace. A leader calls
+// GiveWay when a failure is certainly its own fault; Fail, in contrast, tolerates one failure.
 func (c *Candidacy) GiveWay(reason string, baseDelay time.Duration, out *protocols.Effects) {
 	c.Failures = min(max(c.Failures, failuresTolerated), failuresTolerated+maxDoublings) + 1
 	out.Note(protocols.Note{Kind: GivingWay, Text: reason})
@@ -164,10 +164,10 @@ func (c *Candidacy) Backoff(baseDelay time.Duration) time.Duration {
 // because every IPv4 host accepts packets of 576 bytes.
 const minLargeWrite = 512
 
-// Starvation lets a follower detect that the large writes which it forwards never appear in the
-// log, although it receives the leader's heartbeats, as happens on a link with a small MTU. The
-// leader cannot notice messages that it never receives, so the follower reports the problem. The
-// leader then enlarges its heartbeats to find out which of the two is at fault.
+// Starvation detects, on a follower, that large writes get lost while being forwarded to the
+// leader, as happens on a link with a small MTU. The symptom is that heartbeats arrive but the
+// writes are never applied. The leader cannot notice this, so the follower tells it. The leader
+// then pads its heartbeats to find out whether its own link or the follower's is at fault.
 type Starvation struct {
 	// Leader is the node to which the writes were forwarded.
 	Leader protocols.NodeID
@@ -179,9 +179,9 @@ type Starvation struct {
 	Ticks uint64
 }
 
-// OnTick counts the ticks for which a large write that this follower forwarded to leader has gone
-// unapplied. It must be called at every tick. bytes is the size of the largest forwarded write that
-// is still waiting.
+// OnTick must be called at each tick of a follower, to measure how long large writes that it
+// forwarded to leader have been waiting to be applied. bytes is the size of the largest forwarded
+// write that is still waiting.
 func (s *Starvation) OnTick(leader protocols.NodeID, bytes int) {
 	if bytes < minLargeWrite {
 		return
@@ -193,9 +193,9 @@ func (s *Starvation) OnTick(leader protocols.NodeID, bytes int) {
 	s.Ticks++
 }
 
-// OnApplied is called when a write that this follower forwarded to the leader has been applied.
-// bytes is the write's size. If it is as large as the writes that seemed to get lost, the follower
-// drops that suspicion.
+// OnApplied records that a write of the given size, which this follower forwarded to the leader,
+// has been applied. If the follower suspected that writes of that size get lost on the way, it
+// stops suspecting so.
 func (s *Starvation) OnApplied(bytes int) {
 	if bytes >= s.Bytes {
 		*s = Starvation{}
@@ -221,19 +221,19 @@ func (s *Starvation) OnHeartbeat(padding Padding) {
 	}
 }
 
-// StarvationReporter is a consensus node that tells its leader when large writes seem to get lost
-// while being forwarded to the leader. ForwardedWrites returns the tracker that detects this. A
-// node that wraps the consensus node, and forwards writes in messages of its own, must report those
-// writes to the tracker.
+// StarvationReporter is a consensus node that can detect that the large writes which it forwards to
+// the leader get lost, as on a link with a small MTU. ForwardedWrites returns its detector. A node
+// that wraps the consensus node and forwards writes itself, such as a ZooKeeper server, must tell
+// the detector about those writes.
 type StarvationReporter interface {
 	protocols.Replicator
 	ForwardedWrites() *Starvation
 }
 
-// Padding is filler that makes a heartbeat and its reply large. A leader that suspects the loss of
-// large messages pads its heartbeats until a quorum has echoed one, as IS-IS pads its hellos (RFC
-// 3719, section 6). If the fault is the leader's, it loses its quorum instead, and lets another
-// node lead.
+// Padding is filler that makes a heartbeat and its reply large, to test whether large messages get
+// through. IS-IS pads its hellos for the same reason (RFC 3719, section 6). A leader that suspects
+// a problem pads its heartbeats until a quorum has echoed one. If no quorum does, the leader loses
+// its leadership, and a better connected node can take over.
 type Padding string
 
 // MaxPadding is the most filler, in bytes, that a leader adds to a heartbeat to test whether large

@@ -21,8 +21,8 @@ type argJSON struct {
 	Step        *int64   `json:"step,omitempty"`
 }
 
-// MarshalJSON encodes a plain message as a string, and any other as an object with the keys
-// "text", "id" and "args".
+// MarshalJSON encodes a message that has no ID as a JSON string. It encodes any other message as an
+// object with the keys "text", "id" and "args".
 func (m Message) MarshalJSON() ([]byte, error) {
 	if m.ID == "" {
 		return json.Marshal(m.Text)

@@ -13,8 +13,10 @@ import (
 	"time"
 )
 
-// Message is a sentence or phrase that has not been put into a language yet. It is plain data
-// in the sense of package codec. The zero Message is rendered as "".
+// Message is a translatable sentence or phrase: a key in the translation files, with the values for
+// its placeholders. Package sim/render turns it into text in the user's language. A Message can be
+// part of a node's state, because package codec can copy and encode it. The zero Message is
+// rendered as "".
 type Message struct {
 	// ID is the key of the message in the translation catalogues, such as
 	// "invariant.agreement.violated". The part before the first dot names the catalogue file. ID is
@@ -53,7 +55,8 @@ const (
 	StepArg
 )
 
-// Step marks an argument as the number of a step in a run, so that [Message.Steps] finds it.
+// Step is the number of a step in a simulation. Passing it to New with this type, instead of as a
+// plain integer, lets [Message.Steps] find the steps that a message mentions.
 type Step uint64
 
 // These are the message IDs of the kinds of list. The translation of each says how two items are
@@ -158,7 +161,8 @@ func join[T string | Message](id string, items []T) Message {
 // IsZero reports whether m is the empty message.
 func (m Message) IsZero() bool { return m.ID == "" && m.Text == "" }
 
-// IsList reports whether m was made by joining items, which are then its Args.
+// IsList reports whether m is a list that was built by a function such as List or And. The items
+// are then in m.Args.
 func (m Message) IsList() bool { return len(m.Args) > 0 && m.Args[0].Name == "" }
 
 // Equal reports whether two messages have the same ID, text and arguments.

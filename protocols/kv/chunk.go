@@ -36,9 +36,9 @@ func (c Chunk) EncodedSize() int {
 	return len(encoder.Append(nil, c.Part))
 }
 
-// sessionsPart holds some of a snapshot's client sessions, open and ended, when the snapshot is
-// split into chunks. Forgotten, the highest client ID that is no longer remembered, is the same in
-// all parts.
+// sessionsPart holds some of a snapshot's open and ended client sessions, when the snapshot is
+// split into chunks. Its fields correspond to those of Sessions. Every part repeats the same value
+// of Forgotten, the highest client ID whose ended session has been dropped.
 type sessionsPart struct {
 	Open      []Session
 	Ended     []EndedSession
@@ -50,9 +50,9 @@ type sessionsPart struct {
 type SnapshotSplitter interface {
 	protocols.StateMachine
 	// SplitSnapshot cuts a snapshot into one or more parts, which are the same for equal snapshots.
-	// Each part is at most size bytes when encoded, unless an indivisible item is larger. If
-	// snapshots are protocols.Sized, every part must identify the revision of the state, because a
-	// large snapshot is identified by a hash of its last part.
+	// Each part is at most size bytes when encoded, unless an indivisible item is larger. If the
+	// snapshot implements protocols.Sized, a hash of its last part may be used to identify it. That
+	// part must then differ between different snapshots, for example by holding a revision number.
 	SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record
 	// JoinSnapshot rebuilds a snapshot from its parts, given in order. It returns an error if they
 	// are not the output of SplitSnapshot.

@@ -58,9 +58,9 @@ func NewSessions(machine protocols.StateMachine) *Sessions {
 	return &Sessions{Limit: SessionLimit, Machine: machine, Initial: machine.Snapshot()}
 }
 
-// SessionsFromConfig wraps the state machine in a node's configuration with client sessions, so
-// that retried requests are executed only once. It records an error in r if there is no state
-// machine or if the members are invalid.
+// SessionsFromConfig returns the state machine from a node's configuration, wrapped with client
+// sessions so that retried requests are executed only once. r gives access to the configuration. If
+// that has no state machine or its list of members is invalid, an error is recorded in r.
 func SessionsFromConfig(r *protocols.ParameterReader) Sessions {
 	r.Require(protocols.ValidMembers(r.Voters(), r.Nodes), "the members %v are not some of the nodes %v in increasing order", r.Voters(), r.Nodes)
 	if r.Require(r.Machine != nil, "a state machine is needed"); r.Err != nil {
@@ -83,14 +83,14 @@ func (s *Sessions) find(client protocols.ClientID) int {
 	return at
 }
 
-// Apply executes a client's command unless the request may have been executed before. fresh is true
-// if this call executed it. A retry of the client's last request returns the stored result. For an
-// older request, or one whose session has ended, the result is nil and the outcome is unknown, so
+// Apply executes a client's command at most once. request is the client's sequence number for the
+// command, and fresh is true if this call executed it. A retry of the client's last request returns
+// the stored result. For an older request, or one whose session has ended, the result is nil and
 // the node must not answer the client.
 //
-// A membership change is recorded in the session but not passed to the state machine; its result is
-// nil. Commands with client ID 0 come from the servers themselves, have no session and are always
-// executed. Only they may expire sessions.
+// Two kinds of command are special. A membership change is recorded in the session, but not passed
+// to the state machine. A command with client ID 0, such as Expire, comes from a server and is
+// always executed.
 func (s *Sessions) Apply(
 	client protocols.ClientID, request uint64, command protocols.Command,
 ) (result protocols.Result, fresh bool) {
@@ -131,10 +131,10 @@ func (s *Sessions) Remember(client protocols.ClientID, request uint64, result pr
 	}
 }
 
-// CachedResult looks up the stored result of a client's request, given the request's number. found
-// is true if that is the client's last executed request. expired is true if a later request has
-// been executed, or if the client's session ended after this request or has been forgotten. An
-// expired request will never be executed from now on, and any result that it had is lost.
+// CachedResult returns the stored result of the client's request with the given number. Only the
+// result of each client's last executed request is stored, and found is true if this is that
+// request. expired is true if the request is too old to tell: it may have been executed, but its
+// result is gone and it will not be executed again. If both are false, the request is new.
 func (s *Sessions) CachedResult(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, found, expired bool) {

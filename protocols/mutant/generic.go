@@ -57,9 +57,9 @@ func dropAfterUnknown(m *protocols.MutantNode, now time.Duration, event protocol
 	m.Inner.Step(now, event, out)
 }
 
-// swapResults plants a rare bug for mutation testing: in one simulation of a hundred, a node gives
-// each client the result that was meant for the previous client. The time of client 1's first
-// request, which depends on the random seed, decides whether a simulation is affected.
+// swapResults plants a rare bug for mutation testing: a node gives each client the result that was
+// meant for the previous client. The bug is active in about one simulation of a hundred, chosen by
+// a hash of the time of client 1's first request.
 func swapResults(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const runs = 100
 	crossed := &m.Numbers[0]

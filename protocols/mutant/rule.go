@@ -21,9 +21,9 @@ type Step struct {
 	Out *protocols.Effects
 }
 
-// Run passes the event in s to the correct node, around which a bug is planted for mutation
-// testing. It returns the node's outputs (effects), which the caller may change in place to produce
-// the bug.
+// Run lets the correct node, which the planted bug wraps, handle s.Event. It returns the node's
+// outputs, such as messages and disk writes. The caller may change them in place to produce the
+// bug.
 func (s Step) Run() protocols.Effects {
 	first := len(*s.Out)
 	s.Inner.Step(s.Now, s.Event, s.Out)
@@ -164,9 +164,9 @@ func OmitWrites[W protocols.Write](writes []protocols.Write) []protocols.Write {
 }
 
 // IgnoreFsyncErrors plants the bug that a node of type N continues after a failed fsync, as
-// PostgreSQL did before 2019. In every seventh batch of disk writes, each appended log record is
-// replaced by garbage, which stands for lost data. If filter is not nil, only batches with a write
-// for which it returns true are counted.
+// PostgreSQL did before 2019. To simulate the lost data, every seventh batch of disk writes has its
+// log records replaced by the record garbage. If filter is not nil, a batch counts only if filter
+// returns true for one of its writes.
 func IgnoreFsyncErrors[N protocols.Node](garbage protocols.Record, filter func(protocols.Write) bool) protocols.MutantRule {
 	const every = 7
 	return Around(func(_ N, s Step) {
@@ -185,9 +185,9 @@ func IgnoreFsyncErrors[N protocols.Node](garbage protocols.Record, filter func(p
 	})
 }
 
-// SkipFsync plants the bug that a node does not wait for an fsync: a batch of disk writes is
-// reported as durable at once if shouldSkip returns true for it. No fsync is skipped while the node
-// is waiting for an earlier batch.
+// SkipFsync plants the bug that a node does not wait for an fsync. If shouldSkip returns true for a
+// batch of disk writes, the node is told at once that the batch is durable. This does not happen
+// while the node is still waiting for the fsync of an earlier batch.
 func SkipFsync(shouldSkip func(m *protocols.MutantNode, writes []protocols.Write) bool) protocols.MutantRule {
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		switch e := event.(type) {

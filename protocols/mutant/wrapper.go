@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// List is implemented by an empty struct type that provides a package's deliberate bugs for
-// mutation testing. A node's state cannot hold a function, so the node that wraps a correct one
-// takes such a type as its type parameter, and finds the bug's code through it.
+// List provides a package's deliberate bugs for mutation testing. It must be implemented by an
+// empty struct type, which is passed to Of as a type parameter. That is how a node with a planted
+// bug finds the bug's code: a node's state must be copyable data, and cannot hold a function.
 type List interface {
 	// Mutants returns the deliberate bugs. It is called at every step, so it should return a
 	// package variable.

@@ -160,8 +160,8 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 }
 
 // boot rebuilds the bank's accounts from the log on its disk, or halts the bank if that log is
-// lost. The last record may have been synced just before a crash and never reported to the
-// invariant checkers, so it is reported again.
+// lost. It also reports the last log record to the invariant checkers, because the bank may have
+// crashed after syncing that record and before reporting it.
 func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	if disk.Serial != 0 || disk.DescribeDamage() != "" {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the bank has lost its journal"})
@@ -188,8 +188,8 @@ func (b *Bank) apply(p Posting) {
 }
 
 // find returns the index in b.Postings of the debit or credit that transfer makes to account, or -1
-// if there is none. If isCounterparty is true, it compares account with the OtherAccount of each
-// entry instead.
+// if there is none. If isCounterparty is true, it looks instead for the entry that has account at
+// the other end of the transfer.
 func (b *Bank) find(transfer TransferID, account string, isCounterparty bool) int {
 	return slices.IndexFunc(b.Postings, func(p Posting) bool {
 		return p.Transfer == transfer && (p.Account == account && !isCounterparty || p.OtherAccount == account && isCounterparty)
@@ -330,8 +330,9 @@ func (b *Bank) sendOutbox(out *protocols.Effects) {
 // balances and reservations.
 func (b *Bank) Resource() commit.Resource { return b }
 
-// Locked returns the number of amounts that the transfer has reserved at this bank. The checkers of
-// atomic commit treat them as locks.
+// Locked returns how many debits and credits of the given money transfer are reserved at this bank,
+// but not yet applied or cancelled. The checkers of atomic commit treat such a reservation as a
+// lock.
 func (b *Bank) Locked(transfer uint64) int { return len(b.reservations(transfer)) }
 
 // reservations returns the transfer's debits and credits at this bank whose amounts are reserved,
@@ -348,7 +349,8 @@ func (b *Bank) Balance() (sum int64) {
 	return sum
 }
 
-// Pending returns the sum of the amounts that the transfer has reserved at this bank.
+// Pending returns the net amount of the given money transfer that is reserved at this bank, but not
+// yet applied or cancelled. Debits count as negative.
 func (b *Bank) Pending(transfer uint64) (sum int64) {
 	for _, p := range b.reservations(transfer) {
 		sum += p.Amount

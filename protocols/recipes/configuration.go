@@ -172,9 +172,9 @@ type ConfigClient struct {
 	Interval time.Duration
 	// ChangesLeft is the number of versions that a publisher has yet to create.
 	ChangesLeft uint64
-	// NoteKind is the kind of event that the client reports to the checkers, and so selects its
-	// role: notes.ConfigPublished for a publisher, notes.ConfigLearned for a subscriber, and ""
-	// inside a ConfigCache.
+	// NoteKind selects the client's role, and is the kind of event that it reports to the checkers.
+	// It is notes.ConfigPublished for a publisher and notes.ConfigLearned for a subscriber. It is
+	// "" for the client that a ConfigCache uses to refresh its copy.
 	NoteKind protocols.NoteKind
 	// MaxStaleness is the promised delay, in milliseconds, within which a subscriber learns of a
 	// change. It is 0 if there is no promise.
@@ -326,8 +326,9 @@ const (
 	versionsFresh    = "versions-fresh"
 )
 
-// subscriberInvariants returns the properties that subscribers of a configuration may have. Few
-// designs have all of them.
+// subscriberInvariants returns the invariants about the versions that a subscriber sees of a shared
+// configuration: it never goes back to an older one, misses none, and never lags too far behind.
+// Few designs satisfy all of them.
 func subscriberInvariants() []protocols.Invariant {
 	notes := []protocols.NoteKind{notes.ConfigPublished, notes.ConfigLearned}
 	wanted := func(name, sentence, source string) protocols.Invariant {

@@ -12,12 +12,10 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ServiceDiscovery wraps a web server or a load balancer to add ZooKeeper-based service discovery,
-// as in Dubbo and Curator. A web server is registered under an ephemeral znode, so that it is
-// listed as long as its session lasts. A load balancer watches the list of registered servers and
-// uses them as its backends.
-//
-// The invariant checkers treat that list as a shared configuration whose version is a zxid.
+// ServiceDiscovery wraps a web server or a load balancer to add service discovery through
+// ZooKeeper, as in Dubbo and Curator. A web server registers itself with an ephemeral znode, and so
+// stays listed as long as its session lasts. A load balancer watches the list of registered servers
+// and uses them as its backends.
 type ServiceDiscovery struct {
 	// Node is the wrapped node.
 	Node protocols.Node

@@ -150,9 +150,10 @@ func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, 
 	return nil, ready
 }
 
-// boot increments the count of the application's starts, which is part of its client ID, and writes
-// it to disk. If the disk has been replaced, the count is lost. Counting then resumes far above any
-// value that the earlier disks can have held.
+// boot increments the count of the application's starts and writes it to disk. The count is part of
+// the application's client ID, which must never be reused. If the count was lost with a replaced
+// disk, boot therefore continues from a much higher number, derived from the new disk's serial
+// number.
 func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	record, known := disk.Meta.(IncarnationRecord)
 	if !known {

@@ -155,10 +155,10 @@ func (r *Row) Text() string {
 	return string(text)
 }
 
-// ApplyCommand applies an operator's command "pause", "resume" or "trigger" to the state of one
-// shard of a scheduled job. It returns false for any other command. "trigger" requests a repeat of
-// the latest scheduled execution that failed and has not succeeded since, or else of the latest
-// scheduled execution.
+// ApplyCommand applies an operator's command to r, the stored state of one shard of a scheduled
+// job, and reports whether the command is known. "pause" and "resume" switch the schedule off and
+// on. "trigger" requests a repeat of the latest execution that is still marked as failed or, if
+// there is none, of the latest execution.
 func (r *Row) ApplyCommand(command string) (known bool) {
 	switch command {
 	case "pause", "resume":
@@ -221,10 +221,10 @@ func shardName(index int) string { return fmt.Sprint("job ", index+1) }
 // scheduled job. The request goes to the node on which the job takes effect.
 var timerRun = protocols.Timer{Name: "run"}
 
-// Step handles one event. At every tick the worker reads the stored state of one shard of its
-// scheduled job. It claims the shard if it is due, or if another worker has abandoned it. It then
-// asks the node on which the job takes effect to execute the shard, writes heartbeats meanwhile,
-// and records the outcome.
+// Step handles one event of a worker that runs a scheduled job. The job is divided into shards, and
+// at every tick the worker reads the state of one shard from the replicated store. If that shard is
+// due or abandoned, the worker claims it and asks the node w.Target to execute it. The worker
+// writes heartbeats to the store while it waits, and finally records the outcome there.
 func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if result, ready := w.Client.Step(now, event, out); ready {
 		if result != nil {
@@ -261,10 +261,10 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// advance takes the worker's next action, unless a request to the replicated store is in flight.
-// The action is one of these: record that an execution of the job has ended, write a heartbeat,
-// apply an operator's command, claim a shard of the job that is due or abandoned, or read a shard's
-// state.
+// advance sends the worker's next request to the replicated store, unless one is in flight.
+// Depending on the worker's state, the request records that an execution of the job has ended,
+// writes a heartbeat, applies an operator's command, claims a part (shard) of the job, or reads a
+// shard's state.
 func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	if w.Running != 0 && w.AlertAfter != 0 && now-w.Running > w.AlertAfter && !w.Alerted {
 		w.Alerted = true
@@ -339,9 +339,9 @@ func (w *Worker) startCommand(out *protocols.Effects) {
 	out.Refuse(o.Client, o.Request, protocols.Unsupported)
 }
 
-// replaceRow replaces the stored state of the job's current shard by compare-and-swap, and restarts
-// the timer for the worker's lease on that shard. Other workers start their timeout only when they
-// see the change, so this worker stops before they take over.
+// replaceRow writes row, by compare-and-swap, as the new stored state of the job's shard that the
+// worker is handling. The write also renews the worker's lease on that shard, so replaceRow
+// restarts the lease timer. The timer fires before other workers may take the shard over.
 func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.LeaseExpired = false
 	out.SetTimer(timerLeaseExpiry, w.TTL/2, w.TTL/2)
@@ -413,10 +413,10 @@ func (w *Worker) alert(problem string, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Alerted, Term: uint64(w.Shard) + 1, Slot: uint64(w.Running.Milliseconds()), Text: problem})
 }
 
-// JobTarget is a node that models the external system on which scheduled jobs take effect. It
-// reports to the invariant checkers when a job is due and when it takes effect, so that they can
-// detect missed and repeated executions. Its record of earlier executions is lost in a crash, so it
-// then halts if its configuration needs that record.
+// JobTarget is a node that models the external system on which scheduled jobs take effect. It tells
+// the invariant checkers when a job is due and when it takes effect, so that they can detect missed
+// and repeated executions. It remembers earlier executions only in memory. If it depends on them,
+// for example to ignore duplicates, it halts after a crash.
 type JobTarget struct {
 	// Interval is the job's schedule.
 	Interval FixedInterval

@@ -103,8 +103,8 @@ func (c *LockClient) Step(now time.Duration, event protocols.Event, out *protoco
 }
 
 // writeResources sends a write with the client's fencing token to every node that the lock
-// protects. Checking the lock first would not help, because the client may pause right after the
-// check.
+// protects. It does not check first that the client still holds the lock, because the client could
+// pause and lose the lock right after such a check.
 func (c *LockClient) writeResources(out *protocols.Effects) {
 	for _, id := range c.Resources {
 		out.Send(id, Write{Token: c.Token})
@@ -272,11 +272,12 @@ func (m *Mutex) SetWanted(wanted bool, _ time.Duration, _ *protocols.Effects) { 
 // Status reports whether the in-memory lock is held. It has no fencing token, so the token is 0.
 func (m *Mutex) Status() (token uint64, held bool) { return 0, m.Locked }
 
-// ZnodeLock is ZooKeeper's lock recipe with Apache Curator's znode names, so the two exclude each
-// other. The lock belongs to the oldest ephemeral sequential znode below Path. Each client watches
-// the znode before its own, so a release wakes only one client. A holder that loses its connection
-// keeps the lock for two thirds of the session timeout after it last heard from a server, because
-// the session lasts at least that long and may continue at another server.
+// ZnodeLock is ZooKeeper's recipe for a distributed lock. It names its znodes as Apache Curator
+// does, so it can share a lock with Curator's clients. Each client creates an ephemeral sequential
+// znode below Path, and the oldest znode owns the lock. Each client watches the znode before its
+// own, so a release wakes only one client. A holder that loses its connection keeps the lock until
+// it has heard from no server for two thirds of the session timeout, because its session cannot
+// expire earlier.
 type ZnodeLock struct {
 	// Session is the client's session with the coordination service.
 	Session zookeeper.Session

@@ -63,9 +63,10 @@ func Names() (names []string) {
 	return names
 }
 
-// WithApplications extends the protocol service with application nodes, such as lock clients, that
-// use it. counts gives the number of nodes for each kind of application. The servers of service
-// have the lowest node IDs, and the applications follow in alphabetical order of their kinds.
+// WithApplications returns a protocol in which some nodes are servers that run service, and the
+// others are applications that use those servers, such as lock clients. counts gives the number of
+// nodes for each kind of application. The servers have the lowest node IDs, and the applications
+// follow in alphabetical order of their kinds.
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
@@ -100,9 +101,10 @@ func isZooKeeper(service protocols.Protocol) bool {
 	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
-// newNode creates the node with the ID config.Self, which is a server of the protocol service or an
-// application that uses those servers. Applications have the highest IDs. counts gives the number
-// of nodes for each kind of application, and total is their sum.
+// newNode creates the node with the ID config.Self in a simulation that has both servers and
+// applications. The servers have the lowest IDs, and run the protocol that service defines. The
+// remaining nodes run applications: counts gives their number for each kind of application, and
+// total is the sum of counts.
 func newNode(service protocols.Protocol, counts map[string]int, total int, config protocols.Config) (protocols.Node, error) {
 	env := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-total]),
@@ -132,9 +134,10 @@ func newNode(service protocols.Protocol, counts map[string]int, total int, confi
 	return node, env.Err
 }
 
-// newServiceNode creates a server of the protocol service, whose cluster consists only of the nodes
-// in servers. It wraps the server so that application nodes can be its clients. If isZooKeeper is
-// true, the server accepts such clients itself and is not wrapped.
+// newServiceNode creates a node of the replicated store that the simulated applications use.
+// service is the store's protocol, and servers lists the store's nodes. The node is wrapped in a
+// Gateway so that applications can be its clients, unless isZooKeeper is true: a ZooKeeper server
+// accepts them itself.
 func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, isZooKeeper bool) (protocols.Node, error) {
 	config.Nodes = servers
 	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })

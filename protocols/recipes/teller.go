@@ -165,8 +165,9 @@ func (t *Teller) decide(x *Transfer, outcome PostingState, out *protocols.Effect
 	t.persist(x.ID, out)
 }
 
-// proceed continues a transfer whose state is on disk. It replies to the client if the outcome is
-// decided, and sends the banks any requests that remain.
+// proceed continues the money transfer with the given ID once the teller has saved its state. It
+// replies to the client if the outcome is decided, and sends the banks the requests that they have
+// not answered yet.
 func (t *Teller) proceed(id TransferID, out *protocols.Effects) {
 	x := &t.Transfers[t.find(id)]
 	x.Mark = 0

@@ -43,8 +43,9 @@ type Ack struct {
 	Durable uint64
 }
 
-// CheckDurable returns an empty message if the acknowledged entries are on disk, and otherwise says
-// which is missing. The checker calls it whenever an Ack is sent (the invariant force-order).
+// CheckDurable verifies that the entries which this Ack acknowledges are really on the sender's
+// disk. It returns an empty message if they are, and otherwise says which is missing. The checker
+// calls it whenever an Ack is sent.
 func (a Ack) CheckDurable(disk protocols.Disk) i18n.Message {
 	if a.Durable >= disk.NextIndex() {
 		return i18n.Plain(fmt.Sprintf("entry %d is not on the disk", a.Durable))

@@ -5,9 +5,9 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantList provides this protocol's mutants, which are bugs planted on purpose. If `sweep
-// --mutants NAME` does not find one, the scenario would not find the real bug either. Package
-// mutant (`go doc ./protocols/mutant`) helps to write their rules.
+// mutantList provides this protocol's mutants, which are bugs planted on purpose to test the
+// scenarios. If `sweep --mutants NAME` fails to detect a mutant, the scenario would miss a real bug
+// of that kind too. Package mutant (`go doc ./protocols/mutant`) has helpers for writing mutants.
 type mutantList struct{}
 
 // Mutants returns the bugs that can be planted in this protocol to test the checkers.

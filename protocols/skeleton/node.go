@@ -8,9 +8,9 @@ import (
 	"quorumlab/protocols/kv"
 )
 
-// Node is one server of the cluster. All its fields are exported plain data, so that the lab can
-// copy, compare and show it. A crash loses them all; the node gets back only what it has persisted,
-// in the event Recovered.
+// Node is one server of the cluster. Its fields must be exported and hold no functions or channels,
+// so that quorumlab can copy, compare and show them. A crash loses all fields; the node gets back
+// only what it wrote to disk, in the event Recovered.
 type Node struct {
 	// Self is the ID of this node.
 	Self protocols.NodeID
@@ -68,8 +68,8 @@ func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 	}
 }
 
-// StateMachine implements protocols.Replica, so that the stepper can show the keys and the checker
-// can compare the replicas.
+// StateMachine returns the node's key-value store, so that the debugger can show it and the checker
+// can compare the replicas. It implements protocols.Replica.
 func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine }
 
 // leader returns the ID of the fixed leader, which is the first node.

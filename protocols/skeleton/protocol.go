@@ -25,11 +25,13 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
+// scenarios holds the YAML files of the simulations that come with this protocol.
+//
 //go:embed *.yaml
 var scenarios embed.FS
 
-// Protocol tells the lab everything about this protocol. Only Name, Links, Types and New are
-// required.
+// Protocol returns the definition that quorumlab needs to simulate and check this protocol. Of its
+// fields, only Name, Links, Types and New are required.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:    "skeleton",
@@ -85,8 +87,8 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	})
 }
 
-// SameOrder checks that all nodes apply the same request at the same index of the log (the
-// invariant same-order). Like a node, it is exported plain data.
+// SameOrder checks the invariant same-order: all nodes apply the same request at the same index of
+// the log. Its fields must be exported, so that the model checker can copy it.
 type SameOrder struct {
 	// First holds, for each index of the log, the request that was first applied there.
 	First map[uint64]RequestID

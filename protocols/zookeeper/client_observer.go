@@ -2,13 +2,12 @@ package zookeeper
 
 import "quorumlab/protocols"
 
-// ClientObserver lets the ordering guarantees be checked for real ZooKeeper clients, which record
-// no trace. From the messages in the servers' traces it reconstructs the notes (the events that
-// invariants check) that a simulated client would emit. The zero value is ready to use.
+// ClientObserver makes it possible to check ZooKeeper's ordering guarantees for real clients, which
+// record no trace. It reads the messages in the servers' traces, and derives the events that a
+// simulated client would have reported to the invariant checks. The zero value is ready to use.
 //
-// A message that was sent may not have arrived, so each connection is treated as a session of its
-// own that begins at the last zxid that the client reported. The observer does not track watches,
-// and assumes that each client watches all changes.
+// It makes two simplifications. It treats each connection as a separate session, because a message
+// that a server sent may never have arrived. It also assumes that each client watches all changes.
 type ClientObserver struct {
 	// connections maps each open connection to a serial number that the observer gave it.
 	connections map[connectionKey]uint64
@@ -20,10 +19,10 @@ type ClientObserver struct {
 // client. A server reuses that ID for later connections.
 type connectionKey struct{ server, client protocols.NodeID }
 
-// Notes takes a message between a ZooKeeper server and a real client, in either direction. It
-// returns the notes (events for the invariants to check) that a simulated client would report for
-// that message. Each note's Term field, which normally holds the session ID, holds a number that
-// identifies the connection.
+// Notes converts a message between a ZooKeeper server and a real client, in either direction, into
+// the events (notes) that a simulated client would report to the invariant checks. Where a
+// simulated client puts its session ID, in Note.Term, these notes have a number that identifies the
+// connection.
 func (o *ClientObserver) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
 	at := connectionKey{server, client}
 	switch m := message.(type) {

@@ -59,9 +59,10 @@ func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, co
 	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
 }
 
-// enqueueConnect queues for replication the operation that creates or reopens a client's session. A
-// session's successive connections are numbered, and lastConnection is the latest number that this
-// server knows. Reopening fails if a newer connection has taken over the session in the meantime.
+// enqueueConnect queues for replication the operation that creates or reopens the session which a
+// client requests in connect. When reopening, lastConnection is the sequence number of the
+// session's latest connection that this server knows of. The operation fails if the session has a
+// newer connection by the time it is applied.
 func (s *Server) enqueueConnect(connect ConnectRequest, lastConnection uint64) {
 	operation := tree.Operation{
 		Op: tree.CreateSession, Secret: connect.Secret, Timeout: connect.Timeout, Identities: connect.Identities,
@@ -72,9 +73,10 @@ func (s *Server) enqueueConnect(connect ConnectRequest, lastConnection uint64) {
 	s.Queue = append(s.Queue, tree.Entry{Operation: operation})
 }
 
-// finishConnect sends the ConnectResponse to client once its CreateSession or ReopenSession
-// operation has been applied, with the result in outcome. If another connection has taken the
-// session in the meantime, it queues the operation again instead.
+// finishConnect answers a client's request for a session, once the replicated operation that
+// creates or reopens the session has been applied. outcome holds that operation's result. If
+// another connection has taken over the session in the meantime, finishConnect queues the operation
+// again instead.
 func (s *Server) finishConnect(client protocols.NodeID, outcome *tree.Outcome, out *protocols.Effects) {
 	c := s.Connections[client]
 	r := &outcome.Result
@@ -187,10 +189,9 @@ func (s *Server) processPending(now time.Duration, client protocols.NodeID, out 
 	}
 }
 
-// respondToHeartbeats responds, out of order, to a client's pings that are queued behind its other
-// requests. Even in a healthy cluster, a commit may take longer than a client waits to hear from
-// its server. The server calls this only once per tick, so pings are still answered in order if
-// commits are fast.
+// respondToHeartbeats answers a client's pings that are queued behind its other requests, ahead of
+// their turn. Otherwise a slow commit could make the client give up on a healthy server. The server
+// calls this only once per tick, so pings are still answered in order if commits are fast.
 func (s *Server) respondToHeartbeats(client protocols.NodeID, c *Connection, out *protocols.Effects) {
 	isHeartbeat := func(w PendingRequest) bool {
 		return w.Op == Ping && w.Number == 0 && w.Request.(Request).Xid == HeartbeatXid

@@ -9,9 +9,9 @@ import (
 // replicator cannot notice that large batches never arrive. The server reports this gray failure to
 // it.
 
-// watchSubmittedBatch helps to detect a leader that sends heartbeats but does not commit this
-// follower's writes. A follower calls it at every tick, to tell the replication protocol how many
-// bytes of its forwarded writes are still waiting.
+// watchSubmittedBatch tells the consensus node how many bytes of the writes that this follower has
+// forwarded to the leader are still uncommitted. A follower calls it at every tick. The consensus
+// node can then detect that large writes get lost although the leader's heartbeats arrive.
 func (s *Server) watchSubmittedBatch() {
 	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
 		reporter.ForwardedWrites().OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight]))

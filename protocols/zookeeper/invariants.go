@@ -90,7 +90,8 @@ func invariants() []protocols.Invariant {
 	}}
 }
 
-// OrderWatcher checks that the zxids that each session sees never go back.
+// OrderWatcher checks that a ZooKeeper session never sees a lower zxid after a higher one, either
+// in its responses or in its watch events.
 type OrderWatcher struct {
 	// ChecksEvents selects what is checked. If true, watch events must arrive in order and before
 	// any response that shows the change. If false, no response may show an older state than the

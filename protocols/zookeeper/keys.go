@@ -13,11 +13,11 @@ import (
 // znode has changed since the read; otherwise it fails with a conflict (see IsConflict) and the
 // client starts over. Simulated and real clients both work this way.
 
-// guardPath is a znode that every ensemble has. Clients that store key-value data in znodes write
-// to it whenever they delete a key, so its version counts deletions. A znode that is deleted and
-// created again can have the same version as before, which ZooKeeper's version checks cannot
-// detect. Every conditional write therefore also checks the version of guardPath. Deletions by
-// other programs are not counted.
+// guardPath is the znode whose version counts the deletions of keys, for clients that store
+// key-value data in znodes. ZooKeeper's version checks cannot detect that a znode was deleted and
+// created again, because its version starts over. These clients therefore write to guardPath
+// whenever they delete a key, and check its version in every conditional write. Deletions by other
+// programs are not counted.
 const guardPath = "/zookeeper"
 
 // keyPath returns the path of the znode that stores a key.
@@ -37,11 +37,11 @@ func commandKeys(command protocols.Command) (list []string) {
 	return list
 }
 
-// ReadOperation returns the first of the two requests that execute a key-value command on znodes: a
-// MultiRead of the znodes that store the command's keys. Unless the command is a Get, it also reads
-// two things that the following write needs. One is which ancestors of those znodes exist. The
-// other is a counter of deletions, which reveals a key that is deleted and created again before the
-// write.
+// ReadOperation returns the ZooKeeper request that reads the znodes which store the keys of a
+// key-value command. It is the first step in executing the command; WriteOperation is the second.
+// Unless the command is a Get, the request also reads what the write will need: which ancestors of
+// those znodes exist, and a counter of deletions that reveals a key being deleted and created
+// again.
 func ReadOperation(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
 	if one, single := command.(kv.Command); single && one.Op == kv.Get {
@@ -62,11 +62,11 @@ func ReadOperation(command protocols.Command) tree.Operation {
 	return read
 }
 
-// WriteOperation returns the second of the two requests that execute a key-value command on znodes.
-// readResults holds the results of the first request, ReadOperation. write is a Multi that stores
-// the command's changes if those znodes are still unchanged. result is the command's result if
-// write succeeds. hasChanges is false if write only verifies versions; a client that read all
-// znodes atomically can then skip it.
+// WriteOperation returns the ZooKeeper request that completes a key-value command on znodes.
+// readResults holds the results of the command's ReadOperation. The returned write is an atomic
+// Multi that stores the command's changes, and fails if the znodes have changed since the read.
+// result is the command's result if write succeeds. If hasChanges is false, write only checks
+// versions, and a client whose read was atomic may skip it.
 func WriteOperation(command protocols.Command, readResults []tree.Result) (write tree.Operation, result protocols.Result, hasChanges bool) {
 	w := multiBuilder{exists: map[string]bool{"/": true}}
 	before, after := kv.NewKV(), kv.NewKV()

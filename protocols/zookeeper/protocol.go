@@ -97,14 +97,14 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 	return all
 }
 
-// latencies returns a function that maps the name of each timeout parameter to the least value with
-// which a healthy cluster stays stable. The unit is the commit latency, a round trip plus two
-// fsyncs. The map covers the session timeouts and those of the consensus protocol replicator.
-// latencies returns nil if replicator states no such values.
+// latencies returns a function that gives the smallest safe value of each timeout parameter, by
+// name, in units of the commit latency (a round trip plus two fsyncs). It adds the session timeouts
+// to the values that the consensus protocol replicator states, and returns nil if replicator states
+// none.
 //
-// A client that sends a write just before its next ping is due waits only a third of its session
-// timeout for the response. That write may have to wait for the previous batch of writes, and a
-// batch from a follower takes two round trips.
+// A session timeout needs 12 units. A client may wait as little as a third of it for the response
+// to a write. That write may queue behind one other batch, and each batch from a follower takes two
+// round trips.
 func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
 	if replicator.Timeouts.Latencies == nil {
 		return nil

@@ -52,8 +52,9 @@ func (r *Replica) onStateReplaced() {
 // next batch instead of being left to the garbage collector.
 const minReusedOutcomes = 16
 
-// recycle keeps outcomes, whose operation results have been delivered to clients, as the buffer for
-// the next results. The caller must not use the slice afterwards.
+// recycle lets the replica reuse the slice outcomes for the results of later operations, to save
+// allocations. The caller must have delivered the results in the slice, and must not use it
+// afterwards.
 func (r *Replica) recycle(outcomes tree.Outcomes) {
 	if clear(outcomes); r.Outcomes == nil && cap(outcomes) >= minReusedOutcomes {
 		r.Outcomes = outcomes[:0]

@@ -70,10 +70,9 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 }
 
 // onDriverRequest handles a request from the program that hosts the server, not from a ZooKeeper
-// client. The request may give the offset of the wall clock. It may be an operator's command to
-// change the voters or the leader, to restore a backup, or to take snapshots for comparing
-// replicas. Any other request with client ID 0 is a health check, which asks whether the leader has
-// a quorum. Requests with other client IDs are refused, because clients must open a session.
+// client. A WallClock command sets the server's clock offset. An operator's command, such as a
+// membership change or the restore of a backup, goes to the consensus node. Any other request is
+// treated as a health check of the leader's quorum if its client ID is 0, and is refused otherwise.
 func (s *Server) onDriverRequest(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch c := e.Command.(type) {
 	case WallClock:
@@ -96,10 +95,10 @@ func (s *Server) isServer(id protocols.NodeID) bool {
 	return found
 }
 
-// stepReplicator passes an event to the consensus node, such as Zab's, that the server wraps. That
-// node's replies to requests which the server made for itself are handled here, and are not left
-// among the outputs. The results of clients' operations do not come as replies: the state machine
-// collects them, in log order.
+// stepReplicator passes an event to the consensus node, such as Zab's, that the server wraps. If
+// the node replies to a request that the server itself made, stepReplicator handles that reply and
+// removes it from out. The results of clients' operations are not handled here; the state machine
+// collects them in log order.
 func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
 	s.Replicator.Step(now, event, out)
@@ -192,9 +191,9 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 // replicated as one log entry.
 const maxBatchBytes = 1 << 20
 
-// batchLength returns how many leading operations of entries fit into the next batch, which is
+// batchLength returns how many operations from the start of entries fit into one batch, which is
 // replicated as one log entry. The result is at least 1 unless entries is empty. The caller must
-// submit the remaining operations, at the latest when that batch is committed.
+// submit the remaining operations in later batches.
 func (s *Server) batchLength(entries []tree.Entry) int {
 	length := 0
 	for bytes := 0; length < min(len(entries), s.Options.MaxBatchLength) && bytes < maxBatchBytes; length++ {

@@ -33,8 +33,8 @@ type TouchSessions struct {
 	Sessions []int64
 }
 
-// retryTicks is the minimum number of ticks of its periodic timer that a server waits before it
-// repeats a proposed operation that has not been applied.
+// retryTicks is how long, in ticks, a server waits at least before it proposes an operation again
+// that has not been applied.
 const retryTicks = 10
 
 // tick does a server's periodic work. It disconnects clients if the leader is unreachable, tells
@@ -127,10 +127,9 @@ func (s *Server) touchSessions(now time.Duration, sessions []int64) {
 	}
 }
 
-// expireSessions proposes the expiry of all sessions whose deadline has passed, in as many log
-// entries as needed. The number of sessions is limited, so the entries total a few megabytes at
-// worst. A session without a deadline is new to this leader and gets its full timeout. An expiring
-// session also gets a new deadline, so that a lost proposal is repeated.
+// expireSessions proposes, on the leader, the expiry of every session whose deadline has passed. It
+// also gives those sessions a new deadline, so that the proposal is repeated if it gets lost. A
+// session that this leader has no deadline for yet gets its full timeout.
 func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	var entries []tree.Entry
 	for _, session := range sortedKeys(s.tree().Sessions) {
@@ -153,10 +152,9 @@ func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// findDeletions looks for empty container znodes and expired TTL znodes, and queues the deletion of
-// those that its previous call also found. A container in use thus survives being empty for a
-// moment. It runs twice per configured cleanup interval (ContainerInterval), so that a znode is
-// deleted within one interval, as in ZooKeeper.
+// findDeletions queues the deletion of empty container znodes and expired TTL znodes. It searches
+// for them twice per Options.ContainerInterval, and queues only those that two searches in a row
+// have found. A container that is empty for just a moment thus survives.
 func (s *Server) findDeletions(now time.Duration) {
 	if now < s.NextContainerCheck {
 		return

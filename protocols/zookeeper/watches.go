@@ -53,8 +53,9 @@ const (
 	RecursiveWatch
 )
 
-// kindsByType maps ZooKeeper's watcher types in CheckWatches and RemoveWatches, which start at 1,
-// to kinds of watch. kindsByMode does the same for the modes of AddWatch, which start at 0.
+// These tables convert the numbers in ZooKeeper's watch requests to WatchKinds. kindsByType is
+// indexed by the watcher type of a CheckWatches or RemoveWatches request, and kindsByMode by the
+// mode of an AddWatch request.
 var (
 	kindsByType = []WatchKinds{0, ChildWatch, DataWatch, DataWatch | ChildWatch | PersistentWatch | RecursiveWatch, PersistentWatch, RecursiveWatch}
 	kindsByMode = []WatchKinds{PersistentWatch, RecursiveWatch}
@@ -178,10 +179,11 @@ func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 	}
 }
 
-// notifyWatchers sends a watch event for o.Changes[changeIndex] to the clients that watch path, and
-// removes the one-time watches that fired. isExact is true if path is the changed znode, and false
-// if it is an ancestor. The clients in notified already have the event and are skipped. The result
-// is notified with the newly notified clients appended.
+// notifyWatchers sends a watch event for the change o.Changes[changeIndex] to the clients that
+// watch path, and removes the one-time watches that fired. isExact is true if path is the changed
+// znode, and false if it is an ancestor. The slice notified lists the clients that already have the
+// event, which are skipped. notifyWatchers appends the clients that it notifies to that slice, and
+// returns it.
 func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, isExact bool, o *tree.Outcome, changeIndex int, out *protocols.Effects) []protocols.NodeID {
 	list := s.Watches.ByPath[path]
 	if len(list) == 0 {

@@ -151,8 +151,8 @@ func (n *Narrator) formatEdit(edit sim.Edit) string {
 // one of 40 nodes cuts 39 links, which would fill several lines.
 const maxListedLinks = 16
 
-// describeLinks lists directed network links for the user as "n1→n2", or as "n1↔n2" if both
-// directions are given.
+// describeLinks formats network links for the user. A link appears as "n1→n2", or as "n1↔n2" if
+// pairs also holds the opposite direction.
 func (n *Narrator) describeLinks(pairs []network.Pair) i18n.Message {
 	var links []string
 	for _, p := range pairs {

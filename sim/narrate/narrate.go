@@ -128,8 +128,9 @@ func (n *Narrator) describeDisk(d *protocols.Disk) i18n.Message {
 	return i18n.List(parts...)
 }
 
-// timeoutMessageIDs maps the name of a timer to the ID of the translatable text that explains why
-// it fires. The ID is empty for a timer that only drives routine work.
+// timeoutMessageIDs maps the name of a node's timer to the ID of a translatable sentence that tells
+// the user what the timer's firing means. The ID is empty for a routine timer, such as a periodic
+// poll, which needs no explanation.
 var timeoutMessageIDs = map[string]string{
 	"poll": "", "work": "", "run": "", "due": "", "hold": "",
 	"stale":     "narrate.timeout.stale",
@@ -140,8 +141,9 @@ var timeoutMessageIDs = map[string]string{
 	"heuristic": "narrate.timeout.heuristic",
 }
 
-// Timeout explains to the user why a node's timer has fired, for the summary of a model checker's
-// counterexample. It returns the zero Message for a timer that only drives routine work.
+// Timeout returns a sentence that tells the user what the firing of a node's timer means. It is
+// used to summarize a counterexample of the model checker. It returns the zero Message for a
+// routine timer, such as a periodic poll.
 func (n *Narrator) Timeout(node protocols.NodeID, timer protocols.Timer) i18n.Message {
 	switch id, known := timeoutMessageIDs[timer.Name]; {
 	case !known:

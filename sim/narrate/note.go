@@ -12,9 +12,9 @@ import (
 	"quorumlab/protocols/notes"
 )
 
-// noteMessageIDs maps each kind of note that several protocols share to the ID of the translatable
-// text that describes it. A note is a milestone that a node reports, such as becoming leader. Each
-// text takes the note's Text field as its argument "Text".
+// noteMessageIDs gives the translatable description for each common kind of note. A note is a
+// milestone that a node reports, such as becoming leader. The values are keys in the translation
+// files. A description can include the note's Text field through the placeholder "Text".
 var noteMessageIDs = map[protocols.NoteKind]string{
 	protocols.Role:              "narrate.note.role",
 	protocols.Leading:           "narrate.note.leading",
@@ -61,9 +61,9 @@ func (n *Narrator) NodeNote(node protocols.NodeID, note *protocols.Note) i18n.Me
 	return i18n.New("narrate.note.with-subject", "Node", n.NodeName(node), "Action", n.Note(note))
 }
 
-// Note describes a note, a milestone that a node has reported, without naming the node: "leads,
-// term 3". For a kind of note that has no text of its own, it gives the name of the kind,
-// translated under the ID "note.kind.KIND".
+// Note describes a milestone that a node has reported, without naming the node: "leads, term 3". If
+// the translation files have no sentence for that kind of milestone, the description is the name of
+// the kind.
 func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	var action i18n.Message
 	if id, shared := noteMessageIDs[note.Kind]; !shared {
@@ -90,9 +90,9 @@ func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-value", "Action", action, "Value", n.Value(note.Value))
 }
 
-// withTerm extends action, the description of a milestone that a node has reported (a note), with
-// the note's term, epoch or ballot, if it has one. For notes about locks, the number is the fencing
-// token.
+// withTerm adds the term, epoch or ballot to action, the description of a milestone that a node has
+// reported: "leads" becomes "leads, term 3". The number comes from note.Term, and is left out if it
+// is 0. For a milestone about a lock, it is shown as a fencing token.
 func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch {
 	case note.Term == 0:
@@ -103,9 +103,9 @@ func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-term", "Action", action, "Term", display.Term(note.Term))
 }
 
-// withSlot extends action, the description of a milestone that a node has reported (a note), with
-// the note's log position, if it has one. In the atomic commit protocols, the number is that of the
-// transaction.
+// withSlot adds a log position to action, the description of a milestone that a node has reported.
+// The position comes from note.Slot, and is left out if it is 0. In the atomic commit protocols,
+// note.Slot is shown as a transaction's number instead.
 func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch note.Kind {
 	case notes.TxnStarted, notes.Voted, notes.Decided, notes.Heuristic, notes.HeuristicDamage:
@@ -117,9 +117,9 @@ func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	return i18n.New("narrate.note.with-slot", "Action", action, "Slot", display.Slot(note.Slot))
 }
 
-// Phrase makes a short English phrase that a protocol defines translatable. The translation's ID is
-// "note.text." followed by the phrase in lower case, with a hyphen for each run of characters other
-// than a-z and 0-9. A phrase without a translation is shown as it is.
+// Phrase returns a translatable message for a short English phrase that a protocol defines. The key
+// in the translation files is derived from the phrase: "No quorum" has the key
+// "note.text.no-quorum". A phrase without a translation is shown in English.
 func Phrase(english string) i18n.Message {
 	if english == "" {
 		return i18n.Message{}

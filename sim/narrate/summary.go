@@ -39,10 +39,9 @@ func FieldByPath(root any, path string) (reflect.Value, error) {
 	return v, nil
 }
 
-// SummarizeField returns a short text for the field of a node's state that path names, such as
-// "Meta.Epoch", or "" if the node has no such field. A map is shown as its keys, with their values
-// if those are integers. A slice is shown as the IDs of its elements, as the State field of its
-// only element, or else as its length.
+// SummarizeField formats one field of a node's state briefly, for display. path names the field,
+// such as "Meta.Epoch"; the result is "" if the node has no such field. Maps and slices are
+// abbreviated, for example to a map's keys or a slice's length.
 func (n *Narrator) SummarizeField(node protocols.Node, path string) string {
 	for wrapper, wraps := node.(interface{ Unwrap() protocols.Node }); wraps; wrapper, wraps = node.(interface{ Unwrap() protocols.Node }) {
 		if node = wrapper.Unwrap(); node == nil { // The wrapped node has not started yet.
@@ -83,8 +82,9 @@ func (n *Narrator) SummarizeField(node protocols.Node, path string) string {
 	return n.formatValue(v, false)
 }
 
-// StoredValue returns the value that a node has stored for a key, or None if the key does not
-// exist. It returns the zero Message if the node stores no keys or does not own this one.
+// StoredValue returns, for display, the value of a key in a node's key-value store, or a dash if
+// the key does not exist. It returns the zero Message if the node has no such store or is not
+// responsible for the key.
 func (n *Narrator) StoredValue(node protocols.Node, key string) i18n.Message {
 	var store protocols.StateMachine
 	if replica, ok := protocols.As[protocols.Replica](node); ok {
@@ -165,9 +165,9 @@ func (n *Narrator) MessageLabel(message protocols.Message) string {
 	return TypeName(message) + " " + strings.Join(chosen, ", ")
 }
 
-// visitLeaves calls visit for every non-zero field of v and of the structs nested in it. It passes
-// each field's dotted name, appended to path. If enterSlices is true, it also descends into the
-// last element of each slice.
+// visitLeaves calls visit for every non-zero field of the struct v, descending into nested structs.
+// visit receives the field's full name, such as "Meta.Epoch", with path as its prefix. If
+// enterSlices is true, visitLeaves also descends into the last element of each slice.
 func (n *Narrator) visitLeaves(v reflect.Value, path string, enterSlices bool, visit func(path string, v reflect.Value)) {
 	if !v.IsValid() || v.IsZero() || !v.CanInterface() {
 		return

@@ -30,6 +30,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
+// files holds the embedded translation files, with one folder for each language.
+//
 //go:embed en/*.yaml zh/*.yaml
 var files embed.FS
 

@@ -10,17 +10,19 @@ import (
 // Unicode noncharacter, so no text contains it.
 const seam = "\uFDD0"
 
-// These patterns match the seams that are spaced wrongly. Chinese text has no space between two
-// Chinese characters, and one space between a Chinese character and a Latin letter or a digit. A
-// space before a value is kept, because it separates a label from its text.
+// These patterns find wrong spacing where a value was inserted into a Chinese sentence. The
+// constant seam marks the beginning and the end of such a value. Two Chinese characters must have
+// no space between them, whereas a Chinese character and a Latin letter or digit must have one. A
+// space before a value is left alone, because it separates a label from its text.
 var (
 	spaceBetweenHan = regexp.MustCompile(`(\p{Han})` + seam + `+ (\p{Han})`)
 	hanBeforeLatin  = regexp.MustCompile(`(\p{Han})` + seam + `+([A-Za-z0-9])`)
 	latinBeforeHan  = regexp.MustCompile(`([A-Za-z0-9])` + seam + `+(\p{Han})`)
 )
 
-// markSeams returns a copy of values, the values of a message's placeholders, in which each
-// non-empty string begins and ends with seam.
+// markSeams prepares the values that will be inserted into a Chinese sentence. It returns a copy of
+// values in which each non-empty string is enclosed in a marker character, so that spaceSeams can
+// later correct the spacing around it.
 func markSeams(values map[string]any) map[string]any {
 	marked := maps.Clone(values)
 	for name, value := range values {
@@ -31,8 +33,9 @@ func markSeams(values map[string]any) map[string]any {
 	return marked
 }
 
-// spaceSeams corrects the spacing at each seam of a Chinese text, and removes the marks. A
-// translator cannot do that, because a value may begin or end in either script.
+// spaceSeams corrects the spacing around the values that were inserted into a Chinese sentence, and
+// removes the marker characters that enclose them. A translator cannot get that spacing right in
+// advance, because it depends on whether a value is in Chinese or in Latin script.
 func spaceSeams(text string) string {
 	text = spaceBetweenHan.ReplaceAllString(text, "$1$2")
 	text = hanBeforeLatin.ReplaceAllString(text, "$1 $2")

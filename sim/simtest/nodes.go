@@ -101,8 +101,9 @@ func (p *player) cutAtNode(words []string) (what []string, id protocols.NodeID) 
 	return words[:last-1], p.node(words[last])
 }
 
-// findTimer returns the pending timer of node id that words, taken from a test script, identify by
-// name, or by name and key. It returns an error unless exactly one timer matches.
+// findTimer returns the pending timer that a test script refers to on the node with the given id.
+// words holds the timer's name, optionally followed by its key. It returns an error unless exactly
+// one timer matches.
 func (p *player) findTimer(words []string, id protocols.NodeID) (sim.PendingTimer, error) {
 	var found, set []string
 	var armed sim.PendingTimer
@@ -156,8 +157,9 @@ func (p *player) copyDisk(words []string) {
 	p.copies[id] = p.machine(id).Disk.Copy()
 }
 
-// replaceDisk returns a test script command that replaces the disk of a stopped node with the
-// node's entry in copies, or with an empty disk if it has none.
+// replaceDisk returns the function that executes a test script's command to replace the disk of a
+// stopped node. The node gets the disk content that copies holds for it, or an empty disk if there
+// is none.
 func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]string) {
 	return func(words []string) {
 		id := p.parseDiskNode(words)

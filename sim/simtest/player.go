@@ -22,7 +22,8 @@ type player struct {
 	narrator *narrate.Narrator
 	// brief limits the script's output to replies to clients and milestones that nodes report.
 	brief bool
-	// verbosity is the current line's prefix "closely" or "quietly", or "" if it has none.
+	// verbosity is the word with which the current line asks for more output ("closely") or less
+	// ("quietly"), or "" if it has neither.
 	verbosity string
 	// muted suppresses all output.
 	muted bool

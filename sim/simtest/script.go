@@ -53,10 +53,10 @@ func Output(protocol protocols.Protocol, content string) (string, error) {
 	return text, errors.Join(problems...)
 }
 
-// checkScript executes the test script in content twice, and returns content with the actual output
-// in place of the expected output. It reports problems if a line of the script fails or the two
-// executions differ. Unless acceptChanges is true, unexpected output is a problem too. file is used
-// only in error messages.
+// checkScript runs the test script in content twice, and returns the script with its expected
+// output replaced by the actual output. problems has an error for each line that fails, and one if
+// the two runs differ. It also has one if the output is not as expected, unless acceptChanges is
+// true. file is the script's name, for error messages.
 func checkScript(protocol protocols.Protocol, file string, content []byte, acceptChanges bool) (updated []byte, problems []error) {
 	text, end, problems := executeScript(protocol, file, content)
 	if problems != nil {

@@ -133,9 +133,10 @@ func (p *player) isQuiet() bool {
 		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
-// countNotes counts the milestones that nodes have reported in p.notes[from:] and that match
-// phrase. The phrase is a milestone's kind, its quoted text, or its kind and unquoted text. If node
-// is not 0, only that node's milestones count.
+// countNotes counts the milestones, such as elections won, that nodes have reported and that match
+// a test script's phrase. The phrase may have the form KIND, "TEXT" or KIND TEXT, which refers to
+// the fields of protocols.Note. The count starts at index from of p.notes. If node is not 0, only
+// that node's reports count.
 func (p *player) countNotes(from int, phrase string, node protocols.NodeID) (n int) {
 	for _, noted := range p.notes[from:] {
 		kind, text := string(noted.note.Kind), noted.note.Text
@@ -146,8 +147,9 @@ func (p *player) countNotes(from int, phrase string, node protocols.NodeID) (n i
 	return n
 }
 
-// fromHere executes the test script command "from here on". Later assertions then ignore the
-// milestones that nodes have reported and the messages that they have sent so far.
+// fromHere executes the test script command "from here on". It forgets the messages sent and the
+// milestones reported so far, so that the script's later assertions see only what happens
+// afterwards.
 func (p *player) fromHere(words []string) {
 	if strings.Join(words, " ") != "here on" {
 		fail(`write "from here on"`)

@@ -27,6 +27,7 @@ type Problem struct {
 	Diverged bool
 }
 
+// Error returns the description of the error, with its position in the trace file.
 func (p *Problem) Error() string {
 	place := fmt.Sprintf("line %d", p.Line)
 	if p.Column > 0 {
@@ -168,13 +169,10 @@ func (r *Reader) problem(column int, what, hint string) *Problem {
 	return &Problem{Line: r.number, Column: column, What: what, Hint: hint}
 }
 
-// Comparer returns a writer that verifies a replay. Each line of the replay's trace that is written
-// to it is compared with the next line of the recorded trace, and Write returns a *Problem at the
-// first difference.
-//
-// Verdicts are compared as a set, when the run's last line is written. The replay must reach every
-// recorded verdict. It may reach more, because a later build may have checks that the recording
-// build lacked.
+// Comparer returns a writer that checks a replay against the recorded trace that r reads. The
+// caller writes the replay's trace to it line by line, and Write returns a *Problem at the first
+// difference. The lines that hold the checkers' verdicts may come in any order. The replay may also
+// have extra verdicts, because a later build may have more checks.
 func (r *Reader) Comparer() io.Writer { return &comparer{reader: r} }
 
 // comparer is an io.Writer that compares the lines of a replay's trace with those of the recorded
@@ -217,8 +215,9 @@ func (c *comparer) Write(line []byte) (int, error) {
 	}
 }
 
-// matchVerdict removes the recorded verdict line from c.verdicts, the verdicts of the replay. It
-// returns a *Problem if the replay has another result for that check, or lacks the check.
+// matchVerdict checks that a replay has reached the same verdict as recorded, a line of the
+// original trace that gives the result of one check. It removes the matching line from c.verdicts.
+// It returns a *Problem if the replay has another result for that check, or none.
 func (c *comparer) matchVerdict(recorded []byte) error {
 	if at := slices.IndexFunc(c.verdicts, func(line []byte) bool { return bytes.Equal(line, recorded) }); at >= 0 {
 		c.verdicts = slices.Delete(c.verdicts, at, at+1)
@@ -232,9 +231,9 @@ func (c *comparer) matchVerdict(recorded []byte) error {
 		"all steps are the same: either the file was changed, or this program no longer makes that check")
 }
 
-// checkID identifies the check that a verdict in a trace belongs to. It consists of the name of the
-// property and, if the property is checked more than once, what it was checked for, such as one
-// group of clients.
+// checkID identifies one check whose result is recorded in a trace. Property names the property
+// that was checked. If a run checks that property several times, such as once for each group of
+// clients, Subject tells those checks apart.
 type checkID struct{ Property, Subject string }
 
 // checkOf returns the check that a verdict line of a trace belongs to. The result is zero if the
@@ -275,8 +274,9 @@ func sum(previous uint64, record []byte) uint64 {
 	return xxhash.Sum64(append(binary.LittleEndian.AppendUint64(nil, previous), record...))
 }
 
-// difference returns the error for a recorded line that differs from the replay's. It uses the
-// line's hash to tell whether the file was altered or the replay has diverged.
+// difference returns the error for a line of a recorded trace that differs from the line produced
+// by its replay. If the recorded line does not match its own hash, the error says that the file was
+// altered; otherwise it says that the replay has diverged.
 func (r *Reader) difference(recorded, replayed []byte) error {
 	column := 0
 	for column < min(len(recorded), len(replayed)) && recorded[column] == replayed[column] {

@@ -13,9 +13,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Live is the configuration with which a real server's node ran from one start until it stopped. It
-// is stored in the header of the node's trace, and holds what is needed to create the node again
-// for a replay.
+// Live is the configuration of a node on a real server, as opposed to a simulated one. It is stored
+// in the header of the node's trace, so that the node can be created again for a replay.
 type Live struct {
 	// Cluster is the name of the cluster.
 	Cluster string `json:"cluster"`
@@ -195,8 +194,8 @@ func (p *Player) Peek() (*sim.Step, error) {
 	return &p.next, nil
 }
 
-// end checks the last line of a recorded run against the replay's number of steps and hash, and
-// returns io.EOF if they match.
+// end checks line, the last line of a recorded run, which holds the run's number of steps and its
+// hash. It returns io.EOF if the replay has the same values, and otherwise an error.
 func (p *Player) end(line []byte) error {
 	p.want.Reset()
 	if err := p.recorder.Close(); err != nil {
@@ -237,8 +236,8 @@ func (p *Player) execute() (err error) {
 	return p.recorder.Record(&p.Step)
 }
 
-// compare returns a *Problem if a line of the file differs from the one that the replay has just
-// produced.
+// compare returns a *Problem if line, which was read from the recorded trace, differs from the line
+// that replaying the same step has just produced.
 func (p *Player) compare(line []byte) error {
 	return p.reader.compare(line, bytes.TrimSuffix(p.want.Bytes(), []byte("\n")))
 }

@@ -43,8 +43,9 @@ func Check(t *testing.T, named ...protocols.Types) {
 	}
 }
 
-// suite holds the codec's property tests, one per method. They run on random values of the type
-// root. Interfaces inside those values are filled with values of the types in the field types.
+// suite holds the codec's property tests, one per method. The field root is the type under test, of
+// which the tests draw random values. Interfaces inside such a value are filled with values of the
+// types listed in the field types.
 type suite struct {
 	codec *codec.Codec
 	root  reflect.Type
@@ -67,7 +68,8 @@ func (s suite) clone(t *rapid.T, v any) {
 	}
 }
 
-// Overwrite changes every part of a value that can be changed in place.
+// Overwrite changes every part of *v that can be changed in place. A test uses it to find out
+// whether a copy of *v shares memory with it.
 func Overwrite(v *any) { walk(reflect.ValueOf(v).Elem(), overwrite) }
 
 // overwrite changes one field or element of a test value in place, which reveals whether a copy
@@ -91,8 +93,8 @@ func overwrite(p place) {
 	}
 }
 
-// canonical compares a with a second value, which is random or a slightly changed copy. It checks
-// that their encodings are equal, and that Diff finds nothing, if and only if the values are equal.
+// canonical checks that two values have the same encoding if and only if they are equal, and that
+// codec.Diff agrees. One value is a. The other is random, or a slightly changed copy of a.
 func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
 	switch rapid.IntRange(0, 2).Draw(t, "other") {
@@ -109,8 +111,8 @@ func (s suite) canonical(t *rapid.T, a any) {
 	}
 }
 
-// swapNil changes one field or element of a test value: a nil slice or map becomes empty, and an
-// empty one becomes nil.
+// swapNil makes the slice or map at p empty if it is nil, and nil if it is empty. Tests use it to
+// check that the codec treats both alike.
 func swapNil(p place) {
 	switch {
 	case p.v.Kind() != reflect.Slice && p.v.Kind() != reflect.Map:

@@ -19,8 +19,8 @@ type place struct {
 	v     reflect.Value // v is settable.
 }
 
-// walk calls visit for every part of the value in v, a settable interface, inner parts
-// first. Changes that visit makes are written back to v.
+// walk calls visit for every field and element nested in a test value, inner ones first. v must be
+// a settable interface that holds the value. Changes that visit makes are written back to v.
 func walk(v reflect.Value, visit func(place)) {
 	walkFrom(place{exact: true, v: v}, visit)
 }
@@ -72,7 +72,8 @@ func copyOf(v reflect.Value) reflect.Value {
 	return c
 }
 
-// isLeaf reports whether Diff compares v as a whole, without descending into it.
+// isLeaf reports whether v is a value, such as a number or a string, that codec.Diff compares as a
+// whole instead of part by part.
 func isLeaf(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Struct, reflect.Array, reflect.Map, reflect.Interface, reflect.Pointer:

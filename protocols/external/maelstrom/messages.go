@@ -36,7 +36,8 @@ func (m Message) Describe() string {
 	return m.Body
 }
 
-// ServicesName is the name of the node that hosts Maelstrom's services.
+// ServicesName is the name of the simulated node that hosts Maelstrom's built-in services, such as
+// the key-value store lin-kv.
 const ServicesName = "services"
 
 // IsService reports whether name is one of Maelstrom's built-in services, such as lin-kv.
@@ -162,9 +163,9 @@ func ParseHeader(body string) (h Header) {
 	return h
 }
 
-// Refusal returns the reason to report for a request that failed with the Maelstrom error in reply,
-// such as "txn-conflict". It returns "" for errors that are regular results: a missing key in a
-// read or compare-and-swap, and a failed comparison.
+// Refusal returns why a request failed, such as "txn-conflict", given the error reply that a
+// Maelstrom program sent. It returns "" if the error is really a normal result: the key of a read
+// or a compare-and-swap does not exist, or the comparison failed.
 func Refusal(request, reply Header) string {
 	compares := request.Key != nil && request.Type == "cas"
 	reads := compares || request.Key != nil && request.Type == "read"

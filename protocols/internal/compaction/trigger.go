@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// defaultLimit is the number of bytes of commands since the last snapshot that forces a new
-	// one, unless that snapshot was itself larger.
+	// defaultLimit is the total size in bytes of the commands after which a node must take a new
+	// snapshot. If the previous snapshot was larger than this, its size is the limit instead.
 	defaultLimit = 32 << 20
 	// MaxRetainedBytes is the number of bytes of commands that a log may keep from before its
 	// snapshot, for followers that lag behind.
@@ -39,10 +39,10 @@ func (t *Trigger) Full(factor uint64) bool {
 	return t.Bytes >= defaultLimit && uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit))
 }
 
-// Due reports whether the node should take a snapshot. That is so if the commands applied since the
-// last snapshot have reached their limit in bytes. enoughCommands says whether they have reached
-// the caller's limit on their number. That also makes a snapshot due, unless their total size is
-// small compared with the last snapshot.
+// Due reports whether the node should take a snapshot now. It should if the commands applied since
+// the last snapshot exceed the limit on their total size. The caller may have its own limit on
+// their number, and passes enoughCommands as true once that is reached. A snapshot is then due too,
+// unless the last snapshot was very large and the commands are small in comparison.
 func (t *Trigger) Due(enoughCommands bool) bool {
 	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
 }

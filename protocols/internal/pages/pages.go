@@ -212,12 +212,9 @@ type entryPosition struct {
 	shared int
 }
 
-// find searches page, a string of sorted and prefix-compressed map entries, for key. It returns the
-// byte range and value of the entry, or else where the entry would be inserted.
-//
-// It does not decompress the keys, but tracks how many leading bytes key shares with the previous
-// entry. An entry that shares more with the previous entry is still smaller than key, and one that
-// shares less is greater.
+// find searches for key in page, a string of sorted map entries in which each key omits the prefix
+// that it shares with the key before it. It returns the position and value of the entry, or else
+// the position at which it would be inserted.
 func find(page, key string) entryPosition {
 	var p entryPosition
 	for p.from < len(page) {

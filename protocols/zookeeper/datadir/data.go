@@ -96,8 +96,8 @@ func (d *Data) Configuration() string {
 }
 
 // Load returns the replicated command that imports this ZooKeeper data into an empty cluster.
-// Ephemeral znodes are left out, as if every session ended after the last transaction; ephemerals
-// is their number. Load returns an error if the ACL of a znode is missing from the data.
+// Ephemeral znodes are left out, as if all sessions had ended; the result ephemerals says how many
+// there were. Load returns an error if the ACL of a znode is missing from the data.
 func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 	load = tree.Load{Part: 1, Last: true, Zxid: d.Zxid, Time: d.Time}
 	paths := slices.Sorted(maps.Keys(d.nodes))

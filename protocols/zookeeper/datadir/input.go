@@ -91,7 +91,8 @@ func (in *input) items(yield func() bool) {
 	}
 }
 
-// acl reads an access control list. Like package tree, it represents the open ACL as nil.
+// acl reads an access control list. It returns nil for the list that gives everybody all
+// permissions, as package tree expects.
 func (in *input) acl() (acl []tree.ACL) {
 	for range in.items {
 		acl = append(acl, tree.ACL{Permissions: tree.Permissions(in.int()), Identity: tree.Identity{Scheme: in.text(), ID: in.text()}})

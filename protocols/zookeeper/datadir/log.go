@@ -30,9 +30,11 @@ func (d *Data) readLog(name string, content []byte) error {
 	return in.err
 }
 
-// checkLogEnd examines rest, the end of the log file name from the byte offset at which no valid
-// transaction begins. If a valid transaction follows later, it returns a CorruptionError. Otherwise
-// the log ends here, and any nonzero bytes are recorded as a write that a crash left incomplete.
+// checkLogEnd decides whether a transaction log has simply ended or is corrupt, once no valid
+// transaction can be read. name is the log's file name, and rest is its content from the byte
+// offset at which reading stopped. If rest still contains a valid transaction, the result is a
+// CorruptionError. Otherwise any nonzero bytes in rest are recorded as a write that a crash left
+// incomplete.
 func (d *Data) checkLogEnd(name string, offset int64, rest []byte) error {
 	for i, b := range rest {
 		if b == 'B' && startsWithTransaction(rest[i+1:]) {
@@ -56,8 +58,8 @@ func startsWithTransaction(b []byte) bool {
 // opError is the type of the transaction that ZooKeeper logs for a failed request.
 const opError tree.Op = -1
 
-// transaction is a logged transaction, or one part of a Multi, whose header has been read. The
-// embedded input holds its body.
+// transaction is one transaction from a ZooKeeper log file, or one operation of a Multi. Its header
+// has been decoded into the fields, and its body remains to be read from the embedded input.
 type transaction struct {
 	*input
 	op         tree.Op
@@ -137,7 +139,8 @@ func (d *Data) apply(t transaction) {
 }
 
 // create applies a logged transaction that creates a znode. ZooKeeper writes snapshots while
-// transactions continue, so the snapshot may already have the znode. Only its ACL is then set.
+// transactions continue, so the snapshot may already have the znode. In that case, create only sets
+// the znode's ACL.
 func (d *Data) create(t transaction) {
 	path, data, acl := t.text(), t.bytes(), t.acl()
 	z := &znode{Znode: tree.Znode{

@@ -46,7 +46,7 @@ func (c *coder) fail(format string, args ...any) {
 }
 
 // take consumes and returns the next length bytes of input. If fewer remain, it returns "" and
-// records an error that names the value being decoded by description, such as "a number".
+// records an error. description names the value being decoded, such as "a number", for that error.
 func (c *coder) take(length int, description string) string {
 	if length > len(c.in) {
 		c.fail("%s of %d bytes, and only %d are left", description, length, len(c.in))

@@ -200,9 +200,10 @@ func (c *coder) authentication(o *tree.Operation) {
 	c.buffer(&o.Identities[0].ID, &null)
 }
 
-// multiHeader encodes or decodes the header that precedes each part of a Multi request or response:
-// an opcode, an error code and the flag done. A final header, with opcode -1 and done set, ends the
-// list of parts. multiHeader returns true for that header, or after an error.
+// multiHeader encodes or decodes the header that precedes each operation in a Multi request or
+// response. The header holds an opcode, an error code and the flag done. A header with done set has
+// no operation after it, and ends the list. The result last is true for such a header, and after a
+// decoding error.
 func (c *coder) multiHeader(op *tree.Op, code tree.Code, done bool) (last bool) {
 	c.int((*int32)(op))
 	c.bool(&done)

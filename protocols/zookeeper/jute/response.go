@@ -17,8 +17,9 @@ func AppendResponse(dst []byte, response *zookeeper.Response) []byte {
 	return c.finish(len(dst))
 }
 
-// ResponseHeaderBytes is the size of a response's length, xid, zxid and error code. The bytes after
-// them depend only on the result.
+// ResponseHeaderBytes is the size of the header of an encoded response: the packet's length, the
+// xid, the zxid and the error code. The rest of the packet is the same for all responses with the
+// same result.
 const ResponseHeaderBytes = 20
 
 // SplitDataResponse encodes a successful response to GetData, and returns the bytes that come

@@ -9,9 +9,10 @@ import (
 // anyone is the identity world:anyone, which matches every client.
 var anyone = Identity{Scheme: "world", ID: "anyone"}
 
-// superScheme is the scheme of the identity that passes every ACL check. A server adds it for a
-// client that has authenticated as that server's superuser. The tree does not know the superuser's
-// digest, because servers may be configured with different ones and replicas must not diverge.
+// superScheme is the authentication scheme of the superuser, who passes every ACL check. A server
+// gives a client an identity with this scheme once it has verified the superuser's password. The
+// replicated tree cannot verify that password itself, because each server may be configured with a
+// different one.
 const superScheme = "super"
 
 // OpenACL returns the ACL that gives everybody all permissions, ZooKeeper's OPEN_ACL_UNSAFE. The
@@ -51,14 +52,16 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return network, err == nil
 }
 
-// isAuthenticated reports whether the identity requires credentials, unlike an IP address. The
-// "auth" scheme in a requested ACL stands for all such identities of the client.
+// isAuthenticated reports whether a client must present credentials to get this identity, as for a
+// user name but not for an IP address. When a client sets an ACL with the scheme "auth", that
+// stands for all its authenticated identities.
 func (i Identity) isAuthenticated() bool {
 	return i.Scheme == "digest" || i.Scheme == "x509" || i.Scheme == "sasl"
 }
 
-// maxACLBytes limits an ACL to about a thousand users. Every operation on a znode reads its ACL,
-// and the "auth" scheme can expand a few bytes of a request into kilobytes.
+// maxACLBytes limits the size of a znode's ACL, and suffices for about a thousand users. Without a
+// limit, a client could slow the server down cheaply: every operation on a znode reads its ACL, and
+// a short entry with the scheme "auth" expands to all the client's identities.
 const maxACLBytes = 64 << 10
 
 // size returns the approximate memory that the identity uses, in bytes.

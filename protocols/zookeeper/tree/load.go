@@ -96,9 +96,10 @@ func (l *LoadStatus) InProgress() bool { return l.Parts > 0 && !l.Done }
 // has other znodes.
 const NotEmptyError = "the cluster has znodes that are not from this backup"
 
-// zxidsPerCluster is the size of a cluster's range of zxids, equal to 256 ZooKeeper epochs. A
-// cluster that loads a backup starts at the next multiple, because a client refuses servers whose
-// zxid is lower than one it has seen, and it may have seen zxids assigned after the backup.
+// zxidsPerCluster is the gap that is left in the zxids when a cluster is restored from a backup:
+// the restored cluster continues at the next multiple of this value, which equals 256 ZooKeeper
+// epochs. The gap is needed because clients may have seen zxids from after the backup, and refuse a
+// server whose zxid is lower.
 const zxidsPerCluster = 1 << 40
 
 // load adds one part of a backup to the tree, and returns how much of the backup has been loaded.

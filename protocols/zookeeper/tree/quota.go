@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// As ZooKeeper's tools expect, the quota of a path is stored in two znodes below
-// /zookeeper/quota<path>: the limits in zookeeper_limits, and the usage in zookeeper_stats.
+// These constants form the paths of the two znodes that store a quota, as ZooKeeper's tools expect.
+// For a quota on /a, the limits are in /zookeeper/quota/a/zookeeper_limits, and the usage is in
+// /zookeeper/quota/a/zookeeper_stats.
 const (
 	quotaRoot  = "/zookeeper/quota"
 	limitsNode = "/zookeeper_limits"
@@ -58,8 +59,9 @@ func quotaValue(text, name string) int64 {
 }
 
 // addUsage adds nodeCount znodes and byteCount bytes to the recorded usage of the quota that covers
-// path. Both may be negative. If path is a newly created zookeeper_stats znode, in which a quota's
-// usage is stored, addUsage first counts the existing usage.
+// path. Both may be negative. ZooKeeper stores a quota's usage in a znode named zookeeper_stats. If
+// path is such a znode and has just been created, addUsage also initializes it by counting what the
+// quota covers.
 func (c *txn) addUsage(path string, nodeCount, byteCount int) {
 	if of, ok := strings.CutPrefix(path, quotaRoot); ok && nodeCount > 0 {
 		if of, ok = strings.CutSuffix(of, statsNode); ok {

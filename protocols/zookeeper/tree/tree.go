@@ -71,10 +71,10 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	return nil
 }
 
-// maxClockSkew is the largest backward jump, in milliseconds, that the clock for znode timestamps
-// ignores. That clock follows the leader's timestamps in the log, and successive leaders' clocks
-// differ slightly. A larger jump means that an earlier leader's clock was wrong. The clock is then
-// set back, because it would otherwise stand still until real time caught up.
+// maxClockSkew is the largest difference between successive leaders' clocks, in milliseconds, that
+// counts as normal. If a new leader's clock is behind by at most this much, znode timestamps stand
+// still until it catches up. A larger difference means that the earlier leader's clock was wrong,
+// so the timestamps jump back instead.
 const maxClockSkew = 60_000
 
 // Execute executes a batch of replicated operations on the tree of znodes. It appends their
@@ -95,8 +95,8 @@ func (t *Tree) Execute(batch Batch, dst Outcomes) Outcomes {
 	return dst
 }
 
-// Query answers a read-only command and reports whether it knows the command. It knows only Probe,
-// an empty query that checks the leader; clients' reads use Tree.Read.
+// Query answers a Probe, the empty query by which a server checks that the leader has a quorum. It
+// returns false for any other command; clients' reads go through Tree.Read instead.
 func (t *Tree) Query(command protocols.Command) (protocols.Result, bool) {
 	_, probe := command.(Probe)
 	return nil, probe

@@ -196,8 +196,9 @@ func (c *txn) check(o Operation) Result {
 	return Result{Code: code}
 }
 
-// multi executes all parts of a Multi, or none if one fails. As in ZooKeeper, a part's Flags decide
-// which kind of znode it creates, except that a TTL znode needs the opcode CreateTTL.
+// multi executes all operations of a Multi, ZooKeeper's atomic transaction, or none if one fails.
+// As in ZooKeeper, an operation that creates a znode takes the znode's kind from its Flags, not
+// from its opcode. Only a TTL znode also needs the opcode CreateTTL.
 func (c *txn) multi(o Operation) Result {
 	parts := slices.Clone(o.Parts)
 	for i := range parts {
