@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 func transfer(id int, session uint64, from, to string, amount int64, moved bool, invoke, ret int64) Operation {
@@ -41,7 +42,8 @@ func TestTransfersJoinKeys(t *testing.T) {
 	result := mustCheck(t, torn, KV())
 	if result.Status != verdict.Violated || result.Key != "a" ||
 		!result.Explanation.Has("history.linearizable.no-order") || result.OffendingID != 12 ||
-		!strings.Contains(render.English(result.Explanation), "client 1: transfer 4 from a to b → ok") {
+		!rendertest.Says(result.Explanation, `<history.label Client=<history.client Session=1> Node= Response=<history.response.ok> `+
+			`Request=<history.request.transfer Amount=4 From=a To=b ReadKey=>>`) {
 		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 	for _, op := range result.Counterexample {
@@ -50,7 +52,7 @@ func TestTransfersJoinKeys(t *testing.T) {
 		}
 	}
 	var page bytes.Buffer
-	if err := Visualize(&page, torn, result, nil, render.English); err != nil || !strings.Contains(page.String(), "transfer 4 from a to b") {
+	if err := Visualize(&page, torn, result, nil, render.English); err != nil || !rendertest.Says(page.String(), `<history.request.transfer Amount=4 From=a To=b ReadKey=>`) {
 		t.Errorf("%v", err)
 	}
 	atomic := bank(transfer(10, 1, "a", "b", 4, true, 10, 20), readOf(11, "b", "14", 11, 12), readOf(12, "a", "6", 13, 14))
@@ -136,8 +138,12 @@ func TestTransfersReadAtomically(t *testing.T) {
 		t.Errorf("%s", render.English(result.Explanation))
 	}
 	result := mustCheck(t, crossed("10"), KV())
-	if result.Status != verdict.Violated || !strings.Contains(render.English(result.Explanation), "client 1 transferred 4 from a to d and got 10 for b between 10 ns and 20 ns") ||
-		!strings.Contains(render.English(result.Explanation), "client 2: transfer 3 from b to e, reading a → ok; 10") {
+	const offender = `<history.event.transfer Client=<history.client Session=1> Amount=4 From=a To=d ReadKey=b Value=10 ` +
+		`When=<history.time.between From=10 ns To=20 ns>>`
+	const other = `<history.label Client=<history.client Session=2> Node= ` +
+		`Request=<history.request.transfer Amount=3 From=b To=e ReadKey=a> ` +
+		`Response=<list.clauses First=<history.response.ok> Second=10>>`
+	if result.Status != verdict.Violated || !rendertest.Says(result.Explanation, offender) || !rendertest.Says(result.Explanation, other) {
 		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 	nothing := withReadKey(transfer(14, 1, "a", "b", 4, true, 10, 20), "d", Value{})

@@ -3,13 +3,13 @@ package history
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // causalOracle checks causal memory by its definition. It computes the causal order by brute force,
@@ -244,7 +244,7 @@ func TestCausalBounds(t *testing.T) {
 		history[i] = shortOp(1, int64(i), Write, fmt.Sprint(i))
 	}
 	result, err := CheckCausal(history, nil, Nanoseconds)
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "20001 operations") {
+	if err != nil || result.Status != verdict.Unknown || !rendertest.Says(result.Explanation, `<history.unknown.too-long Operations=20001>`) {
 		t.Errorf("%+v, %v", result, err)
 	}
 	history = History{{ID: 1, Session: 1, Key: "x", Kind: Append, In: Some("a"), Outcome: OK}}

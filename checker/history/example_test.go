@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
-	"quorumlab/sim/render"
 )
 
 // Client B reads the old value although client A's second write has already finished.
@@ -24,8 +23,8 @@ func ExampleCheck() {
 		log.Fatal(err)
 	}
 	fmt.Println(result.Status, result.Counterexample.IDs())
-	fmt.Println(render.English(result.Explanation))
+	fmt.Println(result.Explanation.ID) // render.English(result.Explanation) is the sentence for people.
 	// Output:
 	// violated [1 2 3]
-	// Stale read: B got V0 at 7.0 s, although A's write of V1 finished at 6.0 s.
+	// history.linearizable.stale-read
 }

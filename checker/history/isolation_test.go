@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // TestTransactionsInAHistory checks that transactions are separated from other operations,
@@ -24,8 +26,16 @@ func TestTransactionsInAHistory(t *testing.T) {
 	if len(single) != 1 || len(transactions) != 2 || transactions[0].Client != "b" {
 		t.Fatalf("%+v, %+v", single, transactions)
 	}
-	if wants, saw := render.English(history[1].DescribeRequest()), render.English(history[1].DescribeResponse()); wants != "read x; append 2 to y; read y" || saw != "x = [1], y = []" {
-		t.Errorf("%q, %q", wants, saw)
+	wantRequest := i18n.Clauses(
+		i18n.New("history.request.read", "Key", "x"),
+		i18n.New("history.request.append", "Key", "y", "Value", "2"),
+		i18n.New("history.request.read", "Key", "y"))
+	if got := history[1].DescribeRequest(); render.English(got) != render.English(wantRequest) {
+		t.Errorf("the request is %v, want %v", got, wantRequest)
+	}
+	const wantResponse = `^<list.comma First=<history.response.list Key=x Elements=1> Second=<history.response.list Key=y Elements=>>$`
+	if got := history[1].DescribeResponse(); !rendertest.Says(got, wantResponse) {
+		t.Errorf("the response is %v, want %s", got, wantResponse)
 	}
 	if _, err := Check(context.Background(), history, KV(), Options{}); err == nil || !strings.Contains(err.Error(), "transaction") {
 		t.Errorf("a model took it: %v", err)
@@ -54,7 +64,8 @@ func TestAnomalies(t *testing.T) {
 		{
 			"nobody wrote it", "read-uncommitted", garbageRead,
 			[]int{1},
-			"Garbage read: transaction T1 (client 1) read x = [7], but no transaction wrote 7.",
+			`<history.anomaly.garbage-read Detail=<history.isolation.unwritten Value=7 ` +
+				`Read=<history.txn-read Txn=<history.txn Name=T1 Client=<history.client Session=1>> Result=<history.response.list Key=x Elements=7>>>>`,
 			History{txn(1, 1, reads("x", "7"))},
 		},
 		{"twice", "read-uncommitted", duplicateElements, []int{2}, "", History{txn(1, 1, writes("x", "1")), txn(2, 2, reads("x", "1", "1"))}},
@@ -67,7 +78,9 @@ func TestAnomalies(t *testing.T) {
 		{
 			"own write not seen", "read-uncommitted", internalInconsistency,
 			[]int{1},
-			"Internal inconsistency: transaction T1 (client 1) read x = [], although it had itself written 1 before.",
+			`<history.anomaly.internal ` +
+				`Detail=<history.isolation.own-write Value=1 Read=<history.txn-read Txn=<history.txn Name=T1 Client=<history.client ` +
+				`Session=1>> Result=<history.response.list Key=x Elements=>>>>`,
 			History{txn(1, 1, writes("x", "1"), reads("x"))},
 		},
 		{"dirty write", "read-uncommitted", g0, []int{1, 2}, "", History{
@@ -80,7 +93,10 @@ func TestAnomalies(t *testing.T) {
 		{
 			"aborted", "read-committed", g1a,
 			[]int{2, 1},
-			"Aborted read (G1a): transaction T2 (client 2) read x = [1], although T1 (client 1), which wrote 1, aborted.",
+			`<history.anomaly.G1a Name=G1a ` +
+				`Detail=<history.isolation.aborted Writer=<history.txn Name=T1 Client=<history.client Session=1>> ` +
+				`Value=1 Read=<history.txn-read Txn=<history.txn Name=T2 Client=<history.client Session=2>> Result=<history.response.list ` +
+				`Key=x Elements=1>>>>`,
 			History{aborted, txn(2, 2, reads("x", "1"))},
 		},
 		{"intermediate", "read-committed", g1b, []int{2, 1}, "", History{txn(1, 1, writes("x", "1"), writes("x", "2")), txn(2, 2, reads("x", "1"))}},
@@ -92,15 +108,20 @@ func TestAnomalies(t *testing.T) {
 		{
 			"read skew", "consistent-view", gSingle,
 			[]int{2, 1},
-			"Read skew (G-single): transactions T2 (client 2) and T1 (client 1) cannot be ordered. " +
-				"T2 must precede T1, because T2 did not see T1's write of 1 to x. T1 must precede T2, because T2 read T1's write of 1 to y.",
+			`<history.anomaly.G-single Name=G-single ` +
+				`Detail=<history.isolation.cycle Txns=<list.and First=<history.txn Name=T2 Client=<history.client ` +
+				`Session=2>> Second=<history.txn Name=T1 Client=<history.client Session=1>>> Reasons=<list.sentences ` +
+				`First=<history.dependency.rw First=T2 Second=T1 Value=1 Key=x> Second=<history.dependency.wr First=T1 ` +
+				`Second=T2 Value=1 Key=y>>>>`,
 			History{txn(1, 1, writes("x", "1"), writes("y", "1")), txn(2, 1, reads("x"), reads("y", "1")), txn(3, 20, reads("x", "1"))},
 		},
 		{"fractured read of an unknown outcome", "consistent-view", gSingle, []int{2, 1}, "", History{unknown, txn(2, 1, reads("x", "1"), reads("y"))}},
 		{
 			"lost update, nobody looked", "consistent-view", lostUpdate,
 			[]int{2, 3},
-			"Lost update: transactions T2 (client 2) and T3 (client 3) both read 0 as the latest value of x, and both then wrote to it.",
+			`<history.anomaly.lost-update ` +
+				`Detail=<history.isolation.lost-update Value=0 Key=x First=<history.txn Name=T2 Client=<history.client ` +
+				`Session=2>> Second=<history.txn Name=T3 Client=<history.client Session=3>>>>`,
 			History{txn(1, 1, writes("x", "0")), txn(2, 2, reads("x", "0"), writes("x", "1")), txn(3, 2, reads("x", "0"), writes("x", "2"))},
 		},
 		{"lost update, of which the result was read", "consistent-view", lostUpdate, []int{1, 2}, "", History{
@@ -115,8 +136,11 @@ func TestAnomalies(t *testing.T) {
 		{
 			"stale read", "strict-serializable", gSingle + realtimeSuffix,
 			[]int{2, 1},
-			"Dependency cycle (G-single-realtime): transactions T2 (client 2) and T1 (client 1) cannot be ordered. " +
-				"T2 must precede T1, because T2 did not see T1's write of 1 to x. T1 must precede T2, because T1 had finished when T2 began in line 20.",
+			`<history.anomaly.ordered-cycle Name=G-single-realtime ` +
+				`Detail=<history.isolation.cycle Txns=<list.and First=<history.txn Name=T2 Client=<history.client ` +
+				`Session=2>> Second=<history.txn Name=T1 Client=<history.client Session=1>>> Reasons=<list.sentences ` +
+				`First=<history.dependency.rw First=T2 Second=T1 Value=1 Key=x> Second=<history.dependency.rt First=T1 ` +
+				`Second=T2 At=<history.time.line Line=20>>>>>`,
 			History{txn(1, 1, writes("x", "1")), txn(2, 20, reads("x")), txn(3, 40, reads("x", "1"))},
 		},
 		{"perhaps it never happened", "", "", nil, "", History{unknown, txn(2, 20, reads("x"))}},
@@ -138,7 +162,7 @@ func TestAnomalies(t *testing.T) {
 				ids = append(ids, w.ID)
 			}
 			strict := result.Levels[strictSerializable]
-			if strict.Anomaly != test.anomaly || !slices.Equal(ids, test.ids) || test.words != "" && render.English(strict.Explanation) != test.words {
+			if strict.Anomaly != test.anomaly || !slices.Equal(ids, test.ids) || test.words != "" && !rendertest.Says(strict.Explanation, "^"+test.words+"$") {
 				t.Errorf("found %s by %v: %s", strict.Anomaly, ids, render.English(strict.Explanation))
 			}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // drawSessions generates a tiny history of two keys, in which the operations of a session do not
@@ -126,9 +127,13 @@ func TestSequentialIsNotByKey(t *testing.T) {
 		history[i].Key = key
 	}
 	result := sequential(t, history)
-	const want = `No sequential order: no interleaving of these sessions explains their responses: client 1: write x=1, then read y → nothing; ` +
-		`client 2: write y=1, then read x → nothing.`
-	if result.Status != verdict.Violated || len(result.Counterexample) != 4 || render.English(result.Explanation) != want {
+	session := func(client, written, read string) string {
+		return `<history.sequential.session Client=<history.client Session=` + client + `> Events=<history.then ` +
+			`First=<history.request.write Value=1 Key=` + written + `> ` +
+			`Second=<history.request-and-response Request=<history.request.read Key=` + read + `> Response=<history.value.absent>>>>`
+	}
+	want := `^<history.sequential.no-order Sessions=<list.clauses First=` + session("1", "x", "y") + ` Second=` + session("2", "y", "x") + `>>$`
+	if result.Status != verdict.Violated || len(result.Counterexample) != 4 || !rendertest.Says(result.Explanation, want) {
 		t.Errorf("%+v", result)
 	}
 	history[3].Out = Some("1")

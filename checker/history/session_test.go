@@ -3,13 +3,14 @@ package history
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // sessionOracle checks a session guarantee by its definition. It tries every sequence of values
@@ -279,14 +280,23 @@ func checkSessionCounterexample(t *rapid.T, g Guarantee, result Result) {
 		t.Fatalf("%s: %+v", g, result)
 	}
 	for _, op := range result.Counterexample {
-		want := "found no value"
+		id := "history.event.read-absent"
 		if op.Out.Present {
-			want = "got " + render.English(op.Out.describe())
+			id = "history.event.read"
 		}
-		if !strings.Contains(render.English(result.Explanation), want) && op.Kind == Read {
+		if op.Kind == Read && !mentionsRead(result.Explanation, id, op.Out) {
 			t.Fatalf("%s: %v is not explained: %s", g, op, render.English(result.Explanation))
 		}
 	}
+}
+
+// mentionsRead reports whether m contains a message with the given ID. If value is present, it must
+// be that message's argument Value.
+func mentionsRead(m i18n.Message, id string, value Value) bool {
+	return slices.ContainsFunc(m.Args, func(arg i18n.Arg) bool {
+		return m.ID == id && (!value.Present || arg.Name == "Value" && arg.Message.Equal(value.describe())) ||
+			mentionsRead(arg.Message, id, value)
+	})
 }
 
 // shortOp returns a read or write of the key x that is invoked at the given microsecond and takes
@@ -319,43 +329,47 @@ func TestSessionCounterexamples(t *testing.T) {
 			History{shortOp(1, 1, Write, "a"), shortOp(1, 2, Read, "old")},
 			ReadYourWrites,
 			[]int{1, 2},
-			"Own write missed: a client did not see its own write of x. Since c1 wrote a to x between 1 µs and 1.5 µs, " +
-				"then c1 got old for x between 2 µs and 2.5 µs, old must be at least as new as a. The initial value, old, is older than a.",
+			`<history.session.read-your-writes Key=x>\s*<history.session-order.implied Newer=old Older=a Events=<history.then ` +
+				`First=<history.event.write Client=c1 Value=a Key=x When=<history.time.between From=1 µs To=1\.5 µs>> ` +
+				`Second=<history.event.read Client=c1 Value=old Key=x When=<history.time.between From=2 µs To=2\.5 µs>>>>` +
+				`\s*<history.session-order.initial Older=old Newer=a>`,
 		},
 		{
 			"an own write of a key without an initial value is not seen",
 			History{atKey("y", shortOp(1, 1, Write, "a")), atKey("y", shortOp(1, 2, Read, ""))},
 			ReadYourWrites,
 			[]int{1, 2},
-			"c1 found no value for y between 2 µs and 2.5 µs, the empty state must be at least as new as a.",
+			`<history.session-order.implied ` +
+				`Events=.*<history.event.read-absent Client=c1 Key=y When=<history.time.between From=2 µs To=2\.5 µs>>.* ` +
+				`Newer=<history.value.empty-state> Older=a>`,
 		},
 		{
 			"a read goes back",
 			History{shortOp(1, 1, Write, "a"), shortOp(2, 2, Read, "a"), shortOp(2, 3, Read, "old")},
 			MonotonicReads,
 			[]int{2, 3},
-			"old must be at least as new as a",
+			`<history.session-order.implied Newer=old Older=a>`,
 		},
 		{
 			"writes are seen out of order",
 			History{shortOp(1, 1, Write, "a"), shortOp(1, 2, Write, "b"), shortOp(2, 3, Read, "b"), shortOp(2, 4, Read, "a")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
-			"b must be at least as new as a",
+			`<history.session-order.implied Newer=b Older=a>`,
 		},
 		{
 			"of two keys the later is seen without the earlier",
 			History{shortOp(1, 1, Write, "a"), atKey("y", shortOp(1, 2, Write, "b")), atKey("y", shortOp(2, 3, Read, "b")), shortOp(2, 4, Read, "old")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
-			"The initial value, old, is older than a.",
+			`<history.session-order.initial Older=old Newer=a>`,
 		},
 		{
 			"an answer is seen without the question",
 			History{shortOp(1, 1, Write, "a"), shortOp(2, 2, Read, "a"), atKey("y", shortOp(2, 3, Write, "b")), atKey("y", shortOp(3, 4, Read, "b")), shortOp(3, 5, Read, "old")},
 			WritesFollowReads,
 			[]int{2, 3, 4, 5},
-			"c2 wrote b to y",
+			`<history.event.write Client=c2 Value=b Key=y>`,
 		},
 		{
 			"all is well", History{shortOp(1, 1, Write, "a"), shortOp(1, 2, Read, "a"), shortOp(2, 2, Read, "old"), shortOp(2, 3, Read, "a")}, "", nil, "",
@@ -387,7 +401,7 @@ func TestSessionCounterexamples(t *testing.T) {
 				continue
 			}
 			violated = append(violated, g)
-			if g == test.guarantee && (len(result.Counterexample) != len(test.counterexample) || !strings.Contains(render.English(result.Explanation), test.says)) {
+			if g == test.guarantee && (len(result.Counterexample) != len(test.counterexample) || !rendertest.Says(result.Explanation, test.says)) {
 				t.Errorf("%s: %s\n%v", test.name, render.English(result.Explanation), result.Counterexample)
 			}
 		}
@@ -426,7 +440,7 @@ func TestSeenTwice(t *testing.T) {
 func TestSessionsRejectUnsupportedHistories(t *testing.T) {
 	history := History{{ID: 1, Kind: Append, In: Some("a"), Outcome: OK}}
 	result, err := CheckSessions(history, MonotonicReads, nil, Nanoseconds)
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "kind append") {
+	if err != nil || result.Status != verdict.Unknown || !result.Explanation.Equal(i18n.New("history.unknown.unsupported-kind", "Kind", Append)) {
 		t.Error(result, err)
 	}
 	history[0].ID, history = 2, append(history, history[0])

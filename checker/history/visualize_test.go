@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // oneViolatedKey returns a history of two keys, one of which is not linearizable. It has every kind
@@ -39,10 +41,13 @@ func TestVisualize(t *testing.T) {
 	}
 	page := first.String()
 	for _, want := range []string{
-		`client 4: read bad → a1`, `client 50: write bad=slow → unknown`, `client 103: write bad=lost3 → unknown`,
-		`client 5: write bad=refused → refused: no-quorum`, "partition {N1} | {N2, N3}",
+		`<history.label Client=<history.client Session=4> Node= Request=<history.request.read Key=bad> Response=a1>`,
+		`<history.label Client=<history.client Session=50> Node= Request=<history.request.write Key=bad Value=slow> Response=<history.response.info>>`,
+		`<history.label Client=<history.client Session=103> Node= Request=<history.request.write Key=bad Value=lost3> Response=<history.response.info>>`,
+		`<history.label Client=<history.client Session=5> Node= Request=<history.request.write Key=bad Value=refused> Response=<history.response.fail Error=no-quorum>>`,
+		regexp.QuoteMeta(faults[0].Name),
 	} {
-		if !strings.Contains(page, want) {
+		if !rendertest.Says(page, want) {
 			t.Errorf("the page does not show %s", want)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
-	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // The symbol and the status describe the property; the rest of the line compares it with the
@@ -18,26 +18,50 @@ func TestLine(t *testing.T) {
 		change   func(*verdict.Verdict)
 		want     string
 	}{
-		{holds, holds, nil, "✓ p: holds, as expected"},
-		{violated, violated, nil, "✗ p: violated, as this run is meant to show"},
-		{violated, holds, func(v *verdict.Verdict) { v.Detail, v.Step = i18n.Plain("n1 forgot x"), 7 }, "✗ p: violated, but it should hold — n1 forgot x (step 7)"},
-		{holds, violated, nil, "! p: holds, but this run is meant to show a violation"},
-		{holds, open, nil, "✓ p: holds; this run does not require it"},
-		{violated, open, nil, "✗ p: violated; this run does not require it"},
-		{unknown, holds, func(v *verdict.Verdict) { v.Detail = i18n.Plain("the search was not over") }, "? p: unknown, but it should hold — the search was not over"},
-		{holds, holds, func(v *verdict.Verdict) { v.Exercised = 0 }, "– p: not exercised"},
-		{holds, violated, func(v *verdict.Verdict) { v.Exercised = 0 }, "– p: not exercised, but this run is meant to show a violation"},
-		{violated, "", nil, "✗ p: violated"}, // A user changed the run, so nothing is expected.
-		{violated, violated, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("nobody was answered"), i18n.Plain("0%") }, "✗ nobody was answered, as this run is meant to show"},
-		{violated, holds, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("nobody was answered"), i18n.Plain("100%") }, "✗ nobody was answered, but the scenario expects 100%"},
-		{holds, violated, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("all were answered"), i18n.Plain("0%") }, "! all were answered, but the scenario expects 0%"},
+		{holds, holds, nil, `<verdict.line Symbol=✓ Property=p Text=<verdict.as-expected Text=<verdict.status.holds>>>`},
+		{violated, violated, nil, `<verdict.line Symbol=✗ Property=p Text=<verdict.expected-violation Text=<verdict.status.violated>>>`},
+		{
+			violated, holds, func(v *verdict.Verdict) { v.Detail, v.Step = i18n.Plain("n1 forgot x"), 7 },
+			`<verdict.line Symbol=✗ Property=p ` +
+				`Text=<verdict.at-step Step=7 Text=<verdict.with-detail Detail=n1 forgot x Text=<verdict.should-hold ` +
+				`Text=<verdict.status.violated>>>>>`,
+		},
+		{holds, violated, nil, `<verdict.line Symbol=! Property=p Text=<verdict.missing-violation Text=<verdict.status.holds>>>`},
+		{holds, open, nil, `<verdict.line Symbol=✓ Property=p Text=<verdict.not-required Text=<verdict.status.holds>>>`},
+		{violated, open, nil, `<verdict.line Symbol=✗ Property=p Text=<verdict.not-required Text=<verdict.status.violated>>>`},
+		{
+			unknown, holds, func(v *verdict.Verdict) { v.Detail = i18n.Plain("the search was not over") },
+			`<verdict.line Symbol=\? Property=p ` +
+				`Text=<verdict.with-detail Detail=the search was not over Text=<verdict.should-hold Text=<verdict.status.unknown>>>>`,
+		},
+		{
+			holds, holds, func(v *verdict.Verdict) { v.Exercised = 0 },
+			`<verdict.line Symbol=– Property=p Text=<verdict.status.vacuous>>`,
+		},
+		{
+			holds, violated, func(v *verdict.Verdict) { v.Exercised = 0 },
+			`<verdict.line Symbol=– Property=p Text=<verdict.missing-violation Text=<verdict.status.vacuous>>>`,
+		},
+		{violated, "", nil, `<verdict.line Symbol=✗ Property=p Text=<verdict.status.violated>>`}, // A user changed the run, so nothing is expected.
+		{
+			violated, violated, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("nobody was answered"), i18n.Plain("0%") },
+			`<verdict.measurement-line Symbol=✗ Text=<verdict.expected-violation Text=nobody was answered>>`,
+		},
+		{
+			violated, holds, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("nobody was answered"), i18n.Plain("100%") },
+			`<verdict.measurement-line Symbol=✗ Text=<verdict.outside-bound Text=nobody was answered Bound=100%>>`,
+		},
+		{
+			holds, violated, func(v *verdict.Verdict) { v.Measured, v.Bound = i18n.Plain("all were answered"), i18n.Plain("0%") },
+			`<verdict.measurement-line Symbol=! Text=<verdict.outside-bound Text=all were answered Bound=0%>>`,
+		},
 	} {
 		v := verdict.Verdict{Property: "p", Status: c.status, Exercised: 1}
 		if c.change != nil {
 			c.change(&v)
 		}
 		v.Expect(c.expected)
-		if got := render.English(v.Line()); got != c.want {
+		if got := v.Line(); !rendertest.Says(got, "^"+c.want+"$") {
 			t.Errorf("%s\nwant %s", got, c.want)
 		}
 	}

@@ -2,11 +2,11 @@ package runner
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // Scenarios with applications and no expectations are checked against the applications' invariants.
@@ -48,11 +48,17 @@ func TestApplicationEvents(t *testing.T) {
 		scenario, run string
 		tells         []string
 	}{
-		{"scheduled-jobs", "repeatable", []string{"ann finishes job 1, due at 3.0 s, which bob has already run", "overlap: for 3"}},
-		{"locks", "mutex", []string{"at once for 8"}}, // The overlap is a quarter of 32 s.
-		{"audit", "main", []string{"half of transfer 1.3 is missing", "came up to 3."}},
-		{"configuration", "disconf", []string{"subscribers skipped"}},
-		{"locks", "lease", []string{"ann acquires", "bob acquires", "ann releases", "bob releases", "several more times"}},
+		{"scheduled-jobs", "repeatable", []string{`<run.event.job-repeated Node=ann Job=1 Due=3\.0 s Earlier=bob>`, `<run.summary.job-overlap Duration=3.*>`}},
+		{"locks", "mutex", []string{`<run.summary.lock-overlap Duration=8.*>`}}, // The overlap is a quarter of 32 s.
+		{"audit", "main", []string{`<run.event.half-transfer Transfer=1\.3>`, `<run.summary.booking-delay Duration=3\..*>`}},
+		{"configuration", "disconf", []string{`<run.summary.versions-skipped>`}},
+		{"locks", "lease", []string{
+			`<narrate.note.with-subject Node=ann Action=.*<narrate.note.lock-acquired>.*>`,
+			`<narrate.note.with-subject Node=bob Action=.*<narrate.note.lock-acquired>.*>`,
+			`<narrate.note.with-subject Node=ann Action=.*<narrate.note.lock-released>.*>`,
+			`<narrate.note.with-subject Node=bob Action=.*<narrate.note.lock-released>.*>`,
+			`<run.event.more-lock-handoffs>`,
+		}},
 	} {
 		scenario, err := lab.LoadBuiltin(test.scenario)
 		if err != nil {
@@ -65,7 +71,8 @@ func TestApplicationEvents(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, text := range test.tells {
-				if !slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(render.English(l.Text), text) }) {
+				pattern := rendertest.MustCompile("en", text)
+				if !slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return pattern.MatchString(render.English(l.Text)) }) {
 					t.Errorf("%s, %s, seed %d does not tell %q: %+v", test.scenario, test.run, seed+1, text, report.Runs[0].Events)
 				}
 			}

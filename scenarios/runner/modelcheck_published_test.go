@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // publishedLengths holds the lengths of the shortest published counterexamples for ZooKeeper's bugs.
@@ -29,8 +30,9 @@ var publishedLengths = map[string]int{
 
 // minorSteps matches the steps that the published counterexamples do not count, such as votes,
 // discovery before ACKEPOCH, fsyncs, and the round trip of the read that reveals the bug.
-var minorSteps = regexp.MustCompile(`^\S+ receives from \S+: (Notification|FollowerInfo|LeaderInfo|Request|ReadIndex|ReadIndexReply|Ping|Pong)\b` +
-	`|fsync completes$|: disconnected from |timer fires: finalize$|receives the request of`)
+var minorSteps = rendertest.MustCompile("en",
+	`^<model.step.deliver Message=(Notification|FollowerInfo|LeaderInfo|Request|ReadIndex|ReadIndexReply|Ping|Pong)\b.*>`+
+		`|<model.step.fsync>$|<model.step.disconnect>|<model.step.fire Timer=finalize>$|<model.step.request>`)
 
 // TestRunsAreNoLongerThanPublished checks that the counterexamples for ZooKeeper's bugs are no
 // longer than the published ones, when counted in equally coarse steps. Everything before the start

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // TestSlowClustersAreStable runs every replicated protocol and the service at the slowest
@@ -78,13 +79,13 @@ func TestStabilityVerdicts(t *testing.T) {
 		{"healthy", `protocol: raft`, verdict.Holds, ""},
 		{"a fault ends the check", `protocol: raft, timeline: [{at: 8s, crash: leader}]`, verdict.Holds, ""},
 		{"a planned handover ends it", `protocol: zab, parameters: {counterMax: 3}`, verdict.Holds, ""},
-		{"no time without a fault", `protocol: raft, timeline: [{at: 0s, crash: n1}]`, verdict.Unknown, "did not agree"},
-		{"heartbeats are lost", `protocol: raft, links: {loss: 60%}`, verdict.Violated, "stopped"},
+		{"no time without a fault", `protocol: raft, timeline: [{at: 0s, crash: n1}]`, verdict.Unknown, `<check.stability.no-leader>`},
+		{"heartbeats are lost", `protocol: raft, links: {loss: 60%}`, verdict.Violated, `<check.stability.stopped-leading>|<check.stability.stopped-following>`},
 		{
 			"the session is too short for the distance",
 			service + `, parameters: {ttl: 20, syncLimit: 50, initLimit: 100}, links: {delay: 5ms, between: [` +
 				`{from: n1, to: n3, delay: 350ms}, {from: n2, to: n3, delay: 350ms}]}`,
-			verdict.Violated, "ann was disconnected",
+			verdict.Violated, `<check.stability.disconnected Node=ann>`,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -101,7 +102,7 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v := findVerdict(t, result, property.Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.wantDetail) {
+			if v := findVerdict(t, result, property.Stability, ""); v.Status != c.want || !rendertest.Says(v.Detail, c.wantDetail) {
 				t.Errorf("got %s; want %s with %q", render.English(v.Line()), c.want, c.wantDetail)
 			}
 		})

@@ -20,7 +20,7 @@ func TestWriteJSONAddsEnglishToACopy(t *testing.T) {
 	if err := json.Unmarshal([]byte(out.String()), &read); err != nil {
 		t.Fatal(err)
 	}
-	if got := *read.Messages["key"][0]; got.Text != "a and b" || render.In("zh", got) != render.In("zh", message) {
+	if got := *read.Messages["key"][0]; got.Text != render.English(message) || render.In("zh", got) != render.In("zh", message) {
 		t.Errorf("the message was read back as %#v", got)
 	}
 	if message.Text != "" {

@@ -7,15 +7,22 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 func ExampleIn() {
 	nodes := i18n.And("n1", "n2", "n3")
 	fmt.Println(render.In("en", nodes))
 	fmt.Println(render.In("zh", nodes))
-	// Output:
-	// n1, n2 and n3
-	// n1、n2 和 n3
+}
+
+func TestConjunctionJoinsOnlyTheLastTwoItems(t *testing.T) {
+	for _, lang := range render.Languages() {
+		got := render.In(lang, i18n.And("n1", "n2", "n3"))
+		if !rendertest.SaysIn(lang, got, `^<list.and First=<list.comma First=n1 Second=n2> Second=n3>$`) {
+			t.Errorf("the list in %s is %q", lang, got)
+		}
+	}
 }
 
 func TestFallbacks(t *testing.T) {
@@ -26,7 +33,7 @@ func TestFallbacks(t *testing.T) {
 	}{
 		{"zh", i18n.Plain("as written"), "as written"},
 		{"zh", i18n.Lookup("nowhere.defined", "the author's English"), "the author's English"},
-		{"fr", i18n.Or("a", "b"), "a or b"},
+		{"fr", i18n.Or("a", "b"), render.English(i18n.Or("a", "b"))},
 		{"en", i18n.Message{ID: "nowhere.defined"}, "nowhere.defined()"},
 		{"en", i18n.Message{}, ""},
 	} {

@@ -70,7 +70,7 @@
 //
 //	expect note leading at n2 [once | 3 times]     expect no note leading at n1
 //	expect note "TRUNC" at n3            by text; by kind and text: expect note role looking
-//	expect c1 got ok                     the reply as the output shows it; expect c1 waits
+//	expect c1 got ok                     or a value, nothing, refused: REASON, unknown: REASON; expect c1 waits
 //	expect n1.Role is leading            a field of the node's state; also: is not
 //	expect n1.Log has 3                  the length of a slice or map
 //	expect n1.disk.Meta.Epoch is 2       a field of the durable state on the node's disk

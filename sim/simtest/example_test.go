@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"fmt"
 	"log"
+	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -34,10 +35,13 @@ expect note role follower at n1
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Print(output)
+	// The output repeats each line of the script. The indented lines below it narrate what happened.
+	for line := range strings.Lines(output) {
+		if !strings.HasPrefix(line, " ") {
+			fmt.Print(line)
+		}
+	}
 	// Output:
 	// boot n1
-	//   n1 starts with an empty disk
-	//     is now follower
 	// expect note role follower at n1
 }

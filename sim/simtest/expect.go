@@ -13,7 +13,6 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
-	"quorumlab/sim/render"
 )
 
 // expect executes a test script's line that begins with "expect", an assertion. It dispatches on
@@ -191,7 +190,7 @@ func (p *player) expectValue(id protocols.NodeID, key, want string) {
 	if !is {
 		fail("the state machine is not a kv.KV")
 	}
-	if holds := render.English(p.narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: get, Result: result})); holds != want {
+	if holds := formatReply(p.narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: get, Result: result})); holds != want {
 		failExpectation("%s holds %s = %s", p.name(id), key, holds)
 	}
 }

@@ -27,7 +27,7 @@ func (p *player) Observe(_ *sim.World, step *sim.Step) {
 	}
 	if c := &step.Client; c.Client != 0 && !c.Invoked {
 		if c.Returned {
-			p.answers[c.Client] = render.English(p.narrator.Outcome(c))
+			p.answers[c.Client] = formatReply(p.narrator.Outcome(c))
 		}
 		p.printLine("  %s", render.English(p.narrator.Client(c)))
 	}

@@ -33,7 +33,7 @@ type player struct {
 	// sent holds the messages that nodes have sent since the script began, or since its last
 	// command "from here on".
 	sent []packet
-	// answers holds the last reply to each client, as the output shows it.
+	// answers holds the last reply to each client, as a script writes it.
 	answers map[protocols.ClientID]string
 	// copies holds the latest copy that "copy disk" made of each node's disk.
 	copies map[protocols.NodeID]protocols.Disk

@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
+	"quorumlab/sim/render/rendertest"
 )
 
 // scribe is a node of a minimal test protocol. It writes each request to its disk, then sends the
@@ -118,28 +119,28 @@ expect n1 n2 hold x = 1
 crash n1
 `)
 	want := `boot n1 n2
-  n1 starts with an empty disk
-    is now scribe
-  n2 starts with an empty disk
-    is now scribe
+  <narrate.event.starts-empty Node=n1>
+    <narrate.note.role Text=scribe>
+  <narrate.event.starts-empty Node=n2>
+    <narrate.note.role Text=scribe>
 
-# A write.
+# A write\.
 c1 asks n1: put x 1
-  n1 receives from c1: write x=1
-    starts write 1: record{Command: write x=1}
+  <narrate.event.receives Node=n1 From=c1 Content=write x=1>
+    <narrate.effect.persists Write=1 Content=record{Command: write x=1}>
 expect c1 waits
 sync n1
-  n1 has on its disk: write 1
-    delivers, slot 1: write x=1
-    sends to n2: copyOf{From: n1, Command: write x=1}
-  c1 receives from n1: ok
+  <narrate.event.persisted Node=n1 Write=1>
+    <narrate.note.with-value Action=<narrate.note.with-slot Action=<narrate.note.delivered Text=> Slot=1> Value=write x=1>
+    <narrate.effect.sends To=n2 Content=copyOf{From: n1, Command: write x=1}>
+  <narrate.event.receives Node=c1 From=n1 Content=<narrate.result.ok>>
 deliver copyOf n1→n2
-  n2 receives from n1: copyOf{From: n1, Command: write x=1}
+  <narrate.event.receives Node=n2 From=n1 Content=copyOf{From: n1, Command: write x=1}>
 expect n1 n2 hold x = 1
 crash n1
-  n1 crashes
+  <narrate.fault.crash Node=n1>
 `
-	if got != want {
+	if !rendertest.Says(got, `\A`+want+`\z`) {
 		t.Errorf("got:\n%s", got)
 	}
 }
@@ -308,9 +309,9 @@ func TestOutputMustMatchTheFile(t *testing.T) {
 	if _, problems = checkScript(s, "test", updated, false); len(problems) > 0 {
 		t.Errorf("what was written is not accepted: %v", problems)
 	}
-	spoilt := strings.Replace(string(updated), "now scribe", "now scribbler", 1)
+	spoilt := strings.Replace(string(updated), "scribe", "scribbler", 1)
 	if _, problems = checkScript(s, "test", []byte(spoilt), false); len(problems) != 1 ||
-		!strings.Contains(problems[0].Error(), "-    is now scribbler") {
+		!rendertest.Says(problems[0].Error(), `-    <narrate.note.role Text=scribbler>`) {
 		t.Errorf("another text is accepted: %v", problems)
 	}
 	if _, problems = checkScript(s, "test", []byte("-- script --\nboot n1\n"), true); len(problems) != 1 {

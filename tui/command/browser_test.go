@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"quorumlab/sim"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -43,22 +44,33 @@ func (b *browser) text(selector string) string {
 	return ask[string](b, "return document.querySelector('"+selector+"').innerText")
 }
 
-// shows fails unless an element has a text in it. It waits for the text, because a page
-// follows a link some time after the click.
-func (b *browser) shows(selector, want string) {
+// shows fails unless the text of an element matches a pattern of package rendertest. It waits for
+// the text, because a page follows a link some time after the click.
+func (b *browser) shows(selector, pattern string) {
 	b.t.Helper()
+	b.showsIn("en", selector, pattern)
+}
+
+// showsIn is like shows for a page in the language lang.
+func (b *browser) showsIn(lang, selector, pattern string) {
+	b.t.Helper()
+	want := rendertest.MustCompile(lang, pattern)
+	source := strings.TrimPrefix(want.String(), "(?m)") // JavaScript takes the flag as an argument.
 	var got string
-	b.call(http.MethodPost, "/execute/async", map[string]any{"args": []any{selector, want}, "script": `
-		const [selector, want, done] = arguments, until = performance.now() + 10000;
+	b.call(http.MethodPost, "/execute/async", map[string]any{"args": []any{selector, source}, "script": `
+		const [selector, source, done] = arguments, want = new RegExp(source, "m"), until = performance.now() + 10000;
 		const look = () => {
 			const e = document.querySelector(selector), got = e?.checkVisibility() ? e.innerText : "";
-			got.includes(want) || performance.now() > until ? done(got) : setTimeout(look, 10);
+			want.test(got) || performance.now() > until ? done(got) : setTimeout(look, 10);
 		};
 		look();`}, &got)
-	if !strings.Contains(got, want) {
-		b.t.Errorf("%s lacks %q: %.600s", selector, want, got)
+	if !want.MatchString(got) {
+		b.t.Errorf("%s lacks %q: %.600s", selector, pattern, got)
 	}
 }
+
+// linearizableViolated matches the verdict that a run is not linearizable, after its symbol.
+const linearizableViolated = `<verdict.property.linearizable>: <verdict.status.violated>`
 
 // printed returns how many A4 pages the page takes on paper.
 func (b *browser) printed() int {
@@ -106,15 +118,15 @@ func TestExportedPagesInABrowser(t *testing.T) {
 	b.screen(1280, 800, false, "screen")
 	export("cap", cli.ExitOK, "run", "cap-partition")
 	b.shows("#position", "23/")
-	b.shows("#narration", "✗ linearizable: violated")
+	b.shows("#narration", `✗ `+linearizableViolated)
 	b.shows("#summary", "V1\tV0")
 	b.shows("#inbox", "N1→N2 Append")
 	suitsAllMedia(t, b, "export")
 	b.press("g", keyRight, "l", "l", "h")
 	b.shows("#position", "2/")
-	b.shows("#verdicts", "step 23 violates it")
+	b.shows("#verdicts", `<stepper.property.holds-until Step=23>`)
 	b.click("#verdicts button")
-	b.shows("#narration", "B receives from N2: V0")
+	b.shows("#narration", `<narrate.event.receives Node=B From=N2 Content=V0>`)
 	b.press("s")
 	b.shows("#state", "N1 Role: primary")
 
@@ -123,14 +135,14 @@ func TestExportedPagesInABrowser(t *testing.T) {
 
 	// Runs of reference models, of explored worlds and of real nodes are pages like any other.
 	export("model", cli.ExitViolated, "check", "register-single", "--set", "servers=2")
-	b.shows("#narration", "GetOk(4, nothing)")
+	b.shows("#narration", `GetOk\(4, nothing\)`)
 	sound(t, b, "model")
 	export("world", cli.ExitViolated, "check", "primarybackup", "--set", "nodes=2", "--set", "reads=local", "--set", "replication=async")
-	b.shows("#narration", "linearizable: violated")
+	b.shows("#narration", linearizableViolated)
 	recordIncarnation(t, filepath.Join(folder, "life.jsonl"), "", &sim.Disk{}, 1)
 	export("life", 0)
 	b.press("g", "G")
-	b.shows("#narration", "n1 crashes")
+	b.shows("#narration", `<narrate.fault.crash Node=n1>`)
 	sound(t, b, "life")
 }
 
@@ -140,14 +152,14 @@ func TestReportPageInABrowser(t *testing.T) {
 	mustExit(t, cli.ExitOK, "report", "--protocols", "async-primary-backup,zab", "--seeds", "1", "--out", folder)
 	b.screen(1280, 800, false, "screen")
 	b.open("file://" + filepath.Join(folder, "report.html"))
-	b.shows("tbody td:nth-child(2)", "✗ violated")
+	b.shows("tbody td:nth-child(2)", `✗ <report.verdict.violated>`)
 	if n := ask[int](b, `return document.querySelectorAll("figure svg").length`); n < 6 {
 		t.Errorf("%d plots", n)
 	}
 	suitsAllMedia(t, b, "report")
 	reason := strings.TrimSuffix(b.text(".violation p"), ".")
 	b.click(".violation .button")
-	b.shows("#narration", reason)
+	b.shows("#narration", regexp.QuoteMeta(reason))
 	b.keep("report-witness")
 	sound(t, b, "witness")
 }

@@ -10,12 +10,12 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"syscall"
 	"testing"
 
 	"quorumlab/checker/explore"
 	"quorumlab/scenarios"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -41,16 +41,17 @@ func startProcess(t *testing.T, stdin io.Reader, args ...string) *process {
 	return p
 }
 
-// awaitHint reads the standard error of the process up to a line that contains text.
-func (p *process) awaitHint(t *testing.T, text string) {
+// awaitHint reads the standard error of the process up to a line that matches a pattern of
+// package rendertest.
+func (p *process) awaitHint(t *testing.T, pattern string) {
 	t.Helper()
 	for {
 		line, err := p.stderr.ReadString('\n')
-		if strings.Contains(line, text) {
+		if rendertest.Says(line, pattern) {
 			return
 		}
 		if err != nil {
-			t.Fatalf("the process never says %q: %v", text, err)
+			t.Fatalf("the process never says %q: %v", pattern, err)
 		}
 	}
 }
@@ -76,7 +77,7 @@ func (p *process) finish(t *testing.T) syscall.WaitStatus {
 // printed all the same.
 func TestInterrupt(t *testing.T) {
 	p := startProcess(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
-	p.awaitHint(t, "sweep of zab-partition")
+	p.awaitHint(t, `<command.progress.sweep Scenarios=zab-partition.*>`)
 	p.interrupt(t)
 	if status := p.finish(t); status.ExitStatus() != cli.ExitInterrupted {
 		t.Errorf("exit code %d, want %d", status.ExitStatus(), cli.ExitInterrupted)
@@ -93,7 +94,7 @@ func TestInterrupt(t *testing.T) {
 // Signals that arrive together, as those of timeout(1) do, count as one, so the partial result is printed.
 func TestSimultaneousInterruptsCountOnce(t *testing.T) {
 	p := startProcess(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
-	p.awaitHint(t, "sweep of zab-partition")
+	p.awaitHint(t, `<command.progress.sweep Scenarios=zab-partition.*>`)
 	for range 200 {
 		p.interrupt(t)
 	}

@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcmd"
@@ -105,10 +106,10 @@ func TestReplayOfIncarnations(t *testing.T) {
 		}
 	}
 	code, out, hints := replayFile(t, name, "--verbose")
-	if code != cli.ExitOK || !strings.Contains(out, "of 3 incarnations") {
+	if code != cli.ExitOK || !rendertest.Says(out, `<command.replay.same-effects Count=3>`) {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
-	if !strings.Contains(out, "✓ hold, as expected: refines-zab-spec, zab-integrity") {
+	if !rendertest.Says(out, `✓ <command.verdicts.hold>: refines-zab-spec, zab-integrity`) {
 		t.Errorf("the invariants were not checked: %s%s", out, hints)
 	}
 	checkStepAndExport(t, name)
@@ -119,7 +120,7 @@ func TestReplayDetectsARealMutant(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
 	recordIncarnation(t, name, "zab-accepted-epoch-forgotten", &sim.Disk{}, 1)
 	code, out, hints := replayFile(t, name)
-	if code != cli.ExitViolated || !strings.Contains(out, "✗ refines-zab-spec: violated") {
+	if code != cli.ExitViolated || !rendertest.Says(out, `<verdict.line Symbol=✗ Property=refines-zab-spec Text=.*<verdict.status.violated>.*>`) {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
 	if code, out, hints = replayFile(t, name, "--json"); code != cli.ExitViolated || !strings.Contains(out, `"status": "violated"`) {
@@ -132,15 +133,18 @@ func checkStepAndExport(t *testing.T, name string) {
 	t.Helper()
 	stdout, stderr, code := quorumlab(t, "step", name)
 	for _, want := range []string{
-		"What node 1 of test did from 2", "n1 receives from client 1: write a=<1>; ", "client 1 receives from n1: ok", "n1 crashes",
+		`<stepper.source.node-title Node=1 Cluster=test Start=2.*>`,
+		`<narrate.event.receives Node=n1 From=client 1 Content=write a=\x3c1\x3e>; `,
+		`<narrate.event.receives Node=client 1 From=n1 Content=<narrate.result.ok>>`,
+		`<narrate.fault.crash Node=n1>`,
 	} {
-		if code != cli.ExitOK || !strings.Contains(stdout, want) {
+		if code != cli.ExitOK || !rendertest.Says(stdout, want) {
 			t.Errorf("code %d: no %q: %s%s", code, want, stdout, stderr)
 		}
 	}
 	for _, format := range labcmd.FormatNames() {
 		stdout, stderr, code := quorumlab(t, "export", name, "--format", format)
-		if code != cli.ExitOK || !strings.Contains(stdout, "receives from client 1") {
+		if code != cli.ExitOK || !rendertest.Says(stdout, `<narrate.event.receives From=client 1>`) {
 			t.Errorf("%s: code %d: %s", format, code, stderr)
 		}
 	}

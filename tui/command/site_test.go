@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -51,7 +52,7 @@ func TestSiteInABrowser(t *testing.T) {
 		b.shows("#contents", "The CAP proof")
 		b.click(`#contents a[href*="cap-partition"]`)
 		b.shows("#narration", "Two nodes, N1 and N2")
-		for clicks := 0; !strings.HasPrefix(b.text("#narration"), "✗ linearizable"); clicks++ {
+		for clicks := 0; !rendertest.Says(b.text("#narration"), `\A✗ <verdict.property.linearizable>`); clicks++ {
 			if b.click(`[data-key="n"]`); clicks > 30 {
 				t.Fatalf("%s: Next does not lead to the violation: %s", screen.name, b.text("#narration"))
 			}
@@ -59,9 +60,9 @@ func TestSiteInABrowser(t *testing.T) {
 		b.shows("#summary", "V1\tV0")
 		b.keep("site-violation-" + screen.name)
 		b.click(`[data-does="X"]`)
-		b.shows("#narration", "Nothing is violated any more")
+		b.shows("#narration", `<stepper.notice.no-longer-violated>`)
 		b.click(".node") // crashes N1
-		if got := b.text("#picture"); !strings.Contains(got, "down") {
+		if got := b.text("#picture"); !rendertest.Says(got, `<stepper.status.down>`) {
 			t.Errorf("%s: N1 has crashed and the picture says %q", screen.name, got)
 		}
 		b.keep("site-crash-" + screen.name)
@@ -80,7 +81,7 @@ func TestSiteInABrowser(t *testing.T) {
 		t.Errorf("%s shows\n%s\nand was copied from\n%s", where, got, state)
 	}
 	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=1000000")
-	if got := b.text("#inbox"); got != "no events are pending" {
+	if got := b.text("#inbox"); !rendertest.Says(got, `\A<page.inbox-empty>\z`) {
 		t.Errorf("at the end of a run what may happen next is %q", got)
 	}
 	firstLesson(b, page)
@@ -98,17 +99,17 @@ func firstLesson(b *browser, page string) {
 	b.screen(1280, 800, false, "screen")
 	// The page is about to write its position into the address when the reader leaves.
 	ask[any](b, `document.getElementById("home").click(); saveAddress(); return null`)
-	b.shows("#contents", "start here: ")
+	b.shows("#contents", `<page.start-here>`)
 	for _, step := range []struct{ click, then string }{
 		{".here", "one application"},
 		{next, "n1 runs the whole application"},
 		{next, "For how long do the"},
 		{"#prediction", ""},
-		{"#reveal", "You said: six"},
-		{next, "n1 crashes"},
+		{"#reveal", `<page.your-prediction>six`},
+		{next, `<narrate.fault.crash Node=n1>`},
 		{next, "122"},
-		{`[data-does="X"]`, "Nothing is violated any more"},
-		{next, "Given up:"},
+		{`[data-does="X"]`, `<stepper.notice.no-longer-violated>`},
+		{next, `<stepper.ending.given-up>`},
 		{`[data-does="n"]`, "three servers run it"},
 	} {
 		b.click(step.click)
@@ -127,15 +128,15 @@ func firstLesson(b *browser, page string) {
 	b.click("dialog button")
 	b.click("#home")
 	b.shows("#contents", "✓ One application")
-	b.shows(".here", "next: A chain of tiers")
+	b.shows(".here", `<page.next-lesson>A chain of tiers`)
 	b.click("#contents input")
 	b.shows("#library", "zab-observer")
 
 	b.open("about:blank")
 	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=23&lang=zh")
-	b.shows("#narration", "线性一致")
-	b.shows("#picture", "领导者")
-	b.shows("#buttons", "下一处")
+	b.showsIn("zh", "#narration", `<verdict.property.linearizable>`)
+	b.showsIn("zh", "#picture", `<stepper.status.leader>`)
+	b.showsIn("zh", "#buttons", `<page.next>`)
 	b.keep("site-chinese")
 	b.open("about:blank")
 	simulating(b, page)

@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui"
 )
 
@@ -68,12 +71,12 @@ func (t *terminal) keys(keys ...string) {
 	}
 }
 
-// shows waits until all texts are on the screen.
-func (t *terminal) shows(texts ...string) {
+// shows waits until the screen matches all patterns, which are those of package rendertest.
+func (t *terminal) shows(patterns ...string) {
 	t.Helper()
-	t.until(fmt.Sprintf("%q is not all on the screen", texts), func() bool {
+	t.until(fmt.Sprintf("%q is not all on the screen", patterns), func() bool {
 		screen := t.tmux("capture-pane", "-p")
-		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(screen, text) })
+		return !slices.ContainsFunc(patterns, func(pattern string) bool { return !rendertest.Says(screen, pattern) })
 	})
 }
 
@@ -89,10 +92,20 @@ func (t *terminal) until(otherwise string, holds func() bool) {
 	}
 }
 
+// notLinearizable matches the stepper's summary of a run that has violated linearizability.
+const notLinearizable = `<terminal.verdicts.violated Properties=✗ <verdict.property.linearizable>>`
+
+// refusalPattern returns a pattern for the notice that a command is not possible for the reason with
+// the given ID. It covers only the first 70 characters, because the screen truncates a long notice.
+func refusalPattern(reasonID string) string {
+	notice := render.English(i18n.New("stepper.notice.refused", "Reason", i18n.New(reasonID)))
+	return regexp.QuoteMeta(fmt.Sprintf("%.70s", notice))
+}
+
 // TestStepOnATerminal presses every key in a real terminal, and checks its effect on the screen.
 func TestStepOnATerminal(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step cap-partition --run figure-3-answer")
-	term.shows("cap-partition/figure-3-answer", " 0/66 ", "═ [2] introduction", " properties hold")
+	term.shows("cap-partition/figure-3-answer", " 0/66 ", `═ \[2\] <terminal.panel.first-page>`, `<terminal.verdicts.hold Count=\d+>`)
 	pressed := map[string]bool{}
 	for _, step := range []struct{ keys, want string }{
 		{"n", " 6/66 "},
@@ -114,63 +127,63 @@ func TestStepOnATerminal(t *testing.T) {
 		{"ctrl+u", " 0/66 "},
 		{"pgdown", " 8/66 "},
 		{"pgup", " 0/66 "},
-		{"v", "violated: ✗ linearizable"},
+		{"v", notLinearizable},
 		{"G V", " 23/66 "},
-		{"t", "narration"},
-		{"esc", "═ [2] diagram"},
-		{"X", "Nothing is violated any more"},
+		{"t", `<terminal.narration>`},
+		{"esc", `═ \[2\] <terminal.panel.diagram>`},
+		{"X", `<stepper.notice.no-longer-violated>`},
 		{"z", "figure-3-answer     "},
-		{"ctrl+r", "↳ branch 1"},
-		{"b", "▸ 4 branch 1"},
+		{"ctrl+r", `↳ <stepper.branch.default-name Number=1>`},
+		{"b", `▸ 4 <stepper.branch.default-name Number=1>`},
 		{"esc z", "figure-3-answer     "},
-		{"m", "mark this position"},
+		{"m", `<keys.help.mark>`},
 		{"a G", " 66/66 "},
 		{"' a", " 23/66 "},
-		{"d", "[4] changes since mark a"},
-		{"1", "═ [1] inbox"},
-		{"2", "═ [2] diagram"},
-		{"3", "═ [3] inspector"},
-		{"4", "═ [4] changes"},
-		{"5", "═ [5] history"},
-		{"6", "═ [6] verdicts"},
-		{"7", "═ [7] nodes"},
-		{"tab", "═ [1] inbox"},
-		{"o", "[1] inbox of N1"},
-		{"o o w", "Not possible: a planned fault happens at its time"},
+		{"d", `\[4\] <stepper.baseline.mark Mark=a>`},
+		{"1", `═ \[1\] <terminal.panel.inbox>`},
+		{"2", `═ \[2\] <terminal.panel.diagram>`},
+		{"3", `═ \[3\] <terminal.panel.inspector>`},
+		{"4", `═ \[4\] <terminal.panel.changes>`},
+		{"5", `═ \[5\] <terminal.panel.history>`},
+		{"6", `═ \[6\] <terminal.panel.verdicts>`},
+		{"7", `═ \[7\] <terminal.panel.nodes>`},
+		{"tab", `═ \[1\] <terminal.panel.inbox>`},
+		{"o", `\[1\] <terminal.panel.node-inbox Node=N1>`},
+		{"o o w", refusalPattern("stepper.refusal.planned")},
 		{"2 + h", " 22/66 "},
 		{"s", "N1 Role: primary"},
-		{"esc i", "on the screen"},
-		{"esc [", "═ [2] diagram"},
-		{"+ c", "crash which node?"},
-		{"esc r", "restart which node?"},
-		{"esc P", "partition: groups, or a shape around"},
-		{"esc g H", "Not possible: no link is cut"},
+		{"esc i", `<terminal.terms.on-screen>`},
+		{"esc [", `═ \[2\] <terminal.panel.diagram>`},
+		{"+ c", `<terminal.menu.crash>`},
+		{"esc r", `<terminal.menu.restart>`},
+		{"esc P", `<terminal.menu.partition>`},
+		{"esc g H", refusalPattern("stepper.refusal.nothing-cut")},
 		{"/", "\n/"},
 		{"esc :", "\n:"},
-		{"esc ]", "═ [2] "},
+		{"esc ]", `═ \[2\] `},
 		{"R", "figure-3-block"},
-		{"e", "trace, which replay and step accept"},
-		{"esc e 2", "file: cap-partition-figure-3-block.html"},
-		{"enter", "Wrote cap-partition-figure-3-block.html"},
-		{"?", "type to filter"},
-		{"esc D", "Choose an item in the inbox first"},
-		{"1 x", "Not possible: the scenario decides what clients request"},
-		{"enter", "↳ branch 2"},
+		{"e", `<terminal.export.trace>`},
+		{"esc e 2", `<terminal.prompt.file>cap-partition-figure-3-block\.html`},
+		{"enter", `<terminal.export.written File=cap-partition-figure-3-block\.html>`},
+		{"?", `<terminal.hint.search>`},
+		{"esc D", `<terminal.inbox.select-first>`},
+		{"1 x", refusalPattern("stepper.refusal.operation-no-loss")},
+		{"enter", `↳ <stepper.branch.default-name Number=2>`},
 		{"space", "▶ 5/s"},
-		{"space 2", "═ [2] diagram"},
+		{"space 2", `═ \[2\] <terminal.panel.diagram>`},
 	} {
 		keys := strings.Fields(step.keys)
 		for _, key := range keys {
 			pressed[key] = true
 			term.keys(key)
 			if key == "esc" { // A letter that follows esc at once would be read as alt and that letter.
-				term.shows("═ ", "? keys")
+				term.shows("═ ", `\? <keys.footer.keys>`)
 			}
 		}
 		term.shows(step.want)
 	}
 	term.keys("q")
-	term.shows("contents", "▸    4 min  The CAP proof") // The lesson has no tick, because the end of its last run was not seen.
+	term.shows(`<terminal.contents.title>`, `▸ +<terminal.contents.minutes Minutes=4>  The CAP proof`) // The lesson has no tick, because the end of its last run was not seen.
 	term.keys("q")
 	term.shows("ended", "quorumlab step cap-partition --seed 1 --run figure-3-block --branch ")
 	pressed["q"], pressed["ctrl+c"] = true, true // ctrl+c is pressed below
@@ -185,11 +198,11 @@ func TestStepOnATerminal(t *testing.T) {
 // again when it becomes large.
 func TestStepResizes(t *testing.T) {
 	term := onTmux(t, 200, 60, nil, "quorumlab step cap-partition --at violation")
-	term.shows("─ [1] inbox", "═ [2] diagram", "─ [5] history", "─ [6] verdicts", "─ [7] nodes", " 23/66 ")
+	term.shows(`─ \[1\] <terminal.panel.inbox>`, `═ \[2\] <terminal.panel.diagram>`, `─ \[5\] <terminal.panel.history>`, `─ \[6\] <terminal.panel.verdicts>`, `─ \[7\] <terminal.panel.nodes>`, " 23/66 ")
 	term.tmux("resize-window", "-x", "60", "-y", "20")
-	term.shows("═ [2] diagram ══════════════════════════════════════════════\n", " 23/66 ")
+	term.shows(`═ \[2\] <terminal.panel.diagram> ═+$`, `^═.{59}$`, " 23/66 ")
 	term.tmux("resize-window", "-x", "200", "-y", "60")
-	term.shows("─ [1] inbox", "═ [2] diagram", "─ [5] history", "─ [6] verdicts", "─ [7] nodes")
+	term.shows(`─ \[1\] <terminal.panel.inbox>`, `═ \[2\] <terminal.panel.diagram>`, `─ \[5\] <terminal.panel.history>`, `─ \[6\] <terminal.panel.verdicts>`, `─ \[7\] <terminal.panel.nodes>`)
 	term.keys("ctrl+c")
 	term.shows("ended")
 }
@@ -198,17 +211,17 @@ func TestStepResizes(t *testing.T) {
 // and dark themes differ.
 func TestStepColours(t *testing.T) {
 	plain := onTmux(t, 80, 24, []string{"NO_COLOR=1"}, "quorumlab step cap-partition --at violation")
-	plain.shows("violated: ✗ linearizable")
+	plain.shows(notLinearizable)
 	if screen := plain.tmux("capture-pane", "-p", "-e"); regexp.MustCompile(`\x1b\[[0-9;]*(3[0-8]|9[0-7])`).MatchString(screen) {
 		t.Errorf("with NO_COLOR there are colours:\n%q", screen)
 	}
 	term := onTmux(t, 80, 24, []string{"COLORTERM=truecolor"}, "quorumlab step cap-partition --at violation")
-	term.shows("violated: ✗ linearizable")
+	term.shows(notLinearizable)
 	dark := term.tmux("capture-pane", "-p", "-e")
 	term.keys(":", "theme light", "enter")
 	term.until("light and dark look the same", func() bool {
 		light := term.tmux("capture-pane", "-p", "-e")
-		return strings.Contains(light, "violated: ✗ linearizable") && strings.Contains(light, "\x1b[") &&
+		return rendertest.Says(light, notLinearizable) && strings.Contains(light, "\x1b[") &&
 			colours(light) != colours(dark)
 	})
 }
@@ -223,26 +236,26 @@ func colours(screen string) string {
 // take less than two minutes.
 func TestFirstLesson(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step")
-	term.shows("contents", "start here: ")
+	term.shows(`<terminal.contents.title>`, `<terminal.contents.start-here>`)
 	keys := 0
 	for _, step := range []struct{ hint, key, then string }{
-		{"enter choose", "enter", "═ [2] introduction"},
-		{"n next", "n", "n1 runs the whole application"},
-		{"n next", "n", "For how long do the"},
-		{"a predict", "a", "what do you think?"},
-		{"what do you think?", "six seconds", "six seconds"},
-		{"", "enter", "You said: six seconds. In fact: "},
-		{"n next", "n", "n1 crashes"},
-		{"n next", "n", "violated: ✗ availability"},
-		{"n next", "n", " 14.000s "},
-		{"n next", "n", "Why: with one server"},
-		{"n next", "n", "Given up: "},
-		{"X  Replay without the last fault", "X", "Nothing is violated any more"},
-		{"", "n", "Given up: "},
-		{"n  Next run", "n", "2/2: three servers run"},
-		{"", "G", "Next lesson: "},
-		{"q leave", "q", "next: "},
-		{"enter choose", "enter", "tiers/"},
+		{`<terminal.hint.menu>`, "enter", `═ \[2\] <terminal.panel.first-page>`},
+		{`n <keys.footer.next>`, "n", "n1 runs the whole application"},
+		{`n <keys.footer.next>`, "n", "For how long do the"},
+		{`a <keys.footer.predict>`, "a", `<terminal.prompt.prediction>`},
+		{`<terminal.prompt.prediction>`, "six seconds", "six seconds"},
+		{"", "enter", `<terminal.prediction-and-answer Prediction=six seconds>`},
+		{`n <keys.footer.next>`, "n", `<narrate.fault.crash Node=n1>`},
+		{`n <keys.footer.next>`, "n", `<terminal.verdicts.violated Properties=✗ availability.*>`},
+		{`n <keys.footer.next>`, "n", ` 14\.000s `},
+		{`n <keys.footer.next>`, "n", "Why: with one server"},
+		{`n <keys.footer.next>`, "n", `<stepper.ending.given-up>`},
+		{`X  <stepper.ending.prevent>`, "X", `<stepper.notice.no-longer-violated>`},
+		{"", "n", `<stepper.ending.given-up>`},
+		{`n  <stepper.ending.next-run>`, "n", "2/2: three servers run"},
+		{"", "G", `<stepper.ending.next-lesson>`},
+		{`q <keys.footer.leave>`, "q", `<terminal.contents.next>`},
+		{`<terminal.hint.menu>`, "enter", "tiers/"},
 	} {
 		term.shows(step.hint)
 		term.keys(step.key)
@@ -265,14 +278,14 @@ func TestStepComesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	term := onTmux(t, 80, 24, nil, "quorumlab step '"+file+"'")
-	term.shows("═ [2] introduction")
+	term.shows(`═ \[2\] <terminal.panel.first-page>`)
 	term.keys("G", "X")
-	term.shows("↳ branch 1")
+	term.shows(`↳ <stepper.branch.default-name Number=1>`)
 	status := regexp.MustCompile(` \d+/\d+ +[0-9.]+s  #[0-9a-f]{8}`)
 	term.until("no hash", func() bool { return status.MatchString(term.tmux("capture-pane", "-p")) })
 	before := status.FindString(term.tmux("capture-pane", "-p"))
 	term.keys("q")
 	term.shows("ended")
 	again := regexp.MustCompile(`quorumlab step .*`).FindString(term.tmux("capture-pane", "-p", "-J"))
-	onTmux(t, 80, 24, nil, again).shows("═ [2] ", before)
+	onTmux(t, 80, 24, nil, again).shows(`═ \[2\] `, regexp.QuoteMeta(before))
 }

@@ -17,6 +17,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // TestFiles decodes and checks the files in testdata, which cover every format.
@@ -33,7 +34,10 @@ func TestFiles(t *testing.T) {
 			"stale-read.jsonl", mustModel("register"),
 			Report{Format: "JSON", Open: 1},
 			5, verdict.Violated,
-			"Stale read: client 2 got V0 between 12 ms and 14 ms, although client 1's write of V1 finished at 8 ms.",
+			`<history.linearizable.stale-read ` +
+				`Event=<history.event.read Client=<history.client Session=2> Value=V0 Key= When=<history.time.between ` +
+				`From=12 ms To=14 ms>> Write=<history.write-by Writer=<history.client Session=1> Value=V1> ` +
+				`At=<history.time.at Time=8 ms>>`,
 		},
 		{"blocked-read.jsonl", mustModel("cas"), Report{Format: "JSON", Open: 1}, 6, verdict.Holds, ""},
 		{
@@ -48,13 +52,15 @@ func TestFiles(t *testing.T) {
 			"vector.edn", history.KV(),
 			Report{Format: "EDN"},
 			4, verdict.Violated,
-			"between 70 ns and 80 ns, although client 1's write of 2 finished at 40 ns.",
+			`<history.linearizable.stale-read Event=.*<history.time.between From=70 ns To=80 ns>.* ` +
+				`Write=<history.write-by Writer=<history.client Session=1> Value=2> At=<history.time.at Time=40 ns>>`,
 		},
 		{
 			"events.json", history.KV(),
 			Report{Format: "JSON", Faults: []history.Fault{{From: 25, To: 60, Name: "pause", Details: `{"n1" "paused"}`}}},
 			3, verdict.Violated,
-			"between 50 ns and 60 ns, although client 0's write of a/b finished at 40 ns.",
+			`<history.linearizable.stale-read Event=.*<history.time.between From=50 ns To=60 ns>.* ` +
+				`Write=<history.write-by Writer=<history.client Session=0> Value=a/b> At=<history.time.at Time=40 ns>>`,
 		},
 		{
 			"history.txt", mustModel("cas"),
@@ -64,7 +70,7 @@ func TestFiles(t *testing.T) {
 		{
 			"jepsen.log", history.KV(),
 			Report{Format: "text", Clock: history.LineNumbers, Faults: []history.Fault{{From: 7, To: 15, Name: "kill", Details: `{"n1" :killed}`}}},
-			3, verdict.Violated, "in lines 14–15, but no client wrote that value.",
+			3, verdict.Violated, `<history.unwritten-value Event=.*<history.time.lines From=14 To=15>.*>`,
 		},
 		{
 			"register.log", mustModel("cas"),
@@ -75,14 +81,17 @@ func TestFiles(t *testing.T) {
 			"register-bad.log", mustModel("cas"),
 			Report{Format: "text", Clock: history.LineNumbers},
 			3, verdict.Violated,
-			"Stale read: client 2 got 3 in lines 5–6, although client 0's write of 2 finished in line 4.",
+			`<history.linearizable.stale-read ` +
+				`Event=<history.event.read Client=<history.client Session=2> Value=3 Key= When=<history.time.lines From=5 To=6>> ` +
+				`Write=<history.write-by Writer=<history.client Session=0> Value=2> At=<history.time.line Line=4>>`,
 		},
 		{"appends.txt", history.KV(), Report{Format: "EDN", Clock: history.LineNumbers, Open: 1}, 7, verdict.Holds, ""},
 		{
 			"appends-bad.txt", history.KV(),
 			Report{Format: "EDN", Clock: history.LineNumbers},
 			3, verdict.Violated,
-			`although client 0's append of "x 0 0 y" finished in line 2.`,
+			`<history.linearizable.lost-append Writer=<history.client Session=0> Value="x 0 0 y" ` +
+				`At=<history.time.line Line=2>>`,
 		},
 	} {
 		t.Run(c.file, func(t *testing.T) {
@@ -91,7 +100,7 @@ func TestFiles(t *testing.T) {
 				t.Errorf("%+v, %d operations, want %+v, %d", report, len(ops), c.report, c.count)
 			}
 			result, err := history.Check(context.Background(), ops, c.model, history.Options{Clock: report.Clock})
-			if err != nil || result.Status != c.want || !strings.Contains(render.English(result.Explanation), c.why) {
+			if err != nil || result.Status != c.want || !rendertest.Says(result.Explanation, c.why) {
 				t.Errorf("%v %s: %s\nwant %s: %s", err, result.Status, render.English(result.Explanation), c.want, c.why)
 			}
 			roundTrip(t, ops)

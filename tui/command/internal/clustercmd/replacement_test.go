@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/cluster/load"
 	"quorumlab/scenarios/cluster/supervisor"
+	"quorumlab/sim/render/rendertest"
 )
 
 // TestRollingReplacement: all three machines of a cluster are replaced, one after the other,
@@ -114,7 +114,7 @@ func TestReplayOfAGrownCluster(t *testing.T) {
 			c.mustRun("cluster", "remove", "1")
 			c.put("a", "2")
 			c.mustRun("cluster", "down")
-			if errText := c.mustRun("replay", c.dir, "--verbose"); !strings.Contains(errText, "Node 4 of ") || !strings.Contains(errText, "hold, as expected") {
+			if errText := c.mustRun("replay", c.dir, "--verbose"); !rendertest.Says(errText, `<command.replay.incarnation Node=4>`) || !rendertest.Says(errText, `<command.verdicts.hold>`) {
 				t.Error(errText)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -92,13 +93,13 @@ func TestTracedClusterReplays(t *testing.T) {
 	for _, node := range []string{"n1", "n2", "n3"} {
 		name := filepath.Join(c.dir, node, supervisor.TraceFileName)
 		out := c.mustRun("replay", name)
-		if !strings.Contains(out, "with the recorded effects") {
+		if !rendertest.Says(out, `<command.replay.same-effects>`) {
 			t.Errorf("%s: %s", node, out)
 		}
 		if node != "n"+number {
 			continue
 		}
-		if !strings.Contains(out, "of 2 incarnations") {
+		if !rendertest.Says(out, `<command.replay.same-effects Count=2>`) {
 			t.Errorf("the node that was killed: %s", out)
 		}
 		content, err := os.ReadFile(name)

@@ -2,7 +2,6 @@ package labcmd
 
 import (
 	"math"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -47,20 +47,20 @@ func TestNumbersInWords(t *testing.T) {
 // The progress line of a search fits into 80 columns.
 func TestExploreProgress(t *testing.T) {
 	p := explore.Progress{Generated: 299_995_000, Distinct: 160_000_000, Depth: 153, Frontier: 12_345_678, Bytes: 5_920_000_000}
-	want := "300M states, 160M distinct, depth 153, 12M to expand, 397k/s, 5.9GB, 12m36s"
-	if got := render.English(exploreProgress(p, 756*time.Second)); got != want || len(got) >= 80 {
+	want := `^<command.progress.search States=300M Distinct=160M Depth=153 Frontier=12M Rate=397k Bytes=5\.9G Elapsed=12m36s>$`
+	if got := render.English(exploreProgress(p, 756*time.Second)); !rendertest.Says(got, want) || len(got) >= 80 {
 		t.Errorf("found %q, want %q", got, want)
 	}
 }
 
 func TestSweepProgress(t *testing.T) {
 	p := scenarios.SweepProgress{Done: 10, Total: 30, Failed: 1, Steps: 5_000_000}
-	want := "10 of 30 seeds, 1 failure, 1,000,000 steps/s, 5s elapsed, about 10s left"
-	if got := render.English(sweepProgress(p, 5*time.Second)); got != want {
+	want := `^<command.progress.seeds Done=10 Total=30 Failures=<command.count.failures Count=1> Rate=1,000,000 Elapsed=5s Left=10s>$`
+	if got := render.English(sweepProgress(p, 5*time.Second)); !rendertest.Says(got, want) {
 		t.Errorf("found %q, want %q", got, want)
 	}
 	p.Total = 1 << 40
-	if got := render.English(sweepProgress(p, 5*time.Second)); !strings.HasSuffix(got, "about 152709948 h left") {
+	if got := render.English(sweepProgress(p, 5*time.Second)); !rendertest.Says(got, `<command.progress.seeds Left=152709948 h>$`) {
 		t.Errorf("found %q", got)
 	}
 }
