@@ -219,12 +219,33 @@ func firstNote(step sim.Step) (protocols.NoteKind, uint64) {
 	return note.Kind, note.Slot
 }
 
-// replaceVerdicts returns verdicts, the results of checking properties, with replacements appended.
-// Each replacement removes any earlier verdict on the same property.
-func replaceVerdicts(verdicts []verdict.Verdict, replacements ...verdict.Verdict) []verdict.Verdict {
-	for _, v := range replacements {
-		verdicts = slices.DeleteFunc(verdicts, func(f verdict.Verdict) bool { return f.Property == v.Property })
-		verdicts = append(verdicts, v)
+// mergeVerdicts returns one verdict for each property, from those on the nodes' traces and those on
+// what the clients observed. Where both have one, it keeps the more severe, so that a property that
+// holds for the clients never hides a violation in the traces, or the reverse. Of two equally
+// severe verdicts it keeps the one on the traces.
+func mergeVerdicts(fromTraces, fromClients []verdict.Verdict) []verdict.Verdict {
+	merged := slices.Clone(fromTraces)
+	for _, v := range fromClients {
+		i := slices.IndexFunc(merged, func(other verdict.Verdict) bool { return other.Property == v.Property })
+		if i < 0 {
+			merged = append(merged, v)
+		} else if severity(v) > severity(merged[i]) {
+			merged[i] = v
+		}
 	}
-	return verdicts
+	return merged
+}
+
+// severity ranks a verdict. From the lowest to the highest, its property was not exercised, holds,
+// is undecided, or is violated.
+func severity(v verdict.Verdict) int {
+	switch {
+	case v.Status == verdict.Violated:
+		return 3
+	case v.Status == verdict.Unknown:
+		return 2
+	case !v.IsVacuous():
+		return 1
+	}
+	return 0
 }

@@ -76,3 +76,23 @@ func TestLockInvariants(t *testing.T) {
 		}
 	}
 }
+
+// TestMergeKeepsTheMoreSevereVerdict checks that neither the traces nor the clients can hide what
+// the other has found.
+func TestMergeKeepsTheMoreSevereVerdict(t *testing.T) {
+	bySeverity := []verdict.Verdict{
+		{Property: "ephemeral", Status: verdict.Vacuous},
+		{Property: "ephemeral", Status: verdict.Holds, Exercised: 1},
+		{Property: "ephemeral", Status: verdict.Unknown},
+		{Property: "ephemeral", Status: verdict.Violated, Exercised: 1},
+	}
+	other := verdict.Verdict{Property: copiesEqual, Status: verdict.Holds, Exercised: 1}
+	for i, traces := range bySeverity {
+		for j, clients := range bySeverity {
+			got := mergeVerdicts([]verdict.Verdict{traces}, []verdict.Verdict{clients, other})
+			if len(got) != 2 || got[0].Status != bySeverity[max(i, j)].Status || got[1].Property != copiesEqual {
+				t.Errorf("%s in the traces and %s for the clients give %+v", traces.Status, clients.Status, got)
+			}
+		}
+	}
+}

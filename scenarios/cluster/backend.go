@@ -447,7 +447,7 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	if locks := b.applications.invariants; locks != nil {
 		ownVerdicts = append(ownVerdicts, locks.Verdicts()...)
 	}
-	c.Verdicts = append(replaceVerdicts(report.Verdicts, ownVerdicts...), report.FsyncVerdict(b.diskReplacements))
+	c.Verdicts = append(mergeVerdicts(report.Verdicts, ownVerdicts), report.FsyncVerdict(b.diskReplacements))
 	return c, nil
 }
 
