@@ -63,6 +63,11 @@ func duplicateIDText(id protocols.NodeID) string {
 	return fmt.Sprintf("another process is connected as node %d, and no two may have one id", id)
 }
 
+// configuredNodes returns the IDs of the configured peers, followed by this node's own.
+func (c *Config) configuredNodes() []protocols.NodeID {
+	return append(slices.Sorted(maps.Keys(c.Peers)), c.Self)
+}
+
 // unconfiguredNodes returns, in increasing order, the nodes for which a peer has an address and this
 // configuration has none.
 func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []protocols.NodeID {
@@ -80,9 +85,11 @@ func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []pr
 
 // FindMissingAddress asks the peers for their configurations, to check that each of nodes has the
 // addresses of all the others, as members must. If one does not, it returns that node and the ID
-// whose address is missing. It returns 0, 0 if every peer that answers has all the addresses.
+// whose address is missing. It checks this node's own configuration too, but not that of a peer
+// that does not answer. It returns 0, 0 if it finds no address missing.
 func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeID) (node, missing protocols.NodeID) {
 	replies := d.config.probePeers(ctx, probeTimeout)
+	replies[d.config.Self] = probeReply{Nodes: d.config.configuredNodes()}
 	for _, id := range nodes {
 		for _, other := range nodes {
 			if reply, answered := replies[id]; answered && !slices.Contains(reply.Nodes, other) {
@@ -153,6 +160,6 @@ func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string)
 func (d *Driver) answerProbe(h hello) probeReply {
 	return probeReply{
 		DuplicateID: d.currentPeers()[h.From].isConnectedToOtherProcess(h.ProcessID),
-		Nodes:       append(slices.Sorted(maps.Keys(d.config.Peers)), d.config.Self),
+		Nodes:       d.config.configuredNodes(),
 	}
 }

@@ -155,4 +155,7 @@ func TestFindMissingAddress(t *testing.T) {
 			t.Errorf("of %v node %d does not know %d, want %v", c.nodes, who, of, c.want)
 		}
 	}
+	if who, of := l.drivers[2].FindMissingAddress(t.Context(), []protocols.NodeID{1, 2, 3}); who != 2 || of != 3 {
+		t.Errorf("node 2 lacks the address of node 3, but finds that node %d lacks that of %d", who, of)
+	}
 }
