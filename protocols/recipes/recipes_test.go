@@ -94,6 +94,16 @@ func TestResourceForgetsNoToken(t *testing.T) {
 	if got := noted(write(5)); len(got) != 1 || got[0] != notes.TokenAccepted {
 		t.Errorf("after a crash the same token: %v", got)
 	}
+	r = Resource{Fenced: true}
+	r.Step(0, protocols.Recovered{Disk: protocols.Disk{MetaDamaged: true}}, &out)
+	if got := write(4); len(got) > 0 {
+		t.Errorf("an older token, when the highest one is unreadable: %v", got)
+	}
+	r = Resource{}
+	write(5)
+	if got := noted(write(4)); len(got) != 1 || got[0] != notes.TokenAccepted || r.HighestToken != 5 {
+		t.Errorf("without fencing an older token gives %v, and the highest is %d", got, r.HighestToken)
+	}
 }
 
 // TestClocksMayShowAnything checks that a job's schedule works with a clock that is far behind or

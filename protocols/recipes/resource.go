@@ -19,8 +19,12 @@ type Write struct {
 type Resource struct {
 	// Fenced is true if the resource checks fencing tokens.
 	Fenced bool
-	// HighestToken is the highest token that the resource has seen.
+	// HighestToken is the highest token that the resource has seen. It survives a restart only if
+	// the resource checks tokens.
 	HighestToken uint64
+	// Halted is true if the resource ignores all writes, because the highest token on its disk is
+	// unreadable and so any token may be outdated.
+	Halted bool
 	// UnsyncedTokens holds the tokens of the writes that wait for an fsync, in order.
 	UnsyncedTokens []uint64
 	// Mark is the sequence number of the last disk write.
@@ -50,6 +54,9 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	case protocols.Recovered:
 		fence, _ := e.Disk.Meta.(Fence)
 		r.HighestToken = fence.HighestToken
+		if r.Halted = r.Fenced && e.Disk.MetaDamaged; r.Halted {
+			out.Note(protocols.Note{Kind: protocols.Halted, Text: e.Disk.DescribeDamage()})
+		}
 	case protocols.Persisted:
 		for uint64(len(r.UnsyncedTokens)) > r.Mark-e.Mark {
 			r.accept(r.UnsyncedTokens[0], out)
@@ -58,7 +65,7 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	case protocols.Received:
 		write, ok := e.Message.(Write)
 		switch {
-		case !ok:
+		case !ok || r.Halted:
 		case r.Fenced && write.Token < r.HighestToken:
 			out.Note(protocols.Note{Kind: TokenRejected, Text: resourceName, Term: write.Token})
 		case r.Fenced && (write.Token > r.HighestToken || len(r.UnsyncedTokens) > 0):
@@ -67,6 +74,7 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 			r.UnsyncedTokens = append(r.UnsyncedTokens, write.Token)
 			out.Persist(r.Mark, protocols.SetMeta{Meta: Fence{r.HighestToken}})
 		default:
+			r.HighestToken = max(r.HighestToken, write.Token)
 			r.accept(write.Token, out)
 		}
 	}
