@@ -56,16 +56,24 @@ func (c Cluster) lockMembers() (io.Closer, error) {
 	return lock, failed(err)
 }
 
+// electionTimeout is how long an operation waits for a leader, if enough nodes run to elect one.
+const electionTimeout = 15 * time.Second
+
 // statusWithLeader returns the status of the cluster, together with an error if it has no leader.
+// It waits for an election that may be in progress, as one is just after the leader was removed.
 func (c Cluster) statusWithLeader(ctx context.Context) (Status, error) {
-	status, err := c.Status(ctx)
-	if _, leader := status.MembersAndLeader(); err != nil || leader != nil {
-		return status, err
+	for deadline := time.Now().Add(electionTimeout); ; {
+		status, err := c.Status(ctx)
+		if _, leader := status.MembersAndLeader(); err != nil || leader != nil {
+			return status, err
+		}
+		if !c.SupportsReconfigure {
+			return status, fmt.Errorf("the protocol %s has no membership changes, and no leadership transfer", c.Protocol)
+		}
+		if !status.Up || status.IsStuck() || time.Now().After(deadline) || !tcp.Sleep(ctx, pollInterval) {
+			return status, failed(errors.New("there is no leader"))
+		}
 	}
-	if !c.SupportsReconfigure {
-		return status, fmt.Errorf("the protocol %s has no membership changes, and no leadership transfer", c.Protocol)
-	}
-	return status, failed(errors.New("there is no leader"))
 }
 
 // AddNode starts one more node, and makes it a voting member once it is ready. In between, it has
@@ -93,21 +101,41 @@ func (c Cluster) AddNode(ctx context.Context, warn func(error)) error {
 		return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID)
 	})
 	for _, node := range append(followers, *leader) {
-		if err := adminapi.Reload(ctx, node.Admin); err != nil {
+		if err := reloadNode(ctx, node); err != nil {
 			warn(fmt.Errorf("node %d does not know the new node: %w", node.ID, err))
-		} else if err := awaitNodeReady(ctx, node.Admin); err != nil {
+		} else if err := awaitNodeReady(ctx, node.Admin, reloadTimeout); err != nil {
 			warn(fmt.Errorf("node %d knows the new node, but does not serve: %w", node.ID, err))
 		}
 	}
-	if err := awaitNodeReady(ctx, added.Admin); err != nil {
+	if err := awaitNodeReady(ctx, added.Admin, joinTimeout); err != nil {
 		return err
 	}
 	return c.reconfigure(ctx, append(members, added.ID))
 }
 
-// awaitNodeReady waits up to five seconds until the node at an admin address is ready.
-func awaitNodeReady(ctx context.Context, address string) error {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+const (
+	// reloadTimeout is how long a node may take to accept the request to reload its peers, and how
+	// long it may then take to serve again.
+	reloadTimeout = 5 * time.Second
+	// joinTimeout is how long a new node may take to start and to catch up with the leader.
+	joinTimeout = 30 * time.Second
+)
+
+// reloadNode makes a node reload its list of peers. It repeats the request for a while if the node
+// runs but is too busy to answer.
+func reloadNode(ctx context.Context, node NodeStatus) error {
+	for deadline := time.Now().Add(reloadTimeout); ; {
+		err := adminapi.Reload(ctx, node.Admin)
+		_, refused := errors.AsType[*adminapi.Error](err)
+		if err == nil || refused || node.State != supervisor.Running || time.Now().After(deadline) || !tcp.Sleep(ctx, pollInterval) {
+			return err
+		}
+	}
+}
+
+// awaitNodeReady waits until the node at an admin address is ready, for at most timeout.
+func awaitNodeReady(ctx context.Context, address string, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return retry(ctx, func() error { return adminapi.CheckReady(ctx, address) })
 }

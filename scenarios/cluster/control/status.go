@@ -78,9 +78,9 @@ func (c Cluster) Status(ctx context.Context) (Status, error) {
 }
 
 // MembersAndLeader returns the voting members and the leader, as reported by the nodes with the
-// highest epoch. Either result is nil if no node reports it. For the members it prefers nodes that
-// are not recovering from a lost disk, because a recovering node may have forgotten membership
-// changes.
+// highest epoch. Either result is nil if no node reports it. For the members it prefers the leader,
+// because a follower may not have applied the last membership change yet. Without a leader it
+// prefers nodes that are not recovering from a lost disk, which may have forgotten such changes.
 func (s *Status) MembersAndLeader() (members []protocols.NodeID, leader *NodeStatus) {
 	epoch := uint64(0)
 	for i := range s.Nodes {
@@ -97,6 +97,9 @@ func (s *Status) MembersAndLeader() (members []protocols.NodeID, leader *NodeSta
 		if node.Report.Leading {
 			leader = node
 		}
+	}
+	if leader != nil {
+		members = leader.Report.Members
 	}
 	return slices.Clone(members), leader
 }

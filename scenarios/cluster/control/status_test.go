@@ -1,0 +1,23 @@
+package control
+
+import (
+	"slices"
+	"testing"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols"
+)
+
+// TestLeaderKnowsTheMembers checks that a follower which has not applied the last membership change
+// is not believed. The next change would otherwise undo that one.
+func TestLeaderKnowsTheMembers(t *testing.T) {
+	before, after := []protocols.NodeID{1, 2, 3}, []protocols.NodeID{1, 2, 3, 4}
+	status := Status{Nodes: []NodeStatus{
+		{Report: &adminapi.Status{Epoch: 2, Members: before}},
+		{Report: &adminapi.Status{Epoch: 2, Members: after, Leading: true}},
+		{Report: &adminapi.Status{Epoch: 2, Members: before}},
+	}}
+	if members, leader := status.MembersAndLeader(); !slices.Equal(members, after) || leader != &status.Nodes[1] {
+		t.Errorf("the members are %v, and the leader is %+v", members, leader)
+	}
+}
