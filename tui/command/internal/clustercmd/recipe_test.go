@@ -6,6 +6,7 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -104,12 +105,17 @@ func TestPausedHolderIsFenced(t *testing.T) {
 func TestHangupEndsTheCommand(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "--nodes", "1")
-	holder := startRecipe(t, c, "lock", "--name", "jobs", "--", "sh", "-c", `trap "exit 9" TERM; echo has it; while :; do sleep 0.05; done`)
+	// If the tests run under nohup, a child would inherit the ignored SIGHUP. It does not inherit a handler.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	// The command has no handler for SIGTERM, because on a busy machine that might not run before SIGKILL follows.
+	holder := startRecipe(t, c, "lock", "--name", "jobs", "--", "sh", "-c", `echo has it; read x`)
 	holder.awaitLine("has it")
 	if err := holder.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	holder.awaitExit(9)
+	holder.awaitExit(128 + int(syscall.SIGTERM))
 	startRecipe(t, c, "lock", "--name", "jobs", "--", "true").awaitExit(cli.ExitOK)
 }
 

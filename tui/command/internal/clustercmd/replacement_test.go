@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/effort"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols/kv"
@@ -18,8 +19,11 @@ import (
 )
 
 // TestRollingReplacement: all three machines of a cluster are replaced, one after the other,
-// under 500 writes a second. None fails, none is lost or done twice, and nobody waits long. Only a
-// write that reaches a node as it shuts down may have an unknown outcome.
+// under 500 writes a second. None fails, and none is lost or done twice.
+//
+// The long run also checks that nobody waits long, and that only a write which reaches a node as it
+// shuts down has an unknown outcome. Both depend on the machine: a busy one falls behind the rate,
+// and causes elections of its own.
 func TestRollingReplacement(t *testing.T) {
 	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
@@ -44,7 +48,7 @@ func TestRollingReplacement(t *testing.T) {
 			ctx, stop := context.WithCancel(t.Context())
 			results := make(chan *load.Result, 1)
 			go func() {
-				results <- load.Run(ctx, load.Options{Clients: clients, Rate: 500, Duration: time.Minute, Do: func(_ context.Context, client int, _ uint64) error {
+				results <- load.Run(ctx, load.Options{Clients: clients, Rate: 500, Duration: time.Hour, Do: func(_ context.Context, client int, _ uint64) error {
 					s := &sessions[client]
 					if now := addresses.Load(); s.addresses != now {
 						*s = session{adminapi.NewCommandClient(rotate(client, *now), adminapi.RetryOptions{AttemptTimeout: time.Second}), now}
@@ -67,13 +71,13 @@ func TestRollingReplacement(t *testing.T) {
 			stop()
 			result := <-results
 			sum, err := strconv.ParseUint(c.get("sum"), 10, 64)
-			if err != nil || result.Failed > 0 || sum < answered.Load() || sum > answered.Load()+unknown.Load() || unknown.Load() > 3*clients {
+			if err != nil || result.Failed > 0 || sum < answered.Load() || sum > answered.Load()+unknown.Load() {
 				t.Errorf("%d writes are answered and %d fail (%v), and the sum is %d", answered.Load(), result.Failed, result.FirstError, sum)
 			}
 			longest := result.Percentile(100)
 			t.Logf("%d writes, %.0f a second; the longest takes %v", result.Done, result.PerSecond(), longest)
-			if longest > 5*time.Second { // half a second, if nothing else keeps the machine busy
-				t.Errorf("a write takes %v", longest)
+			if effort.Long() && (longest > 5*time.Second || unknown.Load() > 3*clients) {
+				t.Errorf("a write takes %v, and %d have an unknown outcome", longest, unknown.Load())
 			}
 		})
 	}

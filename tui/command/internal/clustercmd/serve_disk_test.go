@@ -76,6 +76,21 @@ func TestDiskErrorHasItsOwnExitCode(t *testing.T) {
 	}
 }
 
+// A supervised node that is to crash at its next fsync kills itself.
+func TestCrashAtFsyncKillsTheNode(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var log strings.Builder
+	node, admin, faults := startSupervisedNode(ctx, t, &log)
+	json.NewEncoder(faults).Encode(sim.Fault{Kind: sim.CrashAtSync, Count: 1})
+	go keepWriting(ctx, admin)
+	node.Wait()
+	if ctx.Err() != nil || node.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+		t.Errorf("%v, %v, log:\n%s", node.ProcessState, ctx.Err(), log.String())
+	}
+}
+
 // startSupervisedNode starts a one-node cluster in a process that ends with ctx. It returns the
 // process, the URL of its admin address, and the pipe from which the node reads faults as JSON.
 func startSupervisedNode(ctx context.Context, t *testing.T, log io.Writer) (node *exec.Cmd, admin string, faults io.Writer) {
