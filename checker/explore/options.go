@@ -11,7 +11,9 @@ import (
 type Options struct {
 	// Workers is the number of goroutines that search. It must be at least 1.
 	Workers int
-	// MaxStates limits the number of distinct states.
+	// MaxStates limits the number of distinct states. A breadth-first search tests the limit only
+	// between rounds, in each of which it expands up to 3,072 states, so that its result is the same
+	// for any number of workers. It may exceed the limit by the new successors of one round.
 	MaxStates uint64
 	// MaxDepth limits the depth of the search. The initial states have depth 1.
 	MaxDepth int

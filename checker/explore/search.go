@@ -199,7 +199,7 @@ var ErrNotSymmetric = errors.New("explore: this model does not support symmetry 
 
 // roundBlocks is how many groups of queued states the workers expand in parallel before they insert
 // the successors into the visited set. It is chosen so that the successors fit in the caches of two
-// cores.
+// cores. Options.MaxStates and the help of `check` state the product of roundBlocks and blockStates.
 const roundBlocks = 12
 
 // canonicalizer returns the function with which the given worker replaces a state by its

@@ -60,6 +60,9 @@ func newCheck(l *lab) *cobra.Command {
 			"with the scenario's expectations. States have no time, so properties such as convergence and\n" +
 			"availability are checked by simulating the rest of the scenario from each quiescent state.\n" +
 			"A counterexample is summarized; --verbose shows every step.\n\n" +
+			"The search expands up to 3,072 states at a time, and tests --max-states only between these\n" +
+			"batches, so that its result is the same for any number of workers. It therefore exceeds the limit\n" +
+			"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n\n" +
 			"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
 			"As a control, it also searches the same bounds without the bug.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab check twophase --set rms=7\n" +
@@ -88,7 +91,7 @@ func newCheck(l *lab) *cobra.Command {
 	f.BoolVar(&flags.WideFingerprints, "wide", false, "use fingerprints of 128 bits instead of 64")
 	f.BoolVar(&flags.Audit, "audit", false, "store complete states and verify that no two share a fingerprint (for small models)")
 	cli.CountFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, maxJobs, "number of cores to use")
-	f.Uint64Var(&flags.MaxStates, "max-states", 0, "stop after the batch of states that reaches this number; 0: unlimited")
+	f.Uint64Var(&flags.MaxStates, "max-states", 0, "stop at about this many states: it may be exceeded by the successors of 3,072 states (see above); 0: unlimited")
 	cli.CountFlag(cmd, &flags.MaxDepth, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
 	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")
