@@ -48,7 +48,7 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	}
 	reason := func(missing invariant.MissingEvidence) i18n.Message {
 		if len(owners) == 0 {
-			return i18n.Plain("no protocol has it yet")
+			return i18n.New("invariant.no-protocol")
 		}
 		why, _ := invariant.WhyUnknown(definition, missing)
 		return why
@@ -58,7 +58,7 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 		reasons.ModelChecker = i18n.Message{} // The model checker simulates the rest of the scenario for it.
 	}
 	if len(owners) > 0 && !slices.ContainsFunc(owners, func(p protocols.Protocol) bool { return isCheckedOnCluster(known, p.Name) }) {
-		reasons.RealCluster = i18n.Plain("no protocol that runs there has it")
+		reasons.RealCluster = i18n.New("recorded.no-protocol")
 	}
 	return reasons
 }

@@ -43,3 +43,13 @@ func Translate(s *spec.Scenario, lang string) (*spec.Scenario, error) {
 	}
 	return t.Translate(s), nil
 }
+
+// TranslateTitle returns the title of the named scenario in the language with the code lang, without
+// loading the scenario. It returns englishTitle if there is no translation, and an error if the
+// language is unknown.
+func TranslateTitle(scenario, englishTitle, lang string) (string, error) {
+	t, err := loadTranslation(scenario, lang)
+	var s spec.Scenario
+	s.Title = englishTitle
+	return t.Translate(&s).Title, err
+}

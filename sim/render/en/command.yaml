@@ -213,3 +213,10 @@ command.progress.shrink: "shrinking seed {{.Seed}} of {{.Scenario}}/{{.Run}}, wh
 command.progress.failure: "seed {{.Seed}} of {{.Scenario}}/{{.Run}}: {{.Text}}"
 command.progress.sweep: "sweep of {{.Scenarios}}: seeds {{.Seeds}}, {{.Jobs}} at a time"
 command.progress.seeds: "{{.Done}} of {{.Total}} seeds, {{.Failures}}, {{.Rate}} steps/s, {{.Elapsed}} elapsed, about {{.Left}} left"
+command.linearize.summary: "{{if .Claim}}{{.Claim}}, {{end}}{{.Checked}} on {{.Keys}}, format {{.Format}}, checked in {{.Seconds}} s"
+command.count.transactions:
+  one: "{{.Number}} transaction"
+  other: "{{.Number}} transactions"
+command.count.keys:
+  one: "{{.Number}} key"
+  other: "{{.Number}} keys"

@@ -83,3 +83,4 @@ invariant.fencing.token-reused: "Fencing token reused: {{.Holder}} acquired {{.L
 invariant.fencing.stale-token: "A former lock holder wrote to {{.Resource}}: {{.Node}} accepted token {{.Token}}, although it had accepted the newer token {{.NewerToken}} at step {{.Step}}."
 invariant.job.ran-twice: "Job ran twice: the run of {{.Job}} that was due at {{.Due}} took effect at step {{.Step}}, and again on {{.Node}}."
 invariant.job.not-run: "The run of {{.Job}} that was due at {{.Due}} has not taken effect."
+invariant.no-protocol: "no protocol has it yet"

@@ -161,3 +161,6 @@ command.progress.shrink: "正在缩减 {{.Scenario}}/{{.Run}} 的种子 {{.Seed}
 command.progress.failure: "{{.Scenario}}/{{.Run}} 的种子 {{.Seed}}：{{.Text}}"
 command.progress.sweep: "正在扫描 {{.Scenarios}}：种子 {{.Seeds}}，每次 {{.Jobs}} 个"
 command.progress.seeds: "种子 {{.Done}}/{{.Total}}，{{.Failures}}，每秒 {{.Rate}} 步，已用 {{.Elapsed}}，约剩 {{.Left}}"
+command.linearize.summary: "{{if .Claim}}{{.Claim}}，{{end}}{{.Keys}}上的 {{.Checked}}，格式 {{.Format}}，检查用时 {{.Seconds}} 秒"
+command.count.transactions: "{{.Number}} 个事务"
+command.count.keys: "{{.Number}} 个键"

@@ -77,3 +77,4 @@ invariant.fencing.token-reused: "防护令牌被重用：{{.Holder}} 以令牌 {
 invariant.fencing.stale-token: "先前的锁持有者写入了{{.Resource}}：{{.Node}} 接受了令牌 {{.Token}}，尽管它在第 {{.Step}} 步已接受更新的令牌 {{.NewerToken}}。"
 invariant.job.ran-twice: "任务执行了两次：{{.Job}}应在 {{.Due}} 进行的那次运行在第 {{.Step}} 步生效，之后又在 {{.Node}} 上再次生效。"
 invariant.job.not-run: "{{.Job}}应在 {{.Due}} 进行的那次运行没有生效。"
+invariant.no-protocol: "还没有协议具有这个不变式"

@@ -114,6 +114,7 @@ func newLinearize(l *lab) *cobra.Command {
 	cli.RestrictFlag(cmd, "model", "model", modelNames)
 	cli.RestrictFlag(cmd, "order", "order", func() []string { return []string{orderRealTime, orderSession} })
 	cli.CompleteFlag(cmd, "level", levelNames)
+	l.AddLanguageFlag(cmd)
 	return l.WithJSONFlag(cmd)
 }
 
@@ -231,7 +232,7 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 // --html is set and the history has a violation, it also writes a web page that visualizes it.
 func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileResult, flags linearizeFlags) error {
 	if !l.JSON {
-		l.printFileSummary(file, result.Property)
+		l.printFileSummary(file, result)
 	}
 	if flags.initial == "" && result.Explanation.Has("history.unwritten-value") {
 		l.Hint("%s: if the value was there before the history began, give it with --initial", file.File)
@@ -245,20 +246,21 @@ func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileRes
 	}
 	return cli.CreateFile(flags.html, func(w io.Writer) error {
 		ops := slices.Concat(result.InitialWrites, result.History)
-		return history.Visualize(w, ops, result.Result, result.Report.Faults, render.English)
+		return history.Visualize(w, ops, result.Result, result.Report.Faults, l.Text)
 	})
 }
 
-// printFileSummary prints whether one history file has the named property, such as linearizability,
-// with an explanation and with hints about irregularities in the file.
-func (l *lab) printFileSummary(file *fileSummary, property string) {
+// printFileSummary prints whether one history file has the checked property, such as
+// linearizability, with an explanation and with hints about irregularities in the file.
+func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult) {
 	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, string(file.Verdict)), file.File)
-	checked := cli.Plural(file.Operations, "transaction")
+	checked, claim := count("command.count.transactions", file.Operations), i18n.Message{}
 	if len(file.Levels) == 0 {
-		claim := i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+property))
-		checked = render.English(claim) + ", " + cli.Plural(file.Operations, "operation")
+		checked = count("command.count.operations", file.Operations)
+		claim = i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+result.Property))
 	}
-	fmt.Fprintf(l.Out, "    %s on %s, format %s, checked in %.3f s\n", checked, cli.Plural(file.Keys, "key"), file.Format, file.Seconds)
+	fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.summary", "Claim", claim, "Checked", checked,
+		"Keys", count("command.count.keys", file.Keys), "Format", file.Format, "Seconds", fmt.Sprintf("%.3f", file.Seconds))))
 	for _, level := range file.Levels {
 		if level.Anomaly != "" {
 			level.Level += " (" + string(level.Anomaly) + ")"
@@ -266,7 +268,7 @@ func (l *lab) printFileSummary(file *fileSummary, property string) {
 		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Verdict, string(level.Verdict)), level.Level)
 	}
 	if file.Explanation != "" {
-		cli.PrintParagraph(l.Out, "    ", "    ", file.Explanation)
+		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
 	}
 	if file.Open > 0 {
 		l.Hint("%s: %s never completed", file.File, cli.Plural(file.Open, "operation"))

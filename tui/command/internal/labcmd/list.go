@@ -19,7 +19,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -48,7 +47,7 @@ func listKinds() []string {
 
 // newList returns the command `list`, which prints the built-in protocols, scenarios and so on.
 func newList(l *lab) *cobra.Command {
-	return l.WithJSONFlag(&cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "list [" + strings.Join(listKinds(), "|") + "]...",
 		Short: "List the protocols, scenarios, models, mutants and invariants",
 		Long: "List prints the named lists, or all of them:\n\n" +
@@ -73,7 +72,9 @@ func newList(l *lab) *cobra.Command {
 			return nil
 		},
 		RunE: func(_ *cobra.Command, args []string) error { return l.list(args) },
-	})
+	}
+	l.AddLanguageFlag(cmd)
+	return l.WithJSONFlag(cmd)
 }
 
 // list prints the built-in items of the given kinds, such as "protocols" or "scenarios", or of all
@@ -117,8 +118,7 @@ func (l *lab) listEntries(kind string) ([]listEntry, error) {
 			return listEntry{r.Name, r.Summary, cli.JSONObject{"name": r.Name, "summary": r.Summary, "parameters": append([]protocols.Parameter{}, r.Parameters...)}}
 		}), nil
 	case "scenarios":
-		library, err := l.Library()
-		return cli.Map(library, func(e runner.LibraryEntry) listEntry { return listEntry{e.Name, e.Title, e} }), err
+		return l.scenarioEntries()
 	case "models":
 		checked, err := l.allModels()
 		return append(cli.Map(history.Models(), func(m history.Model) listEntry {
@@ -136,12 +136,29 @@ func (l *lab) listEntries(kind string) ([]listEntry, error) {
 	case "invariants":
 		return cli.Map(support.Invariants(l.Catalog), func(d invariant.Description) listEntry {
 			form := cli.JSONObject{"name": d.Name, "statement": d.Statement, "source": d.Source}
-			form["commands"] = l.commandsChecking(d.Name)
+			form["commands"] = l.commandsChecking(d.Name, render.English)
 			return listEntry{d.Name, d.Statement, form}
 		}), nil
 	}
 	rows, err := course.Rows(l.Lab)
 	return cli.Map(rows, func(r course.Row) listEntry { return listEntry{r.Topic, l.rowText(r), r} }), err
+}
+
+// scenarioEntries returns the items that the command `list` shows for the built-in scenarios. The
+// titles in the text output are in the language of --lang.
+func (l *lab) scenarioEntries() (entries []listEntry, err error) {
+	library, err := l.Library()
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range library {
+		title, err := course.TranslateTitle(e.Name, e.Title, l.Lang)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, listEntry{e.Name, title, e})
+	}
+	return entries, nil
 }
 
 // modelEntry returns the item that the command `list` shows for one of the model checker's models,
@@ -169,7 +186,7 @@ func (l *lab) rowText(r course.Row) string {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
 		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Conditions, a) - slices.Index(r.Conditions, b) })
 		if len(names) > 0 {
-			cli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(render.English(r.Labels[of]), of) }), "; "))
+			cli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(l.Text(r.Labels[of]), of) }), "; "))
 		}
 	}
 	return w.String()
@@ -189,7 +206,7 @@ func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 	}
 	if kind != "rows" {
 		if all = append(all, table(kind, func(e listEntry) string { return e.text })); kind == "invariants" {
-			all = append(all, table("which commands check each invariant", func(e listEntry) string { return formatSupport(l.commandsChecking(e.name)) }))
+			all = append(all, table("which commands check each invariant", func(e listEntry) string { return formatSupport(l.commandsChecking(e.name, l.Text)) }))
 		}
 		return all
 	}
@@ -203,11 +220,11 @@ func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 }
 
 // commandsChecking returns whether the named invariant can be checked by each of the commands `run`
-// (simulation), `check` (model checking) and `torture` (real processes).
-func (l *lab) commandsChecking(name string) []invariantSupport {
+// (simulation), `check` (model checking) and `torture` (real processes). toText renders the reasons.
+func (l *lab) commandsChecking(name string, toText func(i18n.Message) string) []invariantSupport {
 	why := support.WhyUnchecked(l.Catalog, name)
 	entry := func(command string, reason i18n.Message) invariantSupport {
-		return invariantSupport{command, reason.IsZero(), render.English(reason)}
+		return invariantSupport{command, reason.IsZero(), toText(reason)}
 	}
 	return []invariantSupport{entry("run", why.Simulator), entry("check", why.ModelChecker), entry("torture", why.RealCluster)}
 }
