@@ -81,7 +81,7 @@ network/tcp: protocols/codec protocols/bootstrap network golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/server/...: protocols/... network network/tcp network/wal network/server/...
-	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk
+	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.
 sim pure: protocols/codec network runtime runtime/debug
@@ -119,7 +119,7 @@ reports/internal/charts: gonum.org/v1/plot
 reports/...: protocols/... network sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2
-tui/command/...: ... github.com/go-zookeeper/zk github.com/robfig/cron/v3 github.com/spf13/cobra github.com/spf13/pflag
+tui/command/...: ... github.com/go-zookeeper/zk github.com/spf13/cobra github.com/spf13/pflag
 .: tui/command
 `
 

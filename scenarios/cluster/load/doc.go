@@ -7,5 +7,5 @@
 // that stalls for a second would receive no requests during that second, and the
 // percentiles would not show it (coordinated omission).
 //
-// The package knows no service: requests are passed in.
+// [Run] knows no service: requests are passed in. [RunZooKeeper] supplies them for ZooKeeper servers.
 package load

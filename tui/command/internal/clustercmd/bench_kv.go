@@ -1,21 +1,14 @@
 package clustercmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"strconv"
-	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/server/zkclient"
-	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/scenarios/cluster/load"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
@@ -27,10 +20,6 @@ type kvBench struct {
 	cluster kvFlags
 	load    load.Options
 	report  kvReport
-	// value is the data that each write stores.
-	value string
-	// exists records, for each key, whether its znode is known to exist.
-	exists []atomic.Bool
 }
 
 // kvReport is the JSON that `bench kv --json` prints.
@@ -147,29 +136,13 @@ func (b *kvBench) measure(ctx context.Context) error {
 			b.load.Processes = append(b.load.Processes, node.PID)
 		}
 	}
-	clients, errs := make([]*zkclient.Client, b.report.Clients), make([]error, b.report.Clients)
-	sessionCtx, closeSessions := context.WithCancel(ctx)
-	setupCtx, cancel := context.WithTimeout(ctx, benchSetupTimeout)
-	defer cancel()
-	var wg sync.WaitGroup
-	for i := range clients {
-		clients[i] = zkclient.Connect(sessionCtx, zkclient.Options{Servers: current, FirstServer: i, SessionTimeout: sessionTimeout, ReconnectDelay: 10 * time.Millisecond})
-		defer clients[i].Close()
-		wg.Go(func() {
-			_, errs[i] = clients[i].Call(setupCtx, tree.Operation{Op: tree.Create, Path: benchRoot, ACL: tree.OpenACL()})
-		})
-	}
-	defer closeSessions() // This runs before the deferred calls of Close, so that the sessions close in parallel.
-	wg.Wait()
-	if err := cmp.Or(errs...); err != nil {
+	result, err := load.RunZooKeeper(ctx, b.load, load.ZooKeeperWorkload{
+		Servers: current, Sessions: b.report.Clients, SessionTimeout: sessionTimeout, InFlight: b.report.Ahead,
+		Keys: b.report.Keys, ValueBytes: b.report.Bytes, ReadPercent: b.report.Reads,
+	})
+	if err != nil {
 		return noServerError(servers, err)
 	}
-	b.value, b.exists = strings.Repeat("x", b.report.Bytes), make([]atomic.Bool, b.report.Keys)
-	b.load.Clients = len(clients) * b.report.Ahead
-	b.load.Do = func(ctx context.Context, client int, n uint64) error {
-		return b.sendRequest(ctx, clients[client%len(clients)], int(n%uint64(len(b.exists))), n*61%100 < uint64(b.report.Reads))
-	}
-	result := load.Run(ctx, b.load)
 	if result.Done == 0 {
 		if cause := errors.Join(result.FirstError, ctx.Err()); cause != nil {
 			return failure(fmt.Errorf("no request was answered: %w", cause))
@@ -177,33 +150,6 @@ func (b *kvBench) measure(ctx context.Context) error {
 		return failure(fmt.Errorf("no request was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
 	}
 	b.report.Machine, b.report.Servers, b.report.Runs = cli.ThisMachine(), len(servers), []kvRun{b.summarize(result)}
-	return nil
-}
-
-// benchRoot is the parent znode of all keys that `bench kv` writes.
-const benchRoot = "/bench"
-
-// sendRequest sends one benchmark request for the key numbered keyIndex: a read if isRead is true,
-// and otherwise a write. If the key is not known to exist, it creates the key instead.
-func (b *kvBench) sendRequest(ctx context.Context, client *zkclient.Client, keyIndex int, isRead bool) error {
-	o := tree.Operation{Op: tree.SetData, Path: benchRoot + "/" + strconv.Itoa(keyIndex), Data: b.value, Version: -1}
-	if !b.exists[keyIndex].Load() {
-		o.Op, o.ACL = tree.Create, tree.OpenACL()
-	} else if isRead {
-		o.Op = tree.GetData
-	}
-	result, err := client.Call(ctx, o)
-	switch {
-	case err != nil:
-		return err
-	case result.Code == tree.NodeExists:
-		b.exists[keyIndex].Store(true)
-		return b.sendRequest(ctx, client, keyIndex, isRead)
-	case result.Code != tree.OK:
-		return fmt.Errorf("%s: ZooKeeper's error %d", o.Path, result.Code)
-	case o.Op == tree.Create:
-		b.exists[keyIndex].Store(true)
-	}
 	return nil
 }
 
@@ -242,7 +188,3 @@ func (a *app) printBenchReport(report *kvReport) {
 		fmt.Fprintf(a.Out, "resident memory of the largest node: %.1f MB\n", float64(run.Resident)/1e6)
 	}
 }
-
-// benchSetupTimeout is how long the clients of `bench kv` may take to connect before the
-// measurement begins.
-const benchSetupTimeout = 20 * time.Second

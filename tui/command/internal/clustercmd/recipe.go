@@ -2,17 +2,21 @@ package clustercmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"os/exec"
+	"os/signal"
 	"strings"
-	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/zkclient"
-	"quorumlab/protocols/recipes"
+	"quorumlab/network/server/zkrecipe"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -63,8 +67,12 @@ func newRecipeLock(a *app, flags *recipeFlags) *cobra.Command {
 			"kazoo's Lock waits for it only with extra_lock_patterns=[\"-lock-\"].",
 		Example: "  quorumlab recipe lock --name jobs -- make deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.runUnderLock(cmd, flags, "lock", args, func() error {
-				return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0])}
+			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
+				code, err := client.RunUnderLock(ctx, flags.name, a.program(args, a.In))
+				if errors.Is(err, zkrecipe.ErrLockLost) {
+					return failure(fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0]))
+				}
+				return cmp.Or(err, cli.ExitWith(code))
 			})
 		},
 	}
@@ -82,9 +90,9 @@ func newRecipeElect(a *app, flags *recipeFlags) *cobra.Command {
 			lostLockHelp + "The leader is the same as that of Apache Curator's LeaderLatch at the path /NAME.",
 		Example: "  quorumlab recipe elect --name scheduler -- ./scheduler --port 80",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.runUnderLock(cmd, flags, "latch", args, func() error {
-				a.Hint("%s is no longer the leader, and stands for election again", args[0])
-				return nil
+			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
+				code, err := client.RunAsLeader(ctx, flags.name, a.program(args, a.In))
+				return cmp.Or(err, cli.ExitWith(code))
 			})
 		},
 	}
@@ -127,37 +135,34 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// runUnderLock runs the program in args while this process holds a ZooKeeper lock. kind is "lock"
-// for a mutex, or "latch" for a leader election. If the lock is lost, runUnderLock stops the
-// program and calls onLost. If onLost returns nil, it waits for the lock and runs the program
-// again.
-func (a *app) runUnderLock(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, onLost func() error) error {
-	ctx, end := untilHangup(cmd.Context())
+// withClient calls use with a client for the selected cluster, and with a context that also ends
+// when the terminal hangs up.
+func (f *recipeFlags) withClient(ctx context.Context, use func(context.Context, zkrecipe.Client) error) error {
+	ctx, end := untilHangup(ctx)
 	defer end()
-	servers, session, err := flags.newSession(ctx)
+	servers, err := f.addresses(ctx)
 	if err != nil {
 		return err
 	}
-	lock := &recipes.ZnodeLock{Session: session, Path: "/" + flags.name, Kind: kind, Wanted: true}
-	app := zkclient.NewApplication(lock, servers)
-	waitMessage := func() string { return lock.Path + " is held by another process; waiting" }
-	var granted atomic.Int32 // This is the session timeout in milliseconds; servers may grant less than --session.
-	for turn, token := range a.turns(ctx, app, &lock.Session, waitMessage, func() uint64 {
-		if !lock.HasLock {
-			return 0
-		}
-		granted.Store(lock.Session.Timeout)
-		return lock.Token
-	}) {
-		err := a.runCommand(turn, args, time.Duration(granted.Load())*time.Millisecond/3, a.In, fmt.Sprint("QUORUMLAB_TOKEN=", token))
-		if turn.Err() == nil || ctx.Err() != nil {
-			return err
-		}
-		if err := onLost(); err != nil {
-			return err
-		}
+	return use(ctx, zkrecipe.Client{Servers: servers, SessionTimeout: f.session, Logf: f.app.Hint})
+}
+
+// untilHangup returns a context that also ends when the terminal hangs up, unless nohup(1) prevents that.
+func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return context.WithCancel(ctx)
 	}
-	return ctx.Err()
+	return signal.NotifyContext(ctx, syscall.SIGHUP)
+}
+
+// program returns the user's program with the command line args. It reads from in, and writes to
+// the output streams of this command.
+func (a *app) program(args []string, in io.Reader) zkrecipe.Program {
+	program := zkrecipe.Program{Args: args, Stdin: in, Stdout: a.Out, Stderr: a.Err, AtTerminal: cli.IsTerminal(os.Stdin)}
+	if to, ok := a.Out.(*cli.ErrorTrackingWriter); ok {
+		program.Stdout = to.W // The program must see the terminal itself, if there is one.
+	}
+	return program
 }
 
 // newRecipeWatch returns the command `recipe watch`, which runs a program with each new value of a
@@ -184,7 +189,8 @@ func newRecipeWatch(a *app, flags *recipeFlags) *cobra.Command {
 					a.Hint("/%s has no value; waiting for one", key)
 					return true
 				}
-				failed = a.runCommand(ctx, args[1:], sessionTimeout, strings.NewReader(now.Data))
+				code, err := a.program(args[1:], strings.NewReader(now.Data)).Run(ctx, sessionTimeout)
+				failed = cmp.Or(err, cli.ExitWith(code))
 				return failed == nil
 			})
 			return cmp.Or(failed, err)

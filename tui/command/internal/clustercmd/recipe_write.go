@@ -2,14 +2,13 @@ package clustercmd
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"strconv"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/zkrecipe"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -24,44 +23,24 @@ func newRecipeWrite(a *app) *cobra.Command {
 			"token is kept next to the file, in FILE.token.",
 		Example: "  quorumlab recipe lock --name account -- sh -c 'date | quorumlab recipe write account'",
 		RunE: func(_ *cobra.Command, args []string) error {
-			token, err := strconv.ParseUint(os.Getenv("QUORUMLAB_TOKEN"), 10, 64)
+			token, err := strconv.ParseUint(os.Getenv(zkrecipe.TokenVariable), 10, 64)
 			if err != nil {
-				return cli.UsageError("run it with `quorumlab recipe lock`", "QUORUMLAB_TOKEN is %q, and must be a number", os.Getenv("QUORUMLAB_TOKEN"))
+				return cli.UsageError("run it with `quorumlab recipe lock`", "QUORUMLAB_TOKEN is %q, and must be a number", os.Getenv(zkrecipe.TokenVariable))
 			}
 			content, err := io.ReadAll(a.In)
 			if err != nil {
 				return err
 			}
-			return replaceFenced(args[0], token, content)
+			err = zkrecipe.WriteFenced(args[0], token, func() error {
+				return cli.ReplaceFile(args[0], func(w io.Writer) error {
+					_, err := w.Write(content)
+					return err
+				})
+			})
+			if _, isStale := errors.AsType[*zkrecipe.StaleTokenError](err); isStale {
+				return failure(err)
+			}
+			return err
 		},
 	}
-}
-
-// replaceFenced replaces a file's content, unless a writer with a higher fencing token has written
-// it before. The highest token is kept in a file beside it, and is on disk before the write takes
-// effect.
-func replaceFenced(name string, token uint64, content []byte) error {
-	file, err := os.OpenFile(name+".token", os.O_CREATE|os.O_RDWR, 0o600)
-	if err == nil {
-		defer file.Close()
-		err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX)
-	}
-	if err != nil {
-		return cli.FileError(name+".token", err)
-	}
-	highest := uint64(0)
-	if _, err := fmt.Fscan(file, &highest); err != nil && !errors.Is(err, io.EOF) {
-		return cli.UsageError("", "%s does not hold a token: %v", file.Name(), err)
-	}
-	if highest > token {
-		return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("%s refuses token %d: token %d has already written", name, token, highest)}
-	}
-	_, err = file.WriteAt(fmt.Appendf(nil, "%20d\n", token), 0) // A write of so few bytes is atomic.
-	if err = errors.Join(err, file.Sync()); err != nil {
-		return err
-	}
-	return cli.ReplaceFile(name, func(w io.Writer) error {
-		_, err := w.Write(content)
-		return err
-	})
 }

@@ -1,0 +1,150 @@
+// Package scaffold generates a Go module from which a user can develop a protocol. The module holds
+// a renamed copy of the small working protocol in package skeleton, with its scenario and tests.
+package scaffold
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"go/doc"
+	"go/format"
+	"go/token"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/skeleton"
+	"quorumlab/scenarios/spec"
+)
+
+// A Module describes a Go module to generate.
+type Module struct {
+	// Name is the name of the new protocol: lower-case words that are joined by hyphens.
+	Name string
+	// Dir is the new or empty folder into which the caller will write the module.
+	Dir string
+	// LabPath is the path of quorumlab's Go module.
+	LabPath string
+	// LabDir is the folder of quorumlab's source, or "" to search for it.
+	LabDir string
+	// TakenNames holds the names of the existing protocols, models and scenarios.
+	TakenNames []string
+}
+
+// Package returns the name of the new protocol's Go package, which is also its folder in the module.
+func (m Module) Package() string { return strings.ReplaceAll(m.Name, "-", "") }
+
+// mainTemplate is the main.go of a generated module. The word "skeleton"
+// in it is replaced by the new protocol's name, and MODULE by the path of quorumlab's module.
+const mainTemplate = `// This is quorumlab with one more protocol: try go run . step skeleton.
+package main
+
+import (
+	"MODULE/protocols/skeleton"
+	"MODULE/tui/command"
+)
+
+func main() { command.Main(skeleton.Protocol()) }
+`
+
+// Files returns the contents of the module's files, by their paths relative to m.Dir. It writes
+// nothing. It returns an error with a hint if the name is malformed or taken, if m.Dir is not empty,
+// or if quorumlab's source cannot be found.
+func (m Module) Files(ctx context.Context) (map[string][]byte, error) {
+	if err := m.checkName(); err != nil {
+		return nil, err
+	}
+	if there, _ := os.ReadDir(m.Dir); len(there) > 0 {
+		return nil, fmt.Errorf("%s is not empty\n  hint: choose another name, or another folder with --dir", m.Dir)
+	}
+	name, pkg := m.Name, m.Package()
+	module := "example.com/" + name + "-lab" // The suffix keeps `go build` from naming the program like the package's folder.
+	files, err := m.dependencyFiles(ctx, module)
+	if err != nil {
+		return nil, err
+	}
+	rename := strings.NewReplacer(m.LabPath+"/protocols/skeleton", module+"/"+pkg,
+		"go doc ./", "go doc "+m.LabPath+"/", // Outside quorumlab's source, a package needs its full path.
+		"ackage skeleton", "ackage "+pkg, "skeleton.Protocol", pkg+".Protocol", "skeleton", name)
+	files["main.go"] = []byte(rename.Replace(strings.ReplaceAll(mainTemplate, "MODULE", m.LabPath)))
+	err = fs.WalkDir(skeleton.Source, ".", func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() && file != "source.go" {
+			var text []byte
+			text, err = skeleton.Source.ReadFile(file)
+			files[filepath.Join(pkg, rename.Replace(file))] = []byte(rename.Replace(string(text)))
+		}
+		return err
+	})
+	for file, text := range files {
+		if err == nil && filepath.Ext(file) == ".go" {
+			files[file], err = format.Source(text) // The new name may change the order of imports.
+		}
+	}
+	return files, err
+}
+
+// validProtocolName matches lower-case words that are joined by hyphens.
+var validProtocolName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+
+// checkName returns an error if the name of the new protocol is malformed or taken, or cannot serve
+// as the name of a Go package in the module.
+func (m Module) checkName() error {
+	imported := strings.Fields("main init testdata internal vendor command labtest spec simtest testing t")
+	switch pkg := m.Package(); {
+	case !validProtocolName.MatchString(m.Name):
+		return fmt.Errorf("the name %q must be lower-case letters and digits, with hyphens between words\n  hint: for example my-raft", m.Name)
+	case token.IsKeyword(pkg) || doc.IsPredeclared(pkg) || slices.Contains(imported, pkg):
+		return fmt.Errorf("a package cannot be called %s here\n  hint: try my-%s", pkg, m.Name)
+	case m.Name == spec.NoProtocol || slices.Contains(m.TakenNames, m.Name):
+		return fmt.Errorf("the lab has a protocol, model or scenario called %s\n  hint: try my-%[1]s", m.Name)
+	}
+	return nil
+}
+
+// dependencyFiles returns the contents of go.mod and go.sum, by file name, for the new module with
+// the path module. The files copy quorumlab's own requirements, so that the module builds without
+// `go mod tidy`.
+func (m Module) dependencyFiles(ctx context.Context, module string) (map[string][]byte, error) {
+	checkout := m.LabDir
+	if checkout == "" {
+		checkout = m.findCheckout(ctx)
+	}
+	mod, err := os.ReadFile(filepath.Join(checkout, "go.mod"))
+	requires, isLab := strings.CutPrefix(string(mod), "module "+m.LabPath+"\n")
+	if err != nil || !isLab {
+		return nil, fmt.Errorf("quorumlab's source is not in %s\n  hint: name its folder with --lab", cmp.Or(checkout, "this folder"))
+	}
+	sum, err := os.ReadFile(filepath.Join(checkout, "go.sum"))
+	if err != nil {
+		return nil, err
+	}
+	to, err := filepath.Abs(checkout)
+	if err != nil {
+		return nil, err
+	}
+	if from, _ := filepath.Abs(m.Dir); filepath.Dir(from) == to { // A relative path survives moving the checkout.
+		to = ".."
+	}
+	requires = regexp.MustCompile(`(?s)\ntool \(.*?\)\n`).ReplaceAllString(requires, "")
+	return map[string][]byte{
+		"go.mod": fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => %[4]q\n", module, requires, m.LabPath, filepath.ToSlash(to)),
+		"go.sum": sum,
+	}, nil
+}
+
+// findCheckout returns the folder of quorumlab's source. It asks the go command first, and then
+// uses the path from which this file was compiled. It returns "" if neither is known.
+func (m Module) findCheckout(ctx context.Context) string {
+	if out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", m.LabPath).Output(); err == nil {
+		return strings.TrimSpace(string(out))
+	}
+	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) {
+		return filepath.Join(filepath.Dir(file), "..", "..")
+	}
+	return ""
+}
