@@ -1,6 +1,7 @@
 // Package control operates a real cluster from another process, as the `cluster` commands do: it starts
 // the cluster's supervisor, reports the status of the nodes, changes the members and compares the
-// replicas. It combines requests to the supervisor with requests to the nodes' admin addresses.
+// replicas. It combines requests to the supervisor with requests to the nodes' admin addresses. It
+// also converts the data of an Apache ZooKeeper server into a backup.
 package control
 
 import (

@@ -1,0 +1,95 @@
+package control
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/protocols/zookeeper/datadir"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// An Import is the state of an Apache ZooKeeper server, ready to be written as a backup.
+type Import struct {
+	// Data is what the server's files hold, including the sessions, which a backup omits.
+	*datadir.Data
+	// Znodes holds the znodes of the backup.
+	Znodes *tree.Tree
+	// Ephemerals is the number of ephemeral znodes, which a backup omits.
+	Ephemerals int
+	// backupZxid is the zxid that the backup's header states.
+	backupZxid uint64
+}
+
+// otherServerHint is the hint for a ZooKeeper data folder that is damaged.
+const otherServerHint = "take the folder of another server of the ensemble"
+
+// ReadZooKeeper reads the state of a stopped Apache ZooKeeper server from its dataDir and its
+// dataLogDir, which may be the same folder. It changes neither.
+func ReadZooKeeper(dataDir, logDir string) (*Import, error) {
+	data, err := readDataFolders(dataDir, logDir)
+	if err != nil {
+		return nil, err
+	}
+	load, ephemerals, err := data.Load()
+	if err != nil {
+		return nil, fmt.Errorf("%w\n  hint: %s", err, otherServerHint)
+	}
+	znodes := tree.New()
+	if done := znodes.Apply(load).(tree.LoadStatus); done.Error != "" {
+		return nil, fmt.Errorf("%s\n  hint: %s", done.Error, otherServerHint)
+	}
+	znodes.CountQuotas()
+	return &Import{Data: data, Znodes: znodes, Ephemerals: ephemerals, backupZxid: uint64(load.Zxid)}, nil
+}
+
+// WriteBackup writes the znodes to w as a backup, which can be restored into a new cluster.
+func (i *Import) WriteBackup(w io.Writer) error {
+	header := adminapi.BackupHeader{
+		Schema: 1, Cluster: "import", Protocol: "zookeeper", Epoch: i.backupZxid >> 32, Revision: i.backupZxid, Time: time.Now().UTC(),
+	}
+	return adminapi.WriteBackup(w, header, i.Znodes)
+}
+
+// readDataFolders reads a ZooKeeper server's snapshots from dataDir and its logs from logDir. It
+// adds a hint to an error about their contents.
+func readDataFolders(dataDir, logDir string) (*datadir.Data, error) {
+	snapshots, err := openDataFolder(dataDir)
+	if err != nil {
+		return nil, err
+	}
+	logs, err := openDataFolder(logDir)
+	if err != nil {
+		return nil, err
+	}
+	data, err := datadir.Read(snapshots, logs)
+	_, damaged := errors.AsType[*datadir.CorruptionError](err)
+	switch {
+	case err == nil:
+		return data, nil
+	case errors.Is(err, datadir.ErrNoSnapshot) && !damaged:
+		return nil, fmt.Errorf("%s: %w\n  hint: name the dataDir of a server: the folder that contains version-2", dataDir, err)
+	case errors.Is(err, datadir.ErrNoLog):
+		return nil, fmt.Errorf("%s: %w\n  hint: name the server's dataLogDir with --logs", logDir, err)
+	}
+	return nil, fmt.Errorf("%s: %w\n  hint: %s; or start this one and stop it again, and it will have a new snapshot", dataDir, err, otherServerHint)
+}
+
+// openDataFolder returns the folder that holds a ZooKeeper server's files: dir/version-2 if that
+// exists, and otherwise dir itself.
+func openDataFolder(dir string) (fs.FS, error) {
+	where := filepath.Join(dir, "version-2")
+	if _, err := os.Stat(where); errors.Is(err, os.ErrNotExist) {
+		where = dir
+	}
+	_, err := os.ReadDir(where)
+	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, fmt.Errorf("%s: %w", where, pathError.Err)
+	}
+	return os.DirFS(where), err
+}
