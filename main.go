@@ -3,4 +3,5 @@ package main
 
 import "quorumlab/tui/command"
 
+// main runs the quorumlab command.
 func main() { command.Main() }

@@ -138,10 +138,10 @@ type runChecker struct {
 	expect *Expectations
 }
 
-// add compares a verdict with the result that the scenario expects, and appends it to the run's
-// verdicts. A property that the scenario does not mention is expected to hold. If the scenario
-// requires a result for the property but nothing in the run could have violated it, the verdict
-// becomes unknown.
+// add appends v, the verdict on one property, to the run's verdicts, and notes whether it is the
+// verdict that the scenario expects. A property that the scenario does not mention is expected to
+// hold. If the scenario explicitly expects a verdict, but nothing in the run could have violated
+// the property, v becomes "unknown".
 func (c *runChecker) add(v Verdict) {
 	expected, named := c.expect.Properties[v.Property]
 	if !named {
@@ -161,8 +161,8 @@ func (c *runChecker) addInvariant(v Verdict) {
 	c.add(v)
 }
 
-// addUnchecked adds an unknown verdict for each required property that has no verdict yet, such
-// as an isolation level in a run without transactions.
+// addUnchecked adds the verdict "unknown" for each property that the scenario requires but that no
+// check has covered, such as an isolation level in a run without transactions.
 func (c *runChecker) addUnchecked() {
 	for _, name := range slices.Sorted(maps.Keys(c.expect.Properties)) {
 		if c.expect.Properties[name] != expect.Any && !hasVerdict(c.Verdicts, name) {
@@ -176,8 +176,9 @@ func hasVerdict(verdicts []Verdict, name string) bool {
 	return slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Property == name })
 }
 
-// checkAtEnd calls check to evaluate the named property of the run's final state, and adds the
-// verdict. The verdict is unknown if a node panicked or otherwise ended the run early.
+// checkAtEnd evaluates a property of the run's final state with the given function, and adds the
+// verdict under the given name. The verdict is "unknown" if a node panicked or otherwise ended the
+// run early.
 func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.Message)) {
 	v := Verdict{Property: name, Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}
 	if c.run.Failure == nil {
@@ -201,9 +202,10 @@ func (c *runChecker) checkNodeFailure() {
 	c.add(v)
 }
 
-// checkNotIdle keeps a run from passing merely because nothing happened in it. It returns one
-// unknown verdict if the run has no explicit expectations, and neither clients nor applications did
-// anything that could have violated a property. Otherwise it returns nil.
+// checkNotIdle keeps a run from passing merely because nothing happened in it. It returns a single
+// verdict "unknown" if the scenario states no expected results and nothing in the run could have
+// violated a property: there were no client operations, and no activity of simulated applications
+// such as lock users. Otherwise it returns nil.
 func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations bool, verdicts []Verdict) []Verdict {
 	for _, expected := range expectations.Properties {
 		if expected != expect.Any {
@@ -227,13 +229,12 @@ func isExercisedByApplication(v Verdict) bool {
 	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
 }
 
-// waiveExpectations marks every verdict as acceptable, because the scenario's expectations no
-// longer apply. That is so after a user has changed the run interactively, for example by crashing
-// a node.
+// waiveExpectations makes every result of the checks count as expected. It is called after a user
+// has changed the run interactively, for example by crashing a node, because the scenario's
+// expectations then no longer apply.
 //
-// It drops the verdicts on event counts, which make sense only for the planned run. It also
-// corrects the status of a duration outside its expected range: if the scenario expected a long
-// wait and there was none, the status becomes Holds.
+// Checks of how often an event occurred are dropped. If the scenario was meant to show a long wait
+// and there was none, the status of that check becomes Holds.
 func (c *runChecker) waiveExpectations() {
 	c.Verdicts = slices.DeleteFunc(c.Verdicts, func(v Verdict) bool { return v.Property == property.Happens })
 	for i := range c.Verdicts {

@@ -28,11 +28,10 @@ type Exploration struct {
 }
 
 // Expected maps each property or measurement that the scenario mentions to the result that the
-// model checker should find: "holds", "violated" or "any".
-//
-// If the scenario has faults, its targets for availability and latency are not required to hold.
-// They were set for faults on particular nodes, whereas the model checker tries all nodes. A
-// requirement that no acknowledged write is lost still applies.
+// model checker should find: "holds", "violated" or "any". If the scenario has faults, its targets
+// for availability and latency need not hold. The reason is that the scenario set those targets for
+// faults on particular nodes, whereas the model checker tries faults on every node. A requirement
+// that no acknowledged write is lost still applies.
 func (e *Exploration) Expected() map[string]string {
 	expected := map[string]string{}
 	maps.Copy(expected, e.Expect.Properties)
@@ -87,10 +86,11 @@ func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(
 	return append(verdicts, checkNotIdle(&e.Plan, &e.Expect, hasOperations, verdicts)...)
 }
 
-// CheckPrefix checks ops, the client history up to one state that the model checker has reached.
-// initial holds the keys' values before the first operation. It returns a verdict for each
-// consistency model in models, followed by one for each isolation level in levels, weakest first. A
-// malformed history violates them all, because only a node's invalid reply can cause one.
+// CheckPrefix checks ops, the history of client operations up to one state that the model checker
+// has reached. The map `initial` holds the keys' values before the first operation. The last two
+// arguments name the consistency models and the isolation levels to check. The result has a verdict
+// for each model, followed by one for each level, weakest first. A malformed history violates them
+// all, because only a node's invalid reply can cause one.
 func CheckPrefix(ops history.History, initial map[string]history.Value, models, levels []string) []Verdict {
 	ctx := context.Background()
 	single, transactions := ops.SplitTransactions()
@@ -171,10 +171,10 @@ func CheckPath(p Path) []Verdict {
 	return verdicts
 }
 
-// restateForModelChecker converts the run's verdicts to the form in which the model checker reports
-// them. It is for a run that the model checker began and the simulator continued to its end. A
-// verdict on a measurement gets the model checker's name for it, such as "availability of side A".
-// A verdict on whether acknowledged writes were lost is added.
+// restateForModelChecker rewrites the results of checking a simulated run so that they match the
+// model checker's output. This is needed when the simulator plays out the rest of a run that the
+// model checker began. Results of measurements are renamed, for example to "availability of side
+// A". One result is added, which says whether acknowledged writes were lost.
 func (c *runChecker) restateForModelChecker() {
 	for i := range c.Verdicts {
 		v := &c.Verdicts[i]

@@ -44,8 +44,8 @@ func mayModify(op *history.Operation) bool {
 	return op.MayWrite() || op.Kind == history.Transfer || slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool { return !m.Read })
 }
 
-// lateWrite returns a modifying operation that began too close to the end of the run for the given
-// nodes to converge afterwards, or nil if there is none.
+// lateWrite returns a client's write that began so close to the end of the run that the given
+// replicas had no time to converge afterwards. It returns nil if there is no such write.
 func (c *runChecker) lateWrite(nodes []protocols.NodeID) *history.Operation {
 	for i := range c.run.History {
 		op := &c.run.History[i]
@@ -145,8 +145,8 @@ func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
 	return count, i18n.Message{}
 }
 
-// isLost reports whether the value of an acknowledged write, or an element that a transaction
-// appended, is missing from all replicas although nothing can have overwritten it.
+// isLost reports whether the acknowledged operation op was lost: the value that it wrote or
+// appended is missing from all replicas, and no other write can have overwritten it.
 func isLost(op *history.Operation, writes record.WritesByKey, replicas []record.Replica) bool {
 	if op.Kind != history.Txn {
 		return writes.IsLast(op) && !record.AnyReplicaHas(replicas, op.Key, op.In)

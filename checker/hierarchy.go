@@ -59,8 +59,9 @@ func (h MixedHistory) CheckModels(ctx context.Context, models ...string) []Model
 	return results
 }
 
-// impliesModel reports whether every history that satisfies the consistency model or isolation
-// level named stronger also satisfies the one named weaker. It is false if the names are equal.
+// impliesModel takes the names of two consistency models or isolation levels. It reports whether
+// every history that satisfies the first also satisfies the second. It is false if the names are
+// equal.
 func impliesModel(stronger, weaker string) bool {
 	isSessionGuarantee := slices.Contains(history.Guarantees(), history.Guarantee(weaker))
 	switch stronger {

@@ -47,10 +47,10 @@ func (c *runChecker) addMeasurement(name, subject string, v Verdict) {
 // compareWithBound returns the verdict on a measured value, such as availability or latency. bound
 // is the range that the scenario expects, and description states the value in words.
 //
-// The status says whether the value is good, not whether it was expected. It is Holds if the value
-// is ideal (100% available, no waiting), or if bound contains both the value and the ideal.
-// Otherwise it is Violated. For example, 50% availability is Violated even if the scenario expects
-// 40% to 60%.
+// The verdict's status says whether the service was good, which is separate from whether the
+// scenario expected the value. For example, 50% availability has the status Violated even if the
+// scenario expects 40% to 60%. The status is Holds if the value is ideal (100% available, or no
+// waiting). It is also Holds if the value is in a range that includes the ideal, such as ">= 99%".
 func compareWithBound(bound expect.Bound, value int64, description i18n.Message) Verdict {
 	v := Verdict{
 		Status: verdict.Holds, Expected: bound.Expected(), AsExpected: bound.Allows(value),
@@ -276,6 +276,8 @@ type Work struct {
 	Skipped int `json:"skipped"`
 }
 
+// These constants say how many client operations must succeed in a test on real processes. With
+// fewer, the test is inconclusive, because a cluster that does nothing passes every safety check.
 const (
 	// randomWorkDivisor applies to runs on real processes with random faults. At least one in this
 	// many scheduled operations must succeed, or the run is inconclusive.
@@ -291,7 +293,8 @@ const (
 )
 
 // measureWork counts how many client operations were scheduled, and how many succeeded, between the
-// first and the last fault. It also computes how many successes the run needs to be conclusive.
+// first and the last fault. It also computes how many must succeed for the run to count as a test,
+// because a cluster that does nothing passes every safety check.
 func (c *runChecker) measureWork() *Work {
 	from, to := c.run.FaultInterval()
 	if c.run.Episodic { // A random fault that is never repaired does not extend the period of faults.

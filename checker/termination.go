@@ -66,13 +66,14 @@ type progressEvidence struct {
 	probedEarly bool
 }
 
-// observeProgress collects the evidence on whether the cluster resumed service after the last fault
-// began or ended, at startTime. It finds out whether a later client operation succeeded, and
-// whether any should have. quorum lists the healthy nodes.
+// observeProgress gathers the evidence for the liveness check. It looks at the client operations
+// that began after startTime, the time of the last fault or repair. The result says whether one of
+// them succeeded in time, and whether one should have because its client could reach the healthy
+// nodes, which quorum lists.
 //
-// A gray failure, such as a hanging disk, lets some operations succeed although the cluster is
-// stalled. While one lasts, only writes that it would block count, and only after the nodes have
-// had time to notice it.
+// During a gray failure, such as a hanging disk, some operations succeed although the cluster is
+// stalled. In that case observeProgress considers only writes that the failure would block, and
+// that began after the nodes had time to detect the failure.
 func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
 	limit, gray := c.expect.Liveness, c.run.Health.HasGrayFailure()
 	for i := range c.run.History {
@@ -92,10 +93,11 @@ func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols
 	return progress
 }
 
-// probesGrayFailure reports whether the success of op would show that the cluster has overcome a
-// gray failure: a hanging disk, or links that drop large messages. op must be a write, must be too
-// large for all such links, and must not have been sent to a server outside the list healthy. Other
-// operations can succeed even while the cluster is stalled.
+// probesGrayFailure reports whether the success of the client operation op would show that the
+// cluster has overcome a gray failure: a hanging disk, or links that drop large messages. Three
+// things must be true. op is a write. It is large enough for every such link to drop it. And it was
+// sent only to servers in the list healthy. Other operations can succeed even while the cluster is
+// stalled.
 func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
 	if op.Kind != history.Write {
 		return false
@@ -111,14 +113,12 @@ func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocol
 }
 
 // requiredNodes returns the nodes that must make progress from startTime on: those that belong to
-// every working quorum. It returns none if no quorum works.
+// every working quorum. It returns none if no quorum works. A quorum works if its members are up,
+// run at normal speed, can all reach each other, and have or can recover all their data.
 //
-// A quorum works if its members are up, run at normal speed, can all reach each other, and have or
-// can recover all their data. There can be several. For example, if only the link between A and B
-// is cut, either {A, C} or {B, C} may proceed, so only C is required.
-//
-// The search builds one candidate around each node, which finds all quorums if partitions form
-// disjoint groups.
+// Several quorums may work. For example, if only the link between A and B is cut, either {A, C} or
+// {B, C} may proceed, so only C is required. requiredNodes tries to build one quorum around each
+// node. This finds all of them if the network is split into disjoint groups.
 func (c *runChecker) requiredNodes(startTime time.Duration) (required []protocols.NodeID) {
 	members := &c.run.Membership
 	foundQuorum := false
@@ -149,9 +149,9 @@ func (c *runChecker) canProgress(nodes []protocols.NodeID, voterSets [][]protoco
 	})
 }
 
-// canRepair reports whether the protocol guarantees that nodes recover the data that some of them
-// lost. intact lists the nodes that still have all their data. The guarantee must hold under every
-// membership in voterSets.
+// canRepair reports whether the protocol guarantees that the given nodes recover data that some of
+// them have lost from their disks. intact lists the nodes that lost nothing. voterSets lists the
+// sets of voters that may be in effect, and the guarantee must hold for each.
 func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
 	setup := c.run.World.Setup()
 	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
@@ -218,8 +218,8 @@ func reachEachOther(w *sim.World, a, b protocols.NodeID) bool {
 // timer.
 const stuckLockTicks = 50
 
-// lockAvailable checks a run in which applications compete for a distributed lock: one of them must
-// hold the lock after the last fault.
+// lockAvailable is the liveness check for a run in which clients compete for a distributed lock:
+// some client must hold the lock after the last fault.
 func (c *runChecker) lockAvailable() (verdict.Status, i18n.Message) {
 	setup, from := c.run.World.Setup(), c.run.LastFaultChange()
 	_, faultsEnd := c.run.FaultInterval()

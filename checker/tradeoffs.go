@@ -40,9 +40,9 @@ func (a *Assessment) Sides() []SideAvailability {
 	return sides
 }
 
-// Guarantee returns a label for the named property, with its textbook term. For example, for "lock"
-// it returns "mutual exclusion (lock)". It returns an empty message for a property that has no such
-// label.
+// Guarantee returns the textbook term for a checked property, followed by the property's name. For
+// example, for "lock" it returns "mutual exclusion (lock)". It returns an empty message if the
+// property has no such term.
 func Guarantee(name string) i18n.Message {
 	switch name {
 	case "lock", "fencing", "job", "versions-all", "versions-monotone", "versions-fresh", "versions-latest",
@@ -83,9 +83,9 @@ func Tradeoffs(run *Recording, assessment *Assessment, maxSides int) []i18n.Mess
 	return tradeoffs
 }
 
-// brokenGuarantee returns the name of the consistency model, isolation level or application
-// guarantee whose violation the verdict reports. For any other verdict it returns the empty
-// message.
+// brokenGuarantee returns the name of the guarantee whose violation the verdict v reports. The
+// guarantee is a consistency model, an isolation level, or a property of an example program, such
+// as a lock's mutual exclusion. For any other verdict it returns the empty message.
 func brokenGuarantee(v Verdict) i18n.Message {
 	switch {
 	case v.Property == property.Linearizable && v.Status == verdict.Unknown && !v.IsVacuous():

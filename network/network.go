@@ -74,7 +74,7 @@ const (
 	Discarded
 )
 
-// String returns the outcome as a word.
+// String returns a word for what happened when the network tried to deliver a packet.
 func (o Outcome) String() string {
 	return [...]string{"absent", "held", "delivered", "broken", "dropped", "discarded"}[o]
 }
@@ -83,7 +83,8 @@ func (o Outcome) String() string {
 type Delivery struct {
 	// Outcome says what happened to the packet.
 	Outcome Outcome
-	// Packet is the packet that was taken from the link. It is zero if Outcome is Absent or Held.
+	// Packet is the packet that was taken from the link. It is zero if there was no such packet
+	// (Absent), or if the packet has to stay on the link (Held).
 	Packet Packet
 	// Markers identifies the packets that were put in flight to tell both ends that a corrupted
 	// packet has broken their connection.
@@ -243,10 +244,10 @@ func (n *Network) Restart(node protocols.NodeID) {
 // Crash marks a node as down, and panics if it already is. Datagrams stay in flight, and may arrive
 // after a restart.
 //
-// On TCP-like links the node's connections break, and all messages to it are lost. Messages from it
-// may still arrive: keep is called for each peer with such messages in flight, in order of ID, and
-// returns how many of the oldest survive. If keep is nil, none do. The result identifies the
-// packets that will tell the peers of the broken connections.
+// On TCP-like links the node's connections break, and all messages to the node are lost. Messages
+// that it had sent may still arrive. The callback keep is called for each peer with such messages
+// in flight, in order of ID, and returns how many of the oldest survive. If keep is nil, none do.
+// The result identifies the packets that will tell the peers of the broken connections.
 func (n *Network) Crash(node protocols.NodeID, keep func(to protocols.NodeID, inFlight int) int) []Marker {
 	if !n.Up[node-1] {
 		panic(fmt.Sprintf("network: node %d crashes while it is down", node))

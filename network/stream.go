@@ -65,9 +65,10 @@ func (n *Network) Break(a, b protocols.NodeID, keepAB, keepBA int) []Marker {
 	return n.closeLink(markers, n.Link(b, a), keepBA)
 }
 
-// closeLink closes one direction of a TCP-like connection. The first keep packets stay in flight,
-// and the rest are dropped. It then queues a packet that tells the receiver of the break, unless
-// the queue already ends with one. It returns markers with the new packet, if any, appended.
+// closeLink closes one direction of a TCP-like connection. The argument `keep` is the number of
+// packets, oldest first, that stay in flight; the rest are dropped. closeLink then queues a marker,
+// a pseudo-packet that tells the receiver of the break, unless the queue already ends with one. It
+// appends any new marker to the given slice, and returns the slice.
 func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 	keep = max(0, min(keep, n.InFlight(link.From, link.To)))
 	link.truncate(link.current() + keep)
@@ -108,9 +109,10 @@ func (n *Network) deliverStream(link *Link, i int) Delivery {
 	return Delivery{Outcome: Delivered, Packet: link.remove(0)}
 }
 
-// discard handles a corrupted packet at the head of a stream. The receiver reads nothing more from
-// that connection, and closes it if it is still open. The messages that the receiver has sent still
-// arrive. discard returns the packets that it puts in flight to signal the broken connection.
+// discard simulates the arrival of a corrupted packet on a TCP-like link. The receiver reads
+// nothing more from that connection, and closes it if it is still open. Messages that are already
+// in flight in the opposite direction still arrive. The result lists the packets that discard puts
+// in flight to signal the broken connection.
 func (n *Network) discard(link *Link) []Marker {
 	if link.Breaks == 0 {
 		return n.Break(link.From, link.To, 0, n.InFlight(link.To, link.From))

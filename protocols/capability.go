@@ -50,9 +50,9 @@ type ShardReplica interface {
 // ResultCache is a Replica that remembers the results of clients' requests.
 type ResultCache interface {
 	Replica
-	// CachedResult returns the result of the request that client numbered request. found is true if
-	// the cache has it. expired is true if the request will never be executed or its result has
-	// been discarded.
+	// CachedResult looks up the result of a request, given the client's ID and the client's
+	// sequence number for the request. found is true if the cache has the result. expired is true
+	// if the request will never be executed, or if its result has been discarded.
 	CachedResult(client ClientID, request uint64) (result Result, found, expired bool)
 }
 

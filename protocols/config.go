@@ -161,8 +161,8 @@ func (r *ParameterReader) Fail(name, requirement string, conflicting ...string) 
 	}
 }
 
-// Number returns the named parameter as an integer. It records an error unless the value is between
-// minimum and 1<<31 - 1.
+// Number returns the protocol parameter with the given name as an integer. If the value is not
+// between minimum and 1<<31 - 1, it stores an error in r for the caller to check later.
 func (r *ParameterReader) Number(name string, minimum uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 31)
 	if err != nil || number < minimum {

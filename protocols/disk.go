@@ -33,9 +33,9 @@ type Disk struct {
 	// written. Only the code that forms a new cluster (package bootstrap) uses it; the consensus
 	// protocol never sees it.
 	Label Record
-	// Writes counts the writes to the disk since it first got a Label, except those of Label itself
-	// and snapshots written in the background. A count that has gone down reveals that the disk was
-	// replaced by an older copy (see package bootstrap).
+	// Writes counts the writes to the disk since it first got a Label. Changes of Label, and
+	// snapshots written in the background, do not count. Peers remember the count; if it goes down,
+	// the disk has lost writes, as after a restore from a backup (see package bootstrap).
 	Writes uint64
 }
 
@@ -178,7 +178,8 @@ func (g *GroupCommit) Queue(write Write) uint64 {
 	return g.Queued
 }
 
-// Due reports whether writes are waiting and the disk is idle.
+// Due reports whether the next batch of writes should be started: writes are waiting and the disk
+// is idle.
 func (g *GroupCommit) Due() bool { return !g.Writing && len(g.Waiting) > 0 }
 
 // Flush appends to out a request to write and sync all waiting disk writes as one batch. It may be
@@ -189,8 +190,8 @@ func (g *GroupCommit) Flush(out *Effects) {
 	g.Writing, g.Submitted, g.Waiting = true, g.Queued, nil
 }
 
-// Done records that the disk has synced the batch of writes whose sequence number is mark. It
-// reports false, and does nothing, if that is not the batch in flight.
+// Done records that the disk has fsynced a batch of writes. The parameter mark is the batch's
+// sequence number. Done reports false, and does nothing, if that is not the batch in flight.
 func (g *GroupCommit) Done(mark uint64) bool {
 	if !g.Writing || mark != g.Mark {
 		return false

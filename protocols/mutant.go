@@ -57,8 +57,8 @@ type MutantNode struct {
 	Inner Node
 	// Mutant is the name of the mutant.
 	Mutant string
-	// Forged, Honest, Done and Following are used only by bugs that skip an fsync. Forged is the
-	// sequence number of the last disk write that such a bug falsely reported to Inner as synced.
+	// Forged is the sequence number of the last disk write that the bug falsely reported to Inner
+	// as synced. Like Honest, Done and Following, it is used only by bugs that skip an fsync.
 	Forged uint64
 	// Honest is the sequence number of the last disk write whose fsync the bug did not skip.
 	Honest uint64

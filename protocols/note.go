@@ -80,8 +80,8 @@ type Milestone struct {
 	Text string
 }
 
-// Milestones returns a list of coverage goals, one for each of kinds. A goal is met when, in the
-// protocol's tests, some node reports an event (a Note) of that kind, such as an election won.
+// Milestones returns one coverage goal for each of the given kinds of event. A goal is met when, in
+// the protocol's tests, some node reports an event (a Note) of that kind, such as an election won.
 func Milestones(kinds ...NoteKind) []Milestone {
 	list := make([]Milestone, len(kinds))
 	for i, kind := range kinds {

@@ -42,7 +42,8 @@ type Protocol struct {
 	// LabOnly explains why the protocol can only be simulated and model-checked, and cannot run on
 	// a real cluster. It is "" if it can.
 	LabOnly string
-	// Lab holds what only the simulator, the checkers and the reports read.
+	// Lab holds the information about the protocol that is needed only for simulating, checking and
+	// comparing it, and not by a real server.
 	Lab Lab
 }
 
@@ -73,8 +74,8 @@ type Lab struct {
 	// entry is a caption and the path of a field or method: "epoch=CurrentEpoch", "last
 	// zxid=History.Last()".
 	SummaryFields []string
-	// Applications is the number of nodes that run applications, which use the other nodes as a
-	// service. They have the highest IDs.
+	// Applications is the number of nodes that simulate client applications, such as lock users,
+	// instead of running the protocol. They have the highest node IDs.
 	Applications int
 	// CanProgress reports whether the protocol serves clients when only the nodes in healthy are up
 	// and connected. Those are always a majority of members. If CanProgress is nil, every majority
@@ -121,10 +122,10 @@ func (p Protocol) Notes() []NoteKind {
 // that they have become the leader.
 func (p Protocol) HasLeader() bool { return slices.Contains(p.Notes(), Leading) }
 
-// GuaranteesProgress reports whether the protocol, with the given parameters and voting members,
-// must serve clients when only the nodes in healthy are up, undamaged and connected. It returns
-// false if healthy is not a majority of members, even though some protocols then serve some
-// requests.
+// GuaranteesProgress reports whether the protocol promises to serve clients when only some nodes
+// work. The argument `healthy` lists the nodes that are up, undamaged and connected, and `members`
+// lists the voters. The result is false if the healthy nodes are not a majority of the voters, even
+// though some protocols then serve some requests.
 func (p Protocol) GuaranteesProgress(parameters map[string]string, members, healthy []NodeID) bool {
 	healthy = intersect(members, healthy)
 	switch {

@@ -28,10 +28,13 @@ type Timeouts struct {
 // the exchange of node identities, and the first message.
 const joinRoundTrips = 4
 
-// Durations converts the timeouts that t names from ticks to durations. parameters holds their
-// values, and tick is the length of one tick. failure is how long a node waits for a silent peer,
-// and join is how long it may take to join its leader. If t.Join is "", join is four times failure.
-// Both are 0 if t names no parameters.
+// Durations looks up the values of a protocol's two main timeouts, and converts them from ticks to
+// durations. t gives the names under which the map of parameters holds them, and tick is the length
+// of one tick.
+//
+// The first result is how long a node waits for a silent peer. The second is how long a node may
+// take to join its leader; it is four times the first if t.Join is "". Both are 0 if t names no
+// parameters.
 func (t Timeouts) Durations(parameters map[string]string, tick time.Duration) (failure, join time.Duration) {
 	duration := func(name string) time.Duration {
 		ticks, _ := strconv.Atoi(parameters[name]) // The node refuses a value that is not a number.

@@ -86,9 +86,9 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 	return m, err
 }
 
-// countsCostIn reports whether messages and fsyncs are counted when this protocol configuration is
-// simulated in the situation named phase, such as "partition". They are counted only in phaseCost,
-// which has no faults, unless the configuration is simulated in just one situation.
+// countsCostIn reports whether to count messages and fsyncs when the protocol configuration r is
+// simulated in the given phase. A phase is a test situation, such as "partition". Normally they are
+// counted only in phaseCost, which has no faults. If r has just one phase, they are counted there.
 func (r *Row) countsCostIn(phase string) bool { return phase == phaseCost || len(r.Phases) == 1 }
 
 // hasTransactions reports whether clients run list-append transactions in any of the simulations of
@@ -116,8 +116,9 @@ type Recording struct {
 	Clock history.Clock
 }
 
-// recordedSettleTime is how long after the last fault the reads of a recorded history may still
-// disagree under eventual consistency.
+// recordedSettleTime is how long after the last fault reads may still disagree without violating
+// eventual consistency. It applies to histories that are read from a file, such as Jepsen's, rather
+// than simulated.
 const recordedSettleTime = 2 * time.Second
 
 // MeasureRecordings measures histories of client operations that were read from files. Each becomes
@@ -168,8 +169,9 @@ func (r *Recording) measure() sample {
 	return s
 }
 
-// check returns the result of checking the recorded client history against each of models, which
-// are consistency models or isolation levels. models[0] must be linearizability.
+// check checks r, a history of client operations that was read from a file, against each of the
+// given consistency models or isolation levels, and returns the results. models[0] must be
+// linearizability.
 func (r *Recording) check(ctx context.Context, models []Model) []checker.ModelResult {
 	h := checker.MixedHistory{
 		KVHistory:    checker.KVHistory{History: r.History, Initial: r.Initial, Search: history.Options{Clock: r.Clock}, SettleTime: int64(recordedSettleTime)},

@@ -105,7 +105,8 @@ func ConfigurationNames(lab *scenarios.Lab) []string {
 type Row struct {
 	// Configuration identifies the protocol and its parameters.
 	Configuration
-	// Scenario defines the runs. It is nil for a recorded history.
+	// Scenario defines the simulations to run. It is nil if the row shows a history of client
+	// operations that was read from a file instead.
 	Scenario *spec.Scenario
 	// Phases names the situations, such as "partition", in which the protocol is simulated. Each is
 	// a run of Scenario, and is repeated with every seed.
@@ -166,9 +167,10 @@ func ScenarioRows(scenario *spec.Scenario, protocols []string) []Row {
 // These are the names of the phases, the situations in which every protocol is simulated for the
 // built-in comparison report. Each is a run in comparison.yaml.tmpl.
 const (
-	phasePartition  = "partition"  // Two nodes, including any leader, are isolated.
-	phaseCrash      = "crash"      // The leader, or else the first node, crashes.
-	phaseOwnerCrash = "owner"      // Another node that stores data crashes.
+	phasePartition = "partition" // Two nodes, including any leader, are isolated.
+	phaseCrash     = "crash"     // The leader, or else the first node, crashes.
+	// phaseOwnerCrash crashes a node that stores data, but not the one that phaseCrash crashes.
+	phaseOwnerCrash = "owner"
 	phaseSlow       = "slow"       // Messages take ten times as long.
 	phaseCost       = "steady-5ms" // The phase without faults in which costs are counted.
 	// steadyPrefix begins the name of each phase without faults. The network delay follows it.
@@ -206,8 +208,8 @@ type comparisonData struct {
 	Probes []probe
 	// CrossReads lists the reads, during the fault, of keys that other clients have written once.
 	CrossReads []probe
-	// FinalReads lists the reads of all registers long after the last write, which test eventual
-	// consistency.
+	// FinalReads lists the reads of all keys of the random workload, long after the last write.
+	// They test eventual consistency.
 	FinalReads []probe
 	// Delays lists the one-way network delays, in milliseconds, of the simulations without faults.
 	Delays []int
@@ -274,8 +276,10 @@ type probe struct {
 	WriteMillis, ReadMillis int // These are times since the start of the run.
 }
 
-// These constants give the schedule of the clients that test for lost writes. Each writes some keys
-// (its probes) once during a partition or crash, and reads them later. Times and intervals are in
+// These constants give the schedule of the clients that test for lost writes. During a partition or
+// crash, each client writes probesPerClient new keys (its probes), and it reads them back near the
+// end of the run. A "cross read" reads another client's probe during the fault. The "final reads"
+// fetch the keys x1 to x5 through every node at the very end. Times and intervals are in
 // milliseconds.
 const (
 	probesPerClient   = 9
@@ -286,8 +290,8 @@ const (
 	finalReadInterval = 60
 	firstCrossRead    = 12600
 	crossReadInterval = 11
-	// crossReadProbe selects the key that other clients read during the fault, among the keys that
-	// each client writes once to test for lost writes. It counts from 1.
+	// crossReadProbe says which of a client's keys, counted from 1, other clients read during the
+	// fault.
 	crossReadProbe = 5
 )
 
@@ -307,10 +311,11 @@ func probes() []probe {
 	return list
 }
 
-// crossReads returns a schedule of reads that tests sequential consistency during a partition. One
-// client at each node reads the keys just written by the clients two nodes away. Whichever two
-// nodes are isolated, some such pair spans the partition. If both clients of a pair miss each
-// other's write, the history is not sequentially consistent (Lamport, 1979).
+// crossReads returns a schedule of reads that tests sequential consistency during a partition. Each
+// node has one client, which has just written a key. With the nodes arranged in a ring, each client
+// reads the keys of the clients two positions away. Whichever two nodes are cut off, some pair of
+// clients that read each other's keys is split by the partition. If both miss the other's write,
+// the history is not sequentially consistent (Lamport, 1979).
 func crossReads() []probe {
 	var list []probe
 	for n := range comparisonNodes {
@@ -324,8 +329,8 @@ func crossReads() []probe {
 	return list
 }
 
-// finalReads returns the schedule by which one client at each node reads every register at the end
-// of the run. These reads test eventual consistency.
+// finalReads returns the reads that end the scenario with which a report compares protocols: one
+// client at each node reads every key. These reads test eventual consistency.
 func finalReads() []probe {
 	var list []probe
 	for i, key := range []string{"x1", "x2", "x3", "x4", "x5"} {

@@ -81,8 +81,8 @@ func (r *Report) titleSection() section {
 }
 
 // violationSections returns the part of the report that lists consistency violations: a heading and
-// one section for each counterexample, or nil if there is none. If one counterexample shows that a
-// configuration violates several consecutive consistency models, they share a section.
+// one section for each counterexample, or nil if there is none. If the same counterexample violates
+// several consistency models that are listed next to each other, those models share a section.
 func (r *Report) violationSections() []section {
 	var all []section
 	for i := range r.Rows {

@@ -16,9 +16,11 @@ const (
 	// negligibleShare is the share of successful operations below which a group of clients counts
 	// as having no service.
 	negligibleShare = 0.1
-	// slowdownFactor is the growth of the median latency from which operations count as slow.
+	// slowdownFactor is how many times higher than without faults the median latency must be for a
+	// report to call operations slow.
 	slowdownFactor = 5
-	// longFailoverMillis is the failover time from which the failover explains lost availability.
+	// longFailoverMillis is the shortest failover time, in milliseconds, that a report gives as the
+	// reason for lost availability.
 	longFailoverMillis = 300
 	// longInDoubtMillis is how long prepared participants must wait for a transaction's outcome to
 	// count as blocked.

@@ -18,9 +18,10 @@ type Figure struct {
 	Missing int `json:"missing,omitempty"`
 }
 
-// newFigure computes the median and quartiles of the values that valueOf returns for runs, ignoring
-// nil values. It returns nil if all are nil. expectedCount is the number of runs that should have a
-// value; any shortfall is recorded in Figure.Missing.
+// newFigure summarizes one measurement over several runs by its median and quartiles. valueOf
+// extracts the measurement from a run, or returns nil if the run has none. If no run has one,
+// newFigure returns nil. expectedCount is the number of runs that should have a value; any
+// shortfall is recorded in Figure.Missing.
 func newFigure[Run any](runs []Run, unit string, expectedCount int, valueOf func(*Run) *float64) *Figure {
 	var values []float64
 	for i := range runs {
@@ -42,13 +43,14 @@ func (f *Figure) medianOrZero() float64 { return cmp.Or(f, &Figure{}).Median }
 type Availability struct {
 	// Share counts the operations of all runs together.
 	measure.Share
-	// Percent is the percentage of successful operations in a single run.
+	// Percent summarizes how the percentage of successful operations varies between the individual
+	// runs.
 	Percent *Figure `json:"percent"`
 }
 
-// newAvailability computes the share of successful operations over several runs. Each of samples
-// holds the measurements of one run, from which shareOf extracts the counts of successful and of
-// all operations.
+// newAvailability computes the share of successful operations over several runs. Each sample holds
+// the measurements of one run. The function shareOf returns a sample's number of successful
+// operations and its total number of operations.
 func newAvailability(samples []sample, shareOf func(*sample) measure.Share) (a Availability) {
 	for i := range samples {
 		a.Add(shareOf(&samples[i]))
@@ -85,8 +87,9 @@ func newLatency(runs [][]int64) Latency {
 	}
 }
 
-// percentileMillis returns a percentile, given in thousandths, of sorted durations in nanoseconds.
-// The result is in milliseconds, and is nil if there are too few durations.
+// percentileMillis returns a percentile of the given durations, which are in nanoseconds and in
+// ascending order. The argument `thousandths` selects it: 500 is the median. The result is in
+// milliseconds, and is nil if there are too few durations.
 func percentileMillis(sorted []int64, thousandths int) *float64 {
 	return optionalMillis(measure.Percentile(sorted, thousandths))
 }

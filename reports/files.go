@@ -82,9 +82,10 @@ type rowWriter struct {
 	replayPages map[string]string
 }
 
-// writeFolder writes one protocol configuration's scenario, the files of its counterexamples and
-// one client history, and records their paths in report. The history is from the run of the first
-// counterexample. If there is none, it is from the scenario's first run, with firstSeed.
+// writeFolder writes the folder of a report that belongs to one protocol configuration. The folder
+// gets the scenario file, the counterexamples, and the client history of one run. That is the run
+// with the first counterexample or, if there is none, the scenario's first run with the seed
+// firstSeed. The paths of the files are recorded in the argument report.
 func (w *rowWriter) writeFolder(ctx context.Context, report *RowReport, firstSeed uint64) error {
 	report.ScenarioFile = path.Join(w.row.ID, "scenario.yaml")
 	if err := w.create(report.ScenarioFile, textWriter(w.row.Scenario.Text)); err != nil {

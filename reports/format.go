@@ -127,7 +127,8 @@ func (a Availability) describePercent() i18n.Message {
 	return i18n.Plain(formatPercent(ratio))
 }
 
-// describe returns the percentage of successful operations, its quartiles and the number of operations.
+// describe formats the percentage of successful operations, the quartiles of that percentage across
+// the individual runs, and the number of operations.
 func (a Availability) describe() i18n.Message {
 	if a.Total == 0 {
 		return noValue
@@ -179,8 +180,9 @@ func (v *VerdictReport) describeBriefly() i18n.Message {
 	return v.describe()
 }
 
-// describeViolatingRuns says how many runs violated the consistency model in each simulated
-// situation, as in "2 of 3 partition runs". The result is empty if only one run tested the model.
+// describeViolatingRuns says how many runs violated v's consistency model, separately for each kind
+// of fault that was simulated, as in "2 of 3 partition runs". The result is empty if the model was
+// checked in only one run.
 func (v *VerdictReport) describeViolatingRuns() i18n.Message {
 	if v.Runs == 1 {
 		return i18n.Message{}

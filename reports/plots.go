@@ -88,10 +88,10 @@ func (m *Measurements) plottedSamples(rowIndex int) []sample {
 	return m.rows[rowIndex].samples[max(0, slices.Index(m.rows[rowIndex].Phases, m.plottedPhase()))]
 }
 
-// timePanels returns one chart for each compared protocol configuration, with time on the
-// horizontal axis and the faults of the first run shaded. Every chart starts as a copy of panel.
-// seriesOf turns a configuration's measurements into the chart's data; if it returns nil, that
-// chart is omitted.
+// timePanels returns one chart for each of the protocol configurations that the report compares.
+// Time is on the horizontal axis, and the periods with faults, taken from the first simulated run,
+// are shaded. The argument `panel` is the template for all charts. seriesOf turns a configuration's
+// measurements into the chart's data; if it returns nil, that chart is omitted.
 func (m *Measurements) timePanels(r *Report, panel charts.Panel, seriesOf func([]sample) []charts.Series) (panels []charts.Panel) {
 	for i, row := range m.rows {
 		samples := m.plottedSamples(i)
@@ -111,8 +111,9 @@ func (m *Measurements) timePanels(r *Report, panel charts.Panel, seriesOf func([
 // elsewhere.
 var sideStyles = map[string]int{sideMajority: 0, sideOtherNodes: 0, sideAll: 0, sideMinority: 1, sideFaultyNode: 1}
 
-// customSideStyle is the line style in plots for the groups of clients that a scenario defines
-// itself.
+// customSideStyle is the number of the line style with which plots show a group of clients that a
+// scenario has named itself, as opposed to a standard group such as the majority side of a
+// partition.
 const customSideStyle = 2
 
 // availabilitySeries returns a plot line for each group of clients, such as the majority side of a

@@ -15,9 +15,9 @@ import (
 // schemaVersion is the version of the format of report.json.
 const schemaVersion = 1
 
-// Report is a finished comparison of protocol configurations or recorded histories, with their
-// consistency, availability, latency and cost aggregated over all runs. Its JSON form is
-// report.json.
+// Report compares several protocol configurations, or several client histories loaded from files.
+// It gives their consistency, availability, latency and cost, aggregated over all runs. Its JSON
+// form is report.json.
 type Report struct {
 	// Lang is the code of the language of the pages and plots. "" means English.
 	Lang string `json:"-"`
@@ -29,7 +29,8 @@ type Report struct {
 	CodeVersion string `json:"code_version"`
 	// Seeds is the range of seeds with which each experiment was run.
 	Seeds SeedRange `json:"seeds"`
-	// Recorded is true if the report covers recorded histories instead of simulated runs.
+	// Recorded is true if the report is about client histories loaded from files instead of
+	// simulated runs.
 	Recorded bool `json:"recorded"`
 	// Steps is the total number of simulated steps.
 	Steps uint64 `json:"steps"`
@@ -39,11 +40,13 @@ type Report struct {
 	Models []Model `json:"models"`
 	// Rows holds the results of each configuration.
 	Rows []RowReport `json:"rows"`
-	// Bugs describes the results that contradict the theory or a protocol's own invariants.
+	// Bugs describes the results that point to a bug: a violated invariant, or an outcome that
+	// theory rules out.
 	Bugs []i18n.Message `json:"bugs"`
 	// Failure is the first unexpected panic or nondeterminism of a node, with its stack, or nil.
 	Failure *sim.Failure `json:"-"`
-	// Unchecked lists the expectations of the user's scenario, none of which a report checks.
+	// Unchecked lists the expected results that the user's scenario file declares. A report only
+	// measures, so it checks none of them.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 }
 
@@ -57,8 +60,9 @@ type SeedRange struct {
 	N int `json:"n"`
 }
 
-// RowReport holds the results of one protocol configuration, or of one recorded history. It is one
-// row of the report's tables.
+// RowReport is one row in the tables of a report that compares protocols. It holds the results of
+// one protocol configuration, or of one history of client operations that was read from a file
+// instead of simulated.
 type RowReport struct {
 	// Configuration identifies the protocol and its parameters.
 	Configuration
@@ -68,7 +72,8 @@ type RowReport struct {
 	Scenario string `json:"scenario,omitempty"`
 	// PACELC is the classification that follows from the measurements.
 	PACELC PACELC `json:"pacelc"`
-	// Tradeoff says in a few sentences what the configuration gave up.
+	// Tradeoff says in a few sentences which guarantees, such as availability or consistency, the
+	// configuration sacrificed.
 	Tradeoff i18n.Message `json:"tradeoff"`
 	// Explanations gives the causes of measurements that may surprise a reader.
 	Explanations []i18n.Message `json:"explanations"`
@@ -110,7 +115,8 @@ type PACELC struct {
 type PhaseReport struct {
 	// Name is the name of the run in the scenario.
 	Name string `json:"name"`
-	// Title describes the phase. It is empty for a recorded history.
+	// Title describes the phase. It is empty if the report was made from a history file instead of
+	// simulations.
 	Title i18n.Message `json:"title"`
 	// Runs is the number of runs, one for each seed.
 	Runs int `json:"runs"`
@@ -132,7 +138,8 @@ type PhaseReport struct {
 	// Failover is the time from the fault to the first successful write by a client whose node is
 	// neither faulty nor in a minority partition.
 	Failover *Figure `json:"failover"`
-	// Recovery is the time from the end of the fault until throughput is back at 95%.
+	// Recovery is the time from the end of the fault until availability is back at 95% of its level
+	// before the fault.
 	Recovery *Figure `json:"recovery"`
 	// Staleness says how many reads were stale, and by how much.
 	Staleness StalenessReport `json:"staleness"`
@@ -185,7 +192,8 @@ type StalenessReport struct {
 	Stale int `json:"stale"`
 	// MaxMissedWrites is the largest number of acknowledged writes that one read missed.
 	MaxMissedWrites int `json:"k_max"`
-	// AgeP50 is the median age of the stale reads in milliseconds, or nil if no age is known.
+	// AgeP50 is the median age of the stale reads in milliseconds, or nil if no age is known. A
+	// read's age is how long its result had been out of date when the read began.
 	AgeP50 *float64 `json:"t_p50_ms"`
 	// AgeP99 is the 99th percentile of the ages of the stale reads in milliseconds, or nil.
 	AgeP99 *float64 `json:"t_p99_ms"`
@@ -276,7 +284,8 @@ type VerdictReport struct {
 	Unknown int `json:"unknown"`
 	// Exercised counts the operations or dependencies that could have violated the model.
 	Exercised int `json:"exercised"`
-	// ViolatedIn lists the phases in which the model was violated.
+	// ViolatedIn lists the phases of the runs, relative to the injected faults, in which the model
+	// was violated.
 	ViolatedIn []PhaseCount `json:"violated_in"`
 	// Counterexample is nil unless the model was violated.
 	Counterexample *Counterexample `json:"counterexample"`
@@ -299,7 +308,7 @@ type PhaseCount struct {
 // files that show it. Their paths are relative to the report's folder. Step and the fields after it
 // are set when the report is written, and only for simulated runs.
 type Counterexample struct {
-	// Phase is the name of the phase in which the violation occurred.
+	// Phase names the simulated situation, such as a partition, in which the violation occurred.
 	Phase string `json:"phase"`
 	// Seed is the seed of the run.
 	Seed uint64 `json:"seed"`
@@ -315,7 +324,8 @@ type Counterexample struct {
 	Trace string `json:"trace,omitempty"`
 	// ReplayPage is the path of the HTML page that shows the run at Step.
 	ReplayPage string `json:"replay_page,omitempty"`
-	// HistoryPage is the path of Porcupine's visualization of Key. It is set only for linearizability.
+	// HistoryPage is the path of the page on which the linearizability checker Porcupine draws the
+	// operations on Key. It is set only for violations of linearizability.
 	HistoryPage string `json:"history_page,omitempty"`
 	// Command is the command line that opens the trace at Step.
 	Command string `json:"command,omitempty"`
@@ -328,8 +338,9 @@ type SensitivityReport struct {
 	Kind history.Kind `json:"kind"`
 	// Delays holds the latency at each network delay.
 	Delays []LatencyAtDelay `json:"delays"`
-	// Slope is the growth of the median latency per millisecond of one-way delay. It equals the
-	// number of successive messages for which an operation waits.
+	// Slope is the number of milliseconds by which the median latency rises when the one-way
+	// network delay rises by one millisecond. It equals the number of successive messages for which
+	// an operation waits.
 	Slope *Figure `json:"slope"`
 }
 
@@ -394,8 +405,9 @@ func (r *RowReport) partitionPhase() *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.findSide(sideMinority) != nil && p.RunsWithFault > 0 })
 }
 
-// mainPhase returns the results that represent this protocol configuration in summaries. They are
-// those of the simulated partition if there is one, and otherwise those of the first simulated
+// mainPhase picks the results by which summaries represent this protocol configuration. A
+// configuration is simulated in several situations (phases), such as a partition or a crash.
+// mainPhase returns the results of the partition if there is one, and otherwise those of the first
 // situation.
 func (r *RowReport) mainPhase() *PhaseReport { return cmp.Or(r.partitionPhase(), &r.Phases[0]) }
 

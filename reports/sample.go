@@ -18,9 +18,9 @@ import (
 	"quorumlab/sim"
 )
 
-// These are the names of the groups (sides) into which clients are divided by how a fault affects
-// their node. A scenario may put its clients into other groups, which apply unless there is a
-// partition.
+// A report gives separate results for groups of clients, called sides, according to how a fault
+// affects the node that they use. These are the names of the standard sides. A scenario may define
+// its own groups, which replace these except during a partition.
 const (
 	sideMajority   = "majority"    // The client's node is in a group of more than half of the nodes.
 	sideMinority   = "minority"    // The client's node is in any other group of a partition.
@@ -51,8 +51,8 @@ type sample struct {
 	// group and second.
 	shares   []measure.SideShare
 	timeline []measure.SideTimeline
-	// capAvailability counts the requests to nodes that did not crash, and those of them that
-	// eventually succeeded.
+	// capAvailability measures availability as the CAP theorem defines it. It counts the requests
+	// to nodes that did not crash, and how many of them eventually succeeded.
 	capAvailability measure.Share
 	// goodput is the number of successful operations per second before, during and after the fault.
 	goodput [3]*float64
@@ -64,8 +64,9 @@ type sample struct {
 	failoverMillis, recoveryMillis, convergenceMillis *float64
 
 	reads []measure.ReadStaleness
-	// readsByVersion counts the reads whose version was observed on a replica, and staleByVersion
-	// those that are stale by the order of versions there.
+	// readsByVersion counts the reads whose returned value was also seen on a replica, so that its
+	// place in the key's order of versions is known. staleByVersion counts those of them that are
+	// stale according to that order.
 	staleByVersion, readsByVersion int
 	// maxDivergence is the largest number of distinct values of one key during the fault, minus one.
 	maxDivergence *float64
@@ -175,9 +176,10 @@ func availabilityWindows(result *runner.Result) []measure.Window {
 	return append(partitions.FaultWindows(), result.FaultWindows()...)
 }
 
-// clientSide returns the group that a client belongs to at time t of the run, such as "minority" or
-// "faulty node". session is the client's number, from 1. The group depends on how the faults that
-// are active at t affect the client's node. If none is active, the first fault of the run decides.
+// clientSide classifies a client by how the faults at time t affect the server that it uses. For
+// example, the result is "minority" if that server is on the smaller side of a partition, and
+// "faulty node" if the server itself has a fault. If no fault is active at t, the run's first fault
+// is used instead. session is the client's number, from 1.
 func clientSide(result *runner.Result, session int, t time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
 	node := run.Cluster.Nodes[client.Nodes[0]-1].Name
@@ -208,8 +210,8 @@ func clientSide(result *runner.Result, session int, t time.Duration) string {
 	return sideAll
 }
 
-// setWindows computes, for this run, the time intervals before and during its faults, and the time
-// at which the last operation was due.
+// setWindows computes the two periods of this run that a report compares: before the faults and
+// during them. It also records the time at which the last client operation was scheduled to start.
 func (s *sample) setWindows(ops []measure.Operation) {
 	start := s.end
 	for i := range ops {

@@ -126,8 +126,8 @@ func (l *LostWritesReport) add(other LostWritesReport) {
 }
 
 // supportedKinds reports, for each kind of operation that clients requested, whether this
-// configuration's protocol supports it. A kind counts as supported if, in some run, such an
-// operation succeeded or none was rejected as unsupported.
+// configuration's protocol supports it. A kind counts as unsupported only if, in every run that
+// tried it, some such operation was rejected as unsupported and none succeeded.
 func (r *Row) supportedKinds() map[history.Kind]bool {
 	isSupported := map[history.Kind]bool{}
 	for _, run := range slices.Concat(r.samples...) {
@@ -319,11 +319,13 @@ func (r *RowReport) addCosts(samples []sample) {
 	}
 }
 
-// summarizeVerdicts aggregates the results of many runs for one consistency model. model is its
-// name, and modelIndex its index in Report.Models. phases names the simulated situations, such as
-// "partition", and samples[i][j] holds the measurements of phases[i] with the j-th seed. The
-// reported counterexample is the smallest one in the first situation that violates the model; ties
-// go to the first seed.
+// summarizeVerdicts aggregates the results of many runs for one consistency model, which is given
+// by its index in Report.Models and by its name. The parameter phases names the simulated
+// situations, such as "partition". samples[i][j] holds the measurements of phases[i] with the j-th
+// seed.
+//
+// The reported counterexample is the smallest one in the first situation that violates the model;
+// ties go to the first seed.
 func summarizeVerdicts(modelIndex int, model string, phases []string, samples [][]sample) VerdictReport {
 	v := VerdictReport{Model: model, Status: verdict.Holds, ViolatedIn: []PhaseCount{}}
 	var whyVacuous i18n.Message

@@ -95,16 +95,18 @@ func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOption
 	return l.check(ctx, definition, &run, options)
 }
 
-// CheckModel model-checks a model without a scenario. The method ProtocolModels returns definitions
-// for small clusters of the lab's protocols, and package checker/explore/reference has those of
-// published specifications. options.Mutant must name the bug, if any, that was planted in definition.
-// The errors are as for Check, but there is no default limit on the number of states.
+// CheckModel runs the model checker on the model that `definition` describes, without a scenario
+// file. Definitions come from Lab.ProtocolModels, for small clusters of the implemented protocols,
+// or from package checker/explore/reference, for published specifications. If a bug was planted in
+// the model, options.Mutant must name it. CheckModel returns the same errors as Lab.Check, but has
+// no default limit on the number of states.
 func (l *Lab) CheckModel(ctx context.Context, definition *modeldef.Definition, options CheckOptions) (*CheckResult, error) {
 	return l.check(ctx, definition, nil, options)
 }
 
-// check builds a model from definition, searches it, and repeats each counterexample in the
-// simulator. run is the scenario's run that the model stands for, or nil if there is no scenario.
+// check runs the model checker on the model that the given definition describes, and replays each
+// counterexample in the simulator. If the model was derived from a scenario, the argument run is
+// the scenario's run; otherwise it is nil.
 func (l *Lab) check(ctx context.Context, definition *modeldef.Definition, run *spec.Run, options CheckOptions) (*CheckResult, error) {
 	model, settings, err := definition.Build(options.Settings)
 	if err != nil {

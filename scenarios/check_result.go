@@ -18,7 +18,9 @@ import (
 	"quorumlab/sim"
 )
 
-// CheckResult holds the outcome of model-checking a named model or one run of a scenario.
+// CheckResult holds the outcome of model checking. The subject is either one run of a scenario, or
+// a model selected by name. Such a model is a small cluster of one of the protocols, or a Go port
+// of a published specification, such as one in TLA+.
 type CheckResult struct {
 	// Name is the name of the model or the scenario.
 	Name string
@@ -47,8 +49,8 @@ type CheckResult struct {
 	// Simulated names the properties that were checked by simulating the rest of the scenario from
 	// explored states.
 	Simulated []string
-	// UnknownTimers lists the timer names in the setting "fires" that no node set during the search.
-	// They are probably misspelled.
+	// UnknownTimers lists the timers that the user allowed to fire (in the setting "fires") but
+	// that no node set during the search. Their names are probably misspelled.
 	UnknownTimers []string
 	// PORIneffective says why partial-order reduction prunes nothing in this model. It is empty if
 	// the reduction was off or can prune.

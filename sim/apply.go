@@ -51,8 +51,8 @@ func (w *World) applyNetworkFault(c Choice, step *Step) {
 }
 
 // breakStream breaks the TCP-like connection between c.Node and c.Peer, if it is established. Some
-// packets in flight may still arrive: c.Keep is their number in the direction of c.Peer, and c.ID
-// is their number in the direction of c.Node.
+// packets in flight may still arrive: c.Keep of those to c.Peer, and c.ID of those to c.Node. For
+// this kind of event, c.ID is reused as a count.
 func (w *World) breakStream(c Choice, step *Step) {
 	if w.Network.Kind != protocols.Stream || !w.Network.Connection(c.Node, c.Peer).Established {
 		return
@@ -163,10 +163,10 @@ func (w *World) handle(machine *Machine, event protocols.Event, step *Step) {
 }
 
 // FromNewer makes a node's messages look as if a newer version of the program had sent them, as in
-// a rolling upgrade. effects is the node's response to event. The result is a copy of effects in
-// which each message was encoded with an extra field and decoded again. If event is a start or a
-// timer, each message is also followed by a message of an unknown type. FromNewer panics if a
-// message cannot be decoded.
+// a rolling upgrade. Its arguments are an event and the node's output for that event. It returns a
+// copy of the output in which each message was encoded with an extra field and decoded again. If
+// the event is a boot or a timer, each message is also followed by a message of an unknown type.
+// FromNewer panics if a message cannot be decoded.
 func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (newer protocols.Effects) {
 	for _, effect := range effects {
 		e, sends := effect.(protocols.Send)
@@ -235,8 +235,9 @@ func recordMarkers(markers []network.Marker, step *Step) {
 	}
 }
 
-// keepAll is a callback for Network.Crash that lets all messages in flight from the crashed node
-// arrive. Only the node's process has died, and the messages have already left its machine.
+// keepAll is a callback for Network.Crash, which asks how many of a crashed node's messages in
+// flight to a peer still arrive. It answers "all of them". That is right if only the node's process
+// has died, because the messages have already left its machine.
 func keepAll(_ protocols.NodeID, inFlight int) int { return inFlight }
 
 // count returns 1 if b is true, and 0 otherwise.

@@ -110,8 +110,9 @@ type Choice struct {
 	Keep uint32 `json:"keep,omitzero"`
 	// Client is the affected client.
 	Client protocols.ClientID `json:"client,omitzero"`
-	// ID identifies the affected packet, timer or client request. For the kinds Break, Crash and
-	// FailSync it holds a count or flags instead.
+	// ID identifies the affected packet, timer or client request. If Kind is Break (a connection
+	// breaks), Crash or FailSync (an fsync fails), ID instead holds a count or flags, as the
+	// comment on that kind explains.
 	ID uint64 `json:"id,omitzero"`
 }
 

@@ -114,6 +114,7 @@ type ClientStep struct {
 	Outcome Outcome
 	// Result is the result if Outcome is OK.
 	Result protocols.Result
-	// Reason says why the last attempt failed if Outcome is Fail or Info.
+	// Reason says why the last attempt failed. It is set if Outcome is Fail, or Info (Jepsen's word
+	// for an unknown outcome).
 	Reason string
 }

@@ -115,7 +115,8 @@ func (w *World) reaches(from, to protocols.NodeID) bool {
 	return from == to || from == 0 || to == 0 || w.Network.Reachable(from, to)
 }
 
-// reply puts a node's reply in flight, if the client is still waiting for it at that node.
+// reply sends a node's reply on its way to the client, unless the client has stopped waiting for
+// this node to answer that request.
 func (w *World) reply(node protocols.NodeID, e protocols.Reply, step *Step) {
 	for i := range w.Calls {
 		call := &w.Calls[i]
@@ -142,8 +143,9 @@ func (w *World) deliverReply(client *Client, call Call, step *Step) {
 	w.retry(client, call.Refusal, step)
 }
 
-// expire makes the client request that c names time out. The client then retries at another node
-// or, if it has none left to try, gives up without knowing the outcome.
+// expire executes the simulated event c, in which a client's request times out, and records what
+// happens in step. The client retries at another node or, if it has none left to try, gives up
+// without knowing the outcome.
 func (w *World) expire(c Choice, step *Step) {
 	client := w.client(c.Client)
 	if !client.Open || client.Call != c.ID {

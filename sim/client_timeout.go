@@ -35,8 +35,9 @@ func (s *Simulator) queueTimeout(timeout *clientTimeout) {
 	s.queue.push(timeout.last)
 }
 
-// timeoutIsStale reports whether c, a client timeout that has become due, belongs to an earlier
-// request than the client's latest. If so, it queues the latest request's timeout in its place.
+// timeoutIsStale reports whether c, a client's timeout that is now due, was set for a request that
+// the client has since followed with a newer one. In that case it also puts the newer request's
+// timeout into the event queue.
 func (s *Simulator) timeoutIsStale(c Choice) bool {
 	timeout := &s.timeouts[c.Client-1]
 	over := c.ID != timeout.last.choice.ID
@@ -49,10 +50,10 @@ func (s *Simulator) timeoutIsStale(c Choice) bool {
 	return over
 }
 
-// postponeTimeout delays c, the timeout of a client's request, by the given duration. pending is
-// false if no such timeout is waiting to happen. Not every pending timeout is in the simulator's
-// event queue yet; inQueue is true if this one is, and the caller must then delay the queue's entry
-// too.
+// postponeTimeout delays c, the timeout of a client's request, by the given duration. The result
+// pending is false if there is no such timeout. A timeout may be recorded only with its client, or
+// also in the simulator's event queue. In the second case inQueue is true, and the caller must
+// delay the queue's entry too.
 func (s *Simulator) postponeTimeout(c Choice, delay time.Duration) (pending, inQueue bool) {
 	timeout := &s.timeouts[c.Client-1]
 	if timeout.queued == 0 || timeout.last.choice != c || timeout.last.at > Forever-delay {

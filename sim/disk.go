@@ -50,9 +50,10 @@ func (d *Disk) CompleteSync() uint64 {
 	return mark
 }
 
-// apply makes one write to the simulated disk durable. A snapshot that is marked Redundant is
-// treated differently, because it may be written in the background: apply only starts writing it.
-// Any snapshot that was still being written is completed before the next one begins.
+// apply makes one write to the simulated disk durable. The exception is a snapshot that is marked
+// Redundant, because the previous snapshot and the log already hold the same state. Such a snapshot
+// may be written in the background, so apply only starts writing it. Any snapshot that was still
+// being written is completed before the next one begins.
 func (d *Disk) apply(write protocols.Write) {
 	save, saves := write.(protocols.SaveSnapshot)
 	if saves && d.Saving != nil {
@@ -66,8 +67,9 @@ func (d *Disk) apply(write protocols.Write) {
 	}
 }
 
-// SavesSnapshot reports whether a snapshot would still be being written in the background after the
-// first keep unsynced writes have reached the disk. A crash at that point could lose the snapshot.
+// SavesSnapshot reports whether a crash could lose a snapshot that is being written in the
+// background. It assumes that some of the unsynced writes reach the disk before the crash; keep
+// says how many, counted from the oldest.
 func (d *Disk) SavesSnapshot(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {
@@ -100,8 +102,9 @@ func (d *Disk) WritesInSync() int {
 	return n
 }
 
-// Crash simulates a crash on the disk. The first keep unsynced writes become durable, and the rest
-// are lost. A snapshot that is being written in the background survives if keepSnapshot is true.
+// Crash simulates what a crash of the node does to its disk. The argument `keep` is the number of
+// unsynced writes that survive, oldest first; the rest are lost. A snapshot that is being written
+// in the background survives if keepSnapshot is true.
 func (d *Disk) Crash(keep int, keepSnapshot bool) {
 	for _, persist := range d.Pending {
 		for _, write := range persist.Writes {

@@ -58,10 +58,12 @@ type Edit struct {
 	Tick time.Duration `json:"tick,omitzero"`
 	// Parameters holds the changed parameters of the protocol.
 	Parameters map[string]string `json:"parameters,omitempty"`
-	// Peers holds the nodes that the configuration lists, including the node itself, or is nil if the
-	// list is unchanged. It does not change who votes, unless Setup.SkipConfigCheck is set.
+	// Peers holds the nodes that the edited configuration lists, including the node itself, or is
+	// nil if the list is unchanged. The list does not change who votes, unless
+	// Setup.SkipConfigCheck turns off the safeguard against mismatched configurations.
 	Peers []protocols.NodeID `json:"peers,omitempty"`
-	// Newer makes the node behave like a newer version of the program; see Setup.FromNewer.
+	// Newer makes the node behave like a newer version of the software, whose messages have a field
+	// and a type that its peers do not know (see Setup.FromNewer).
 	Newer bool `json:"newer,omitzero"`
 }
 
@@ -139,7 +141,9 @@ type FaultTraits struct {
 	Class string
 	// IsOnLinks is true if the fault affects network links, and false if it affects a node.
 	IsOnLinks bool
-	// IsInterval is true if the fault lasts until another fault of its kind ends it (see Fault.Starts).
+	// IsInterval is true if the fault stays in effect until it is explicitly ended, as a partition
+	// does. The ending is expressed as a second Fault of the same kind; Fault.Starts tells the two
+	// apart.
 	IsInterval bool
 	// OutlastsRestart is true if the fault is a setting of the machine, which a restarted node has too.
 	OutlastsRestart bool
@@ -325,10 +329,10 @@ func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node, and lets the first keep of its unsynced writes reach the disk. If torn is
-// true, the first lost write is partly written. If keep is negative or exceeds the number of
-// unsynced writes, nothing is lost. Otherwise a snapshot that is being written in the background
-// may be lost too.
+// crash stops a node and decides which of its unsynced disk writes survive. The parameter keep is
+// the number that survive, counted from the oldest. If torn is true, the first lost write is partly
+// written. If keep is negative or exceeds the number of unsynced writes, nothing is lost. With any
+// other value, a snapshot that is being written in the background may be lost too.
 func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	disk := &s.World.machine(node).Disk
 	unsynced := disk.Unsynced()
@@ -366,9 +370,10 @@ func (s *Simulator) requeueDeferred(node protocols.NodeID) {
 	host.deferred = nil
 }
 
-// triggerCrashAtSync crashes a node if an injected fault has scheduled its crash for the fsync c,
-// which is about to complete. It reports whether it did. Depending on the fault, the crash comes
-// just before the fsync completes, or just after it but before the node is notified.
+// triggerCrashAtSync is called when c, the completion of an fsync, is due. If an injected fault has
+// scheduled the node to crash at this fsync, it crashes the node and returns true. Depending on the
+// fault, the crash comes just before the data is durable, or just after that but before the node is
+// notified.
 func (s *Simulator) triggerCrashAtSync(c Choice) bool {
 	machine, host := s.World.machine(c.Node), &s.nodes[c.Node-1]
 	if len(host.pendingCrashes) == 0 || !machine.Up || machine.Disk.Syncing == 0 {

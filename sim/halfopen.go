@@ -29,9 +29,9 @@ func (s *Simulator) cutPower(node protocols.NodeID) {
 	s.cuttingPower = false
 }
 
-// detectHalfOpen checks whether a node has just sent a message on a connection that is half open,
-// because one end lost power. If so, it schedules the moment at which the surviving node learns
-// that the connection is broken.
+// detectHalfOpen checks whether a node has just sent a message on a half-open connection, one whose
+// other end lost power without closing it. If so, it schedules the moment at which the sender
+// learns that the connection is broken.
 func (s *Simulator) detectHalfOpen() {
 	for _, effect := range s.step.Effects {
 		if send, is := effect.(protocols.Send); is {
@@ -41,9 +41,9 @@ func (s *Simulator) detectHalfOpen() {
 	}
 }
 
-// probeState says whether a node has sent anything to a peer since that peer lost power. The
-// connection is half open until then, because only sending lets the node discover that it is
-// broken.
+// probeState tracks a half-open TCP connection, whose other end has lost power. It says whether the
+// surviving node has sent anything to that peer since, because only by sending can the node
+// discover that the connection is broken.
 type probeState uint8
 
 // These are the states of a half-open connection, as seen by a node whose peer has lost power.
@@ -58,9 +58,10 @@ const (
 	probedAlive
 )
 
-// revealPowerLoss schedules the moment at which the node survivor learns that its connection to the
-// node victim is broken, because victim has lost power. It is called when either node sends to the
-// other. It does nothing if there was no such power loss, or if survivor already knows.
+// revealPowerLoss simulates how a half-open TCP connection is detected. The node `victim` has lost
+// power, and its peer `survivor` still considers their connection open. When either node sends to
+// the other, revealPowerLoss schedules the moment at which the survivor learns that the connection
+// is broken. It does nothing if there was no such power loss, or if the survivor already knows.
 func (s *Simulator) revealPowerLoss(victim, survivor protocols.NodeID) {
 	l, back := s.link(victim, survivor), s.link(survivor, victim)
 	if l.powerLossMarker == 0 {

@@ -8,9 +8,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choose makes the event c happen at once, ahead of its scheduled time, and reports whether that
-// was possible. The scheduled occurrence of the same event then has no effect. If a node panics or
-// is not deterministic, the error is a *Failure.
+// Choose makes a pending event c, such as the delivery of a message, happen at once instead of at
+// its scheduled time. It reports whether that was possible. The event does not happen again at the
+// scheduled time. If a node panics or is not deterministic, the error is a *Failure.
 func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	defer s.recoverPanic(&err)
 	if !s.World.Valid(c) {

@@ -54,8 +54,9 @@ func (s *Simulator) applyMTU(c Choice) bool {
 }
 
 // blockedTooLong reports whether a TCP-like connection must break now because a message larger than
-// the MTU is stuck on it. That is so if the due event next is the timeout that began when the
-// message got stuck, and the message is still stuck.
+// the MTU is stuck on it. The argument `next` is the event that has become due. The connection must
+// break if that event is the timeout that began when the message got stuck, and the message is
+// still stuck.
 func (s *Simulator) blockedTooLong(next *scheduledChoice) bool {
 	c := next.choice
 	l, inFlight := s.link(c.Node, c.Peer), s.World.Network.Link(c.Node, c.Peer)

@@ -48,8 +48,9 @@ func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 	w.Apply(c, step)
 }
 
-// RedoExternal replays a change that was made between two steps of a recorded run: it gives a
-// client an extra operation, or cancels a pending fsync failure.
+// RedoExternal repeats, during the replay of a run, a change that was made to the simulation from
+// outside between two steps. Such a change gives a client an extra operation, or cancels a pending
+// fsync failure.
 func (w *World) RedoExternal(change ExternalChange) {
 	if change.Submitted != nil {
 		w.submit(change.Submitted)
@@ -59,8 +60,8 @@ func (w *World) RedoExternal(change ExternalChange) {
 	}
 }
 
-// submit adds an extra operation to those that a client will perform, and sets the nodes that the
-// client tries.
+// submit gives a simulated client one more operation to perform, besides those planned at the
+// start. The argument also lists the nodes to which the client may send it.
 func (w *World) submit(submission *Submission) {
 	client := w.client(submission.Client)
 	client.Contacts = submission.Contacts

@@ -62,11 +62,15 @@ type Simulator struct {
 	clients  Random
 	timeouts []clientTimeout // The timeout of client i is at index i-1.
 	auditor  auditor
-	// inCallback is true while an observer or a stop function runs, so that a panic is not blamed
-	// on a node.
-	inCallback      bool
-	halfOpen        int  // halfOpen counts the connections whose peer has not yet noticed a power loss.
-	cuttingPower    bool // cuttingPower is true while cutPower breaks a node's connections.
+	// inCallback is true while an observer or the stop function of RunUntil runs, so that a panic
+	// in one of them is not blamed on a node.
+	inCallback bool
+	// halfOpen counts the half-open connections: one end has lost power, and the other end has not
+	// noticed yet.
+	halfOpen int
+	// cuttingPower is true while the simulator breaks the connections of a node that has lost
+	// power.
+	cuttingPower    bool
 	externalChanges []ExternalChange
 	stepsAtInstant  int // stepsAtInstant counts the steps since time last advanced.
 }
@@ -106,7 +110,8 @@ type link struct {
 	// powerLossMarker is the ID of the pseudo-packet that will tell the receiver that the
 	// connection broke when the sender lost power. It is 0 if there is none.
 	powerLossMarker uint64
-	// probe says whether the receiver has sent anything since the sender lost power.
+	// probe says whether the node at the receiving end has sent anything to the other node since
+	// that one lost power. As with TCP, sending is how a node finds out that its peer is gone.
 	probe probeState
 	// crashNotice is the ID of the pseudo-packet with which the sender's machine reports the crash
 	// of its process, or 0.
@@ -220,7 +225,8 @@ type Failure struct {
 	Time time.Duration
 	// Node is the name of the node.
 	Node string
-	// Deterministic is true for a panic, and false if two executions of the step gave different results.
+	// Deterministic tells the two kinds of failure apart. It is true if the node panicked. It is
+	// false if the node handled the same event twice from the same state, with different results.
 	Deterministic bool
 	// What is the value of the panic, or the difference between the two executions.
 	What string

@@ -82,9 +82,9 @@ func (m *Model) moveInPanel(n int) tea.Cmd {
 	return nil
 }
 
-// next moves the debugger on to the next step with commentary, a fault or a violation. From the end
-// of a run it moves to the next run or lesson. If a run's summary or introduction is to be shown
-// then, it gives the focus to the diagram panel, where these appear.
+// next moves the debugger to the next step that has commentary, a fault or a violation. At the end
+// of a run it opens the next run, or the next lesson of the built-in course. If that brings up a
+// run's summary or introduction, the focus moves to the diagram panel, which shows these texts.
 func (m *Model) next() tea.Cmd {
 	wasAtEnd := m.tree().Step() == m.tree().StepCount()
 	cmd := m.do(stepper.Command{Name: stepper.Next})
@@ -132,8 +132,8 @@ func (m *Model) showNextInbox() {
 	m.focusPanel(panelInbox)
 }
 
-// nextBaseline shows the panel of changes, and makes it compare the current state with the next
-// bookmark or run.
+// nextBaseline shows the panel with the diff of the cluster's state, and cycles to the next choice
+// of what the current state is compared with, such as a bookmarked step or another run.
 func (m *Model) nextBaseline() tea.Cmd {
 	m.focusPanel(panelChanges)
 	return m.do(stepper.Command{Name: stepper.NextBaseline})

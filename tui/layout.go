@@ -2,11 +2,13 @@ package tui
 
 import "quorumlab/protocols/i18n"
 
-// panel is one of the seven parts of the screen. Its value is the digit that gives it the focus.
+// panel is one of the seven parts of the debugger's screen. Its value is the number key that the
+// user presses to focus that part.
 type panel int
 
-// The panels show the pending events, the space-time diagram, the details of a step or an event,
-// the changed fields, the client history, the verdicts on the properties, and the nodes' states.
+// These are the panels of the terminal debugger's screen. In order, they show the pending events,
+// the space-time diagram, the details of a step or an event, the fields that a step changed, the
+// client history, the verdicts on the properties, and the nodes' states.
 const (
 	panelInbox panel = iota + 1
 	panelDiagram

@@ -124,8 +124,9 @@ func (m *Model) firstPageLines(b box) []string {
 	return lines
 }
 
-// topologyLines draws the servers in a row, with the clients that use each of them above it.
-// Application nodes and clients outside the network are named in sentences of their own.
+// topologyLines draws an overview of a scenario's cluster: the servers in a row, and above each
+// server the clients that use it. Nodes that run example applications, and clients that sit outside
+// the cluster's network, are listed in text instead.
 func (m *Model) topologyLines(width int) (lines []string) {
 	setup, run := m.tree().World().Setup(), m.tree().Branch().Run
 	servers, applications := setup.Names[:setup.Servers()], setup.Names[setup.Servers():]

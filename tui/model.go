@@ -33,8 +33,8 @@ type Model struct {
 	scroll        map[panel]int
 	overlay       overlay
 
-	// lastTree and lastPosition are the open runs and the viewed step at the previous update. When
-	// they change, the focus and the selection are reset.
+	// lastTree and lastPosition record which runs were open, and which step was shown, at the
+	// previous call of Update. When either changes, the focus and the selection are reset.
 	lastTree     *stepper.Tree
 	lastPosition stepper.Position
 
@@ -45,8 +45,11 @@ type Model struct {
 	speedIndex int // speedIndex is an index into playbackSpeeds.
 	playbackID int // playbackID changes whenever playback starts or stops, which invalidates older ticks.
 
-	hashPending   bool   // hashPending is true while a timer for hashLater is running.
-	shownContents bool   // shownContents is true once the contents of the course have been shown.
+	// hashPending is true while a timer is running that defers hashing the cluster's state for the
+	// status line until the user stops stepping.
+	hashPending bool
+	// shownContents is true once the table of contents of the built-in lessons has been shown.
+	shownContents bool
 	exitText      string // exitText is printed after the screen has closed.
 }
 
@@ -69,7 +72,8 @@ func NewModel(ctx context.Context, options Options) *Model {
 	return m
 }
 
-// tree returns the open runs and the step that the user is viewing. It is nil while nothing is
+// tree returns the runs that are open in the debugger, together with the user's position in them.
+// Runs form a tree because the user can fork a run at any step. The result is nil while no run is
 // open.
 func (m *Model) tree() *stepper.Tree { return m.controller.Tree }
 

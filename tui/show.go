@@ -14,15 +14,18 @@ import (
 
 // Options says which scenario or trace the interactive debugger shows, and on which terminal.
 type Options struct {
-	// Source is what to open. If its Scenario is nil, the contents of the course are shown first.
+	// Source is the scenario or trace to open. If Source.Scenario is nil, the debugger starts at
+	// the table of contents of the built-in lessons.
 	Source *stepper.Source
 	// Run is the index of the run to show first.
 	Run int
-	// Step is the step to start at, or stepper.AtViolation.
+	// Step is the number of the step to show first, or stepper.AtViolation for the first violation
+	// of a property.
 	Step int
 	// Lang is the code of the user's language; "" means English.
 	Lang string
-	// Course is shown when the user leaves a lesson. If it is empty, leaving quits the program.
+	// Course holds the built-in lessons, whose table of contents is shown when the user leaves a
+	// lesson. If Course is empty, leaving quits the program.
 	Course []course.Chapter
 	// CompletedLessons names the lessons that the user finished earlier.
 	CompletedLessons []string

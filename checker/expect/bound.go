@@ -67,8 +67,8 @@ func (b Bound) Allows(measured int64) bool {
 	panic(fmt.Sprintf("expect: unknown relation %q", b.Relation))
 }
 
-// Ideal returns the best possible measurement in the bound's unit: 100% for availability, and zero
-// for a duration or a count.
+// Ideal returns the best possible value of the quantity that b limits: 100% for availability, and
+// zero for a duration or a count.
 func (b Bound) Ideal() int64 {
 	if b.Unit == Millionths {
 		return FullShare

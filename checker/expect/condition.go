@@ -33,9 +33,9 @@ const (
 )
 
 // Condition is a scenario's expectation of how often an event occurs, such as "at least one write
-// succeeds during the partition". It keeps a run from passing without showing the behaviour that it
-// was written for. Exactly one of Note, Operation, Fault and Lost selects the kind of event. The
-// fields from Text to During are filters that apply unless they are zero.
+// succeeds during the partition". Without it, a scenario could pass although the situation that it
+// tests never arose. Exactly one of Note, Operation, Fault and Lost selects the kind of event. The
+// fields from Text to During are optional filters.
 type Condition struct {
 	// Phrase is the scenario author's own wording of this expectation, such as "nothing is lost".
 	// It may be "".
@@ -73,8 +73,9 @@ type Condition struct {
 }
 
 // DecidesLoss reports whether c is a yes-or-no expectation about lost writes: either that no
-// acknowledged write is lost, or that some are. It is false for "at most 3 are lost", which allows
-// both. The model checker does not count events, so it can check only yes-or-no expectations.
+// acknowledged write is lost, or that some are. The result is false for "at most 3 are lost", which
+// allows both cases. The model checker does not count events, so it can check only yes-or-no
+// expectations.
 func (c Condition) DecidesLoss() bool { return c.Lost && !(c.Count.Allows(0) && c.Count.Allows(1)) }
 
 // RequiresProgress reports whether the condition only demands a minimum of activity over the entire

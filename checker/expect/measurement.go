@@ -22,8 +22,9 @@ type Availability struct {
 	Bound Bound
 }
 
-// Subject returns the name that distinguishes this expectation's verdict from others on
-// availability. It gives the client group and the kind of operation, as in "side A, reads".
+// Subject returns a label that says which operations this expected availability applies to: the
+// group of clients and the kind of operation, as in "side A, reads". Reports use it to tell several
+// availability checks apart.
 func (a Availability) Subject() string { return operationsSubject(a.Side, a.Kind) }
 
 // Describe returns a noun phrase for the measurement, such as "availability of side A, reads".
@@ -168,9 +169,9 @@ type BoundProperty struct {
 	Expected string
 }
 
-// BoundProperties restates the expected availability, latency, blocking time and loss of writes as
-// properties that either hold or are violated. An operation counts as available if it succeeds
-// within deadline.
+// BoundProperties converts a scenario's numeric expectations into named pass/fail properties. The
+// expectations are limits on availability, waiting times, the time that transactions stay in doubt,
+// and lost writes. For availability, an operation must succeed within the given deadline.
 func (e *Expectations) BoundProperties(deadline time.Duration) []BoundProperty {
 	var all []BoundProperty
 	add := func(name string, bound Bound, title, statement, label i18n.Message) {

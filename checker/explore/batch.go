@@ -9,8 +9,11 @@ import (
 // Batch is the buffer into which a model writes the initial or successor states that it generates.
 // For each state, the model calls Reserve, fills in the returned slice, and calls Add.
 type Batch struct {
-	width     int
-	seed      uint64
+	// width is the number of uint32 values in one state.
+	width int
+	// seed is the seed of the hash function that computes a state's fingerprint.
+	seed uint64
+	// canonical, if not nil, rewrites a state to its representative under symmetry reduction.
 	canonical func(state []uint32)
 
 	// words holds the successors, one after the other.
@@ -73,8 +76,8 @@ type Batch struct {
 	// kinds counts the generated transitions, indexed by Label.Kind.
 	kinds [256]uint64
 
-	// discoveries lists the expanded states that are a counterexample or example for a property
-	// that had none so far.
+	// discoveries lists the expanded states that are the first to violate an invariant or to
+	// satisfy a reachability goal.
 	discoveries []discovery
 	// terminal counts the expanded states that have no successor.
 	terminal uint64
@@ -237,6 +240,7 @@ func (b *Batch) bytes() uint64 {
 		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.secondHashes)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))
 }
 
-// NeedsActors reports whether the model must declare, through SetActor, which process takes each
-// step and which processes the step affects. If not, the model can skip computing that.
+// NeedsActors reports whether the model must call SetActor for each step that it adds to b.
+// SetActor says which process takes the step and which processes it affects, for partial-order
+// reduction. If NeedsActors is false, the model can skip computing that.
 func (b *Batch) NeedsActors() bool { return b.needsActors }

@@ -17,9 +17,10 @@ type block struct {
 // blockStates is the largest number of states that a worker goroutine expands as one unit of work.
 const blockStates = 256
 
-// stateQueue holds, in fixed-size groups, newly found states that will be expanded at the next
-// depth of the breadth-first search. There are several such queues. Normally the worker that fills
-// one also expands its states, so they stay in one core's cache.
+// stateQueue holds newly found states that will be expanded at the next depth of the breadth-first
+// search. It stores them in blocks of a fixed size. A search has several queues. Normally the
+// worker goroutine that fills a queue also expands its states, so that they stay in one core's
+// cache.
 type stateQueue struct {
 	blocks []*block
 	// spare holds expanded blocks for reuse.
@@ -29,8 +30,8 @@ type stateQueue struct {
 	_         intern.CacheLinePad
 }
 
-// at returns the n'th block of the queue, or nil if there are fewer. A block is a group of queued
-// states that one goroutine expands together.
+// at returns the block at index n of the queue, or nil if the queue is too short. A block is a
+// group of queued states that one goroutine expands together.
 func (l *stateQueue) at(n int) *block {
 	if n < len(l.blocks) {
 		return l.blocks[n]

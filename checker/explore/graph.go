@@ -10,14 +10,14 @@ import (
 )
 
 // stateGraph stores all reachable states of a model in full, whereas the main search keeps only
-// their hashes. It is built after the main search, for two checks.
+// their hashes. It is built after the main search, for one of two checks.
 //
-// The liveness check looks for a cycle on which a goal is never reached, so the graph keeps only
-// the edges between states that miss the goal. The other check starts simulations from the stored
-// states, to test properties that need a clock.
+// The liveness check verifies that some condition, the goal, eventually holds. It looks for a cycle
+// on which the goal is always false, so the graph keeps only the edges between such states. The
+// other check starts simulations from the stored states, to test properties that depend on time.
 type stateGraph struct {
 	stepper *Stepper
-	// fair is nil if the model declares no fairness.
+	// fair gives the model's fairness constraints, and is nil if the model has none.
 	fair Fair
 	// property is the index in Model.Properties of the liveness property being checked.
 	property int
@@ -84,14 +84,16 @@ func checkEventually(ctx context.Context, m Model, property int, o *Options) (ve
 	return verdict.Holds, nil, Unbounded
 }
 
-// satisfies reports whether the goal of the liveness property being checked is true in a state.
+// satisfies reports whether a state meets the condition that the liveness property being checked
+// requires to become true eventually.
 func (g *stateGraph) satisfies(state []uint32) bool {
 	return g.stepper.expander.Matches(state)>>g.property&1 != 0
 }
 
-// explore adds the model's reachable states to the graph, breadth first. It stops early at a
-// resource limit, which it returns, or at a state that has no successor and in which the goal of
-// the liveness property is false.
+// explore adds the model's reachable states to the graph, breadth first, for checking a liveness
+// property ("eventually P"). If a resource limit stops the search, explore returns that limit. It
+// also stops at a state that has no successor and in which P is false, because such a state is
+// already a counterexample.
 func (g *stateGraph) explore(ctx context.Context, o *Options, m Model) Bound {
 	const checkInterval = 1 << 10
 	for at := uint32(0); int(at) < g.count(); at++ {

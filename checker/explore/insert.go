@@ -28,12 +28,14 @@ func (s *search) insertAll(batches []*Batch, queues []stateQueue) {
 // state need not be expanded, and otherwise the state's ID with the lowest bit set.
 type insertOutcome uint64
 
-// id returns the ID that the inserted state has in the visited set. The outcome must not be 0.
+// id returns the ID of the state that was inserted into the visited set. It must not be called if k
+// is 0, which means that the state need not be expanded.
 func (k insertOutcome) id() stateID { return stateID(k) &^ 1 }
 
-// insertShard fills one shard of the visited set, s.shards[shardIndex], with the successor states
-// in batches that belong there. It returns its results in batches, by overwriting each state's hash
-// with a value that says whether the state must be expanded.
+// insertShard adds new states to one shard of the visited set, s.shards[shardIndex]. batches holds
+// successor states with their hashes, and only those that belong to this shard are inserted. To
+// report the outcome, insertShard overwrites the hash of each such state with a value that says
+// whether the state must be expanded.
 func (s *search) insertShard(shardIndex int, batches []*Batch) {
 	g := &s.shards[shardIndex]
 	if len(s.workers) > 1 {
@@ -53,9 +55,9 @@ func (s *search) insertShard(shardIndex int, batches []*Batch) {
 	}
 }
 
-// prefetch loads into the processor's cache the hash table slots that will be probed when the
-// states in batches are inserted into this shard of the visited set. shardIndex is the index of
-// this shard.
+// prefetch speeds up the insertion of new states into g, one shard of the model checker's set of
+// visited states. It loads the hash table slots that the insertion will probe into the processor's
+// cache. batches holds the new states, and shardIndex is the index of g among the shards.
 func (g *shard) prefetch(shardIndex int, batches []*Batch) {
 	for _, batch := range batches {
 		g.prefetchSink += g.table.prefetch(batch.sortedFingerprints[batch.shardStart[shardIndex]:batch.shardStart[shardIndex+1]])

@@ -65,9 +65,9 @@ func (g *stateGraph) findFairLasso() *Path {
 // state numbered loopStart, followed by a cycle back to that state. outEdges[i] lists the edges
 // from state i that the cycle may use.
 //
-// constraintMask has a bit for each fairness constraint, such as "this message must be delivered",
-// that the cycle must meet. For each, the cycle includes a step that fulfills the constraint, or a
-// state in which it does not apply.
+// The cycle must be fair. constraintMask has a bit for each fairness constraint to meet, such as
+// "this message must be delivered". For each constraint, the cycle includes a step that fulfills
+// it, or a state in which it does not apply.
 func (g *stateGraph) buildLasso(outEdges [][]edge, loopStart uint32, constraintMask uint64) *Path {
 	path := g.pathTo(loopStart)
 	path.Loop = len(path.States)

@@ -1,8 +1,9 @@
 package explore
 
 // advanceLevel moves the breadth-first search on to the next depth, and reports whether that depth
-// has any states to expand. It moves the blocks of waiting states from s.queues to s.level: the
-// first block of every queue, then the second, and so on.
+// has any states to expand. These states wait in several queues (s.queues), in fixed-size blocks.
+// advanceLevel moves the blocks to s.level round-robin: the first block of every queue, then the
+// second, and so on.
 func (s *search) advanceLevel() bool {
 	s.level, s.levelBytes = s.level[:0], 0
 	s.parity = 1 - s.parity
@@ -36,8 +37,9 @@ func (s *search) advanceLevel() bool {
 	return true
 }
 
-// mergeSmallLevel moves all states that wait for the next search depth into s.queues[0]. It is used
-// when the states are so few that one goroutine expands them faster than several could synchronize.
+// mergeSmallLevel moves all states of the next level of the breadth-first search from the parallel
+// workers' queues into one queue, s.queues[0]. It is used when the level has so few states that one
+// goroutine expands them faster than several could synchronize.
 func (s *search) mergeSmallLevel() {
 	first := &s.queues[0]
 	for i := range s.queues[1:] {

@@ -19,11 +19,13 @@ type Options struct {
 	MaxDepth int
 	// MaxMemory limits the memory of the search and the model, in bytes.
 	MaxMemory uint64
-	// Symmetry keeps one of each set of states that differ only by interchanging equal
-	// parts. The model's expanders must be Symmetric.
+	// Symmetry turns on symmetry reduction: of the states that differ only by a renaming of
+	// interchangeable parts, such as nodes, only one is explored. The model's generators of
+	// successor states must implement the interface Symmetric.
 	Symmetry bool
 	// PartialOrder turns on partial-order reduction with persistent sets and sleep sets. The
-	// model's expanders must be Reducible. Counterexamples are then not always the shortest.
+	// model's generators of successor states must implement the interface Reducible.
+	// Counterexamples are then not always the shortest.
 	PartialOrder bool
 	// NoSleepSets makes partial-order reduction use only persistent sets.
 	NoSleepSets bool
@@ -90,9 +92,9 @@ type Finding struct {
 	Path *Path
 }
 
-// StatusOnMatch returns the verdict that a property of this kind gets once the search has found a
-// state that decides it: Reachable for a reachability goal (Sometimes), and Violated for an
-// invariant (Always).
+// StatusOnMatch returns the status that a property of kind e gets when the model checker finds a
+// state that settles it. A reachability goal (Sometimes) becomes Reachable when a state satisfies
+// it. An invariant (Always) becomes Violated when a state breaks it.
 func (e Expectation) StatusOnMatch() verdict.Status {
 	if e == Sometimes {
 		return verdict.Reachable
@@ -114,11 +116,10 @@ type Path struct {
 // Result holds the outcome of a search: a verdict for each property, any counterexamples, and
 // statistics such as the number of states.
 type Result struct {
-	// Suffixes is the number of simulated runs that were continued from explored states (see
-	// SuffixSimulator).
+	// Suffixes is the number of simulations that were started from states that the search had
+	// reached, to look beyond the search's bounds (see SuffixSimulator).
 	Suffixes int `json:"suffixes,omitempty"`
-	// SuffixesTruncated is true if a limit prevented some of the simulated runs that continue from
-	// explored states.
+	// SuffixesTruncated is true if a limit kept some of those simulations from being run.
 	SuffixesTruncated bool `json:"-"`
 	// Generated is the number of states generated, including initial states and duplicates.
 	Generated uint64 `json:"generated"`
@@ -133,7 +134,7 @@ type Result struct {
 	Frontier uint64 `json:"frontier"`
 	// Findings has one entry for each property, in the order of Model.Properties.
 	Findings []Finding `json:"-"`
-	// StepsByKind counts the steps of each kind.
+	// StepsByKind counts the generated transitions for each kind of action that the model defines.
 	StepsByKind []uint64 `json:"-"`
 	// Terminal counts the states without a successor.
 	Terminal uint64 `json:"terminal"`

@@ -8,13 +8,11 @@ type wordLog struct {
 	count  int
 }
 
-// These constants describe how the search stores a parent link for each visited state. A parent
-// link is a 64-bit value that says how the state was reached, so that a counterexample can be
-// rebuilt. Links are stored in arrays of chunkWords entries.
-//
-// A link has three fields. The first two identify the parent: its shard of the visited set, and its
-// number within that shard (numberBits). The third says which of the parent's successors the state
-// is (indexBits).
+// These constants define the format of parent links, from which the model checker rebuilds a
+// counterexample. Each visited state has a 64-bit link that says how the state was reached. The
+// link has three fields: the shard of the visited set that holds the parent (shardBits wide), the
+// parent's number within that shard (numberBits), and the state's index among the parent's
+// successors (indexBits). Links are stored in arrays of chunkWords entries.
 const (
 	chunkWords      = 1 << 9
 	firstChunkWords = 1 << 4 // The first chunk starts small, for small models.
@@ -26,8 +24,10 @@ const (
 	noParent = uint64(1<<(64-indexBits)-1) << indexBits
 )
 
-// stateID identifies a visited state by its shard of the visited set and its sequence number in
-// that shard. The low bits are 0, which leaves room for the index of one of the state's successors.
+// stateID identifies a state that the model checker has visited. The set of visited states is
+// sharded, and the ID packs the shard's number and the state's sequence number in that shard. The
+// low bits are 0, so that the index of one of the state's successors can be stored in the same
+// word.
 type stateID uint64
 
 // makeStateID returns the ID of the state that has the given sequence number in the given shard of
@@ -75,7 +75,7 @@ func (o *wordLog) add(value uint64) {
 // at returns the value with the given index.
 func (o *wordLog) at(number int) uint64 { return *o.ref(number) }
 
-// ref returns a pointer to the value with the given index.
+// ref returns a pointer to the element at the given index of this growing array of uint64 values.
 func (o *wordLog) ref(number int) *uint64 {
 	return &o.chunks[number/chunkWords][number%chunkWords]
 }

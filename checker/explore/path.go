@@ -44,10 +44,10 @@ func (s *search) replayIndexes(indexes []int) *Path {
 	return path
 }
 
-// successor returns the index'th successor of state, in the order in which the model generates
-// them. If the bit reducedFlag is set in index, partial-order reduction had generated the steps of
-// only one process. index then packs two numbers: that process, and the position among that
-// process's successors.
+// successor returns one successor of state. Normally index is its position in the order in which
+// the model generates successors. If partial-order reduction kept the steps of only one process in
+// this state, index has the bit reducedFlag set. Its other bits then give that process and the
+// position among that process's successors.
 func (s *Stepper) successor(state []uint32, index int) []uint32 {
 	if index&reducedFlag == 0 {
 		next, _ := s.Successors(state)

@@ -13,12 +13,14 @@ import (
 // which skips orders of steps that lead to the same result.
 //
 // Each step belongs to an actor, such as a node. Suppose that, while one actor waits, no other
-// actor can enable, disable or conflict with its steps. Those steps are then called a persistent
-// set, and the search explores only them in that state. Expand and ExpandActor should also name
-// each step's actor with Batch.SetActor, which lets the search skip more steps (sleep sets).
+// actor can enable, disable or conflict with that actor's steps. Those steps are then called a
+// persistent set, and the search explores only them in that state. Expand and ExpandActor should
+// also name each step's actor with Batch.SetActor, which lets the search skip more steps (sleep
+// sets).
 //
-// Reordering steps must not hide a violation or a reached goal. So either it persists in all later
-// states, or the step that causes it does so in every order.
+// The model must ensure that reordering steps cannot hide a violation, or the reaching of a goal.
+// Either the violation or goal must still show in all later states, or the step that causes it must
+// do so in every order.
 type Reducible interface {
 	Expander
 	// ActorCount returns the number of actors.
@@ -27,9 +29,10 @@ type Reducible interface {
 	// of these steps may not be taken ahead of other actors' steps, for example because it uses up
 	// a shared budget or disables their steps.
 	ExpandActor(state []uint32, actor int, batch *Batch) bool
-	// Project overwrites with constants the parts of state that cannot influence the other actors
-	// while actor is idle. The search then looks ahead from that simplified state to decide whether
-	// the others can affect actor, and more states share one cached answer.
+	// Project simplifies a state for a look ahead in which the given actor takes no steps. It
+	// overwrites with constants the parts that cannot influence the other actors. The search looks
+	// ahead to decide whether the others can affect the given actor, and the simplification lets
+	// more states share one cached answer.
 	Project(state []uint32, actor int)
 	// ExpandOthers adds the successors of a state that Project has simplified, for the steps of
 	// every process except actor. It reports whether any of these steps affects actor (see
@@ -37,9 +40,10 @@ type Reducible interface {
 	ExpandOthers(state []uint32, actor int, batch *Batch) (affected bool)
 }
 
-// Irreducible is implemented by a model for which partial-order reduction can be useless, because
-// no two of its steps commute. That may depend on the model's parameters. If the model says that it
-// is so, the search runs without the reduction even if it was requested.
+// Irreducible is implemented by a model that can tell when partial-order reduction is useless for
+// it, because no two of its steps commute. That may depend on the model's parameters. If
+// WhyIrreducible returns a reason, the search runs without the reduction even if the user requested
+// it.
 type Irreducible interface {
 	Model
 	// WhyIrreducible explains why partial-order reduction cannot skip any step. It returns the zero
@@ -51,9 +55,10 @@ type Irreducible interface {
 // say which process takes each step.
 var ErrNotReducible = errors.New("explore: this model does not support partial-order reduction")
 
-// For each state, the search records which successor of its parent it is. If partial-order
-// reduction generated the steps of only one process, that index has the bit reducedFlag set, and
-// holds the process's number in the 6 bits from actorShift on.
+// To reconstruct counterexamples, the search stores with each state an index that says which
+// successor of its parent it is. Under partial-order reduction, the index may count only the steps
+// of one process. It then has the bit reducedFlag set, and holds that process's number in the 6
+// bits starting at bit actorShift.
 const (
 	reducedFlag = 1 << (indexBits - 1)
 	actorShift  = indexBits - 7
@@ -72,10 +77,12 @@ type reducer struct {
 	// other processes, can produce.
 	actorBatch  *Batch
 	othersBatch *Batch
-	// affectedCache caches the results of canBeAffected, by process and by the relevant part of the
-	// state.
+	// affectedCache remembers whether the steps of other processes can interfere with a given
+	// process (see canBeAffected). It is indexed by that process, and then by the part of the state
+	// on which the answer depends.
 	affectedCache []map[string]bool
-	// words is the stack of states that searchOthers has yet to expand.
+	// words is a stack of encoded states. It holds those still to be expanded while searchOthers
+	// looks ahead for a step that interferes with the chosen process.
 	words   []uint32
 	visited map[string]bool
 }
@@ -144,8 +151,9 @@ func (r *reducer) addActorSteps(state []uint32, actor int, batch *Batch) {
 	r.ExpandActor(state, actor, batch)
 }
 
-// canBeAffected reports whether, starting in the given state, the other processes may enable,
-// disable or change a step of the given process (actor) before it moves. The answer is cached.
+// canBeAffected serves partial-order reduction. It considers what the other processes can do from
+// the given state while the process numbered actor takes no step. It reports whether they may
+// enable, disable or change one of that process's steps. The answer is cached.
 func (r *reducer) canBeAffected(state []uint32, actor int) bool {
 	r.words = append(r.words[:0], state...)
 	r.Project(r.words, actor)
@@ -162,10 +170,13 @@ func (r *reducer) canBeAffected(state []uint32, actor int) bool {
 	return found
 }
 
-// searchOthers reports, for partial-order reduction, whether the other processes may enable,
-// disable or change a transition of the process numbered actor. It explores their transitions depth
-// first from the state in r.words, a vector of stateLen values. It also returns true if it gives up
-// after maxLookahead states.
+// searchOthers helps partial-order reduction decide whether one process can be explored alone. The
+// parameter actor is that process's index. The result is true if steps of the other processes may
+// enable, disable or change one of its transitions.
+//
+// The steps of the other processes are explored depth first, starting from the model state in the
+// first stateLen elements of r.words. If that search gives up after maxLookahead states, the result
+// is also true.
 func (r *reducer) searchOthers(actor, stateLen int) (affected bool) {
 	clear(r.visited)
 	var buffer [keyBufferSize]byte
@@ -232,21 +243,21 @@ type provisoQueue struct {
 	ids   []stateID
 }
 
-// markNewSuccessor records that an expanded state has a successor at the next search depth.
-// Partial-order reduction then need not expand that state a second time with all its steps.
-// parentIndex is the state's position among those whose successors b holds. It is safe for
-// concurrent use.
+// markNewSuccessor records that a state which has just been expanded has a successor at the next
+// depth of the search. Partial-order reduction then need not expand that state a second time with
+// all its steps. b holds the successors of several states, and parentIndex says which of those
+// states is meant. The method is safe for concurrent use.
 func (b *Batch) markNewSuccessor(parentIndex uint32) {
 	atomic.StoreUint32(&b.hasNewSuccessor[parentIndex], 1)
 }
 
-// trackProviso helps to keep partial-order reduction from postponing a step forever along a cycle.
-// The rule (the cycle proviso) is that a state is expanded again with all its steps, unless it has
-// a successor at the next search depth.
-//
-// trackProviso checks whether batch.state(stateIndex) is such a successor, and if so marks its
-// parent. g is the successor's shard of the visited set, and isNew is true if the successor had not
-// been visited before.
+// trackProviso implements the cycle proviso, which keeps partial-order reduction from postponing a
+// step forever along a cycle. A state that was expanded with only some of its steps must be
+// expanded again with all of them, unless one of its successors belongs to the next level of the
+// breadth-first search. trackProviso checks whether the successor batch.state(stateIndex) belongs
+// to that level, and if so marks its parent as needing no second expansion. g is the shard of the
+// visited set that holds the successor, and isNew is true if the successor had not been visited
+// before.
 func (s *search) trackProviso(g *shard, batch *Batch, stateIndex uint32, isNew bool) {
 	if isNew {
 		g.nextLevel[batch.fingerprints[stateIndex]] = struct{}{}
@@ -256,9 +267,10 @@ func (s *search) trackProviso(g *shard, batch *Batch, stateIndex uint32, isNew b
 	}
 }
 
-// resetProviso prepares this buffer to receive the successors of parentCount states under
-// partial-order reduction. It clears the record of which parent states were expanded only in part,
-// and which have a successor at the next search depth.
+// resetProviso prepares b to receive the successors of parentCount states, by clearing its
+// bookkeeping for the cycle proviso of partial-order reduction. The proviso keeps steps from being
+// postponed forever: a state whose steps were only partly explored must be explored fully if none
+// of its successors is at the next search depth.
 func (b *Batch) resetProviso(parentCount int) {
 	b.reduced = b.reduced[:0]
 	if cap(b.hasNewSuccessor) < parentCount {
@@ -268,10 +280,11 @@ func (b *Batch) resetProviso(parentCount int) {
 	clear(b.hasNewSuccessor)
 }
 
-// collect queues the states that must be expanded again in full, so that partial-order reduction
-// postpones no transition forever. These are the states in parents that were expanded only in part
-// and have no successor at the next search depth. batch holds the successors of parents, and
-// stateLen is the length of a state vector.
+// collect enforces the cycle proviso of partial-order reduction, which says that no transition may
+// be postponed forever. It queues a state for a second, full expansion if the reduction skipped
+// some of its transitions and none of its successors lies at the next search depth. parents holds
+// the states that were just expanded, and batch their successors. stateLen is the length of a state
+// vector.
 func (q *provisoQueue) collect(batch *Batch, parents *block, stateLen int) {
 	for _, i := range batch.reduced {
 		if batch.hasNewSuccessor[i] == 0 {

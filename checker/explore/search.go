@@ -72,13 +72,17 @@ type search struct {
 // shard is one partition of the set of visited states: those whose hashes have the same leading
 // bits. Only one worker uses a shard at a time, so it needs no lock.
 type shard struct {
-	table       fingerprintTable
+	table fingerprintTable
+	// parentLinks records each state's predecessor, so that a counterexample can be traced back.
 	parentLinks wordLog
-	// newIndexes is scratch space for the indexes of new fingerprints.
+	// newIndexes is scratch space for inserting a batch of state hashes. It lists the positions in
+	// the batch of those not seen before.
 	newIndexes []uint32
-	// prefetchSink receives the prefetched words, so that the compiler keeps the loads.
+	// prefetchSink receives table entries that are read only to warm the CPU cache, so that the
+	// compiler does not remove the reads.
 	prefetchSink uint64
-	audit        *collisionAudit
+	// audit, if not nil, keeps full copies of the states to detect hash collisions.
+	audit *collisionAudit
 	// sleepRecords holds each state's sleep set and related flags (see sleep.go), if sleep sets are
 	// on.
 	sleepRecords wordLog
@@ -118,9 +122,9 @@ func Run(ctx context.Context, model Model, options Options) (*Result, error) {
 	return s.run(ctx)
 }
 
-// run continues the breadth-first search to its end and returns the result. It then also checks the
-// liveness properties, and any properties that the model checks by running a simulation onward from
-// explored states.
+// run continues the breadth-first search to its end and returns the result. After the search, run
+// also checks the liveness properties, and any properties that the model tests by starting
+// simulations from explored states.
 func (s *search) run(ctx context.Context) (*Result, error) {
 	for s.bound == Unbounded && s.checkpointErr == nil && s.advanceLevel() {
 		s.expandLevel(ctx)
@@ -248,9 +252,10 @@ func (s *search) expandLevel(ctx context.Context) {
 	}
 }
 
-// expandBlocks expands the states in blocks, several blocks at a time. In between, it checks the
-// resource limits and writes a checkpoint if one is due. usePersistentSets turns on partial-order
-// reduction with persistent sets.
+// expandBlocks generates the successors of the queued states, which are stored in the given blocks.
+// It processes several blocks at a time. In between, it checks the resource limits and writes a
+// checkpoint if one is due. usePersistentSets turns on partial-order reduction with persistent
+// sets.
 func (s *search) expandBlocks(ctx context.Context, blocks []*block, usePersistentSets bool) {
 	for from := 0; from < len(blocks); from += roundBlocks {
 		round := blocks[from:min(from+roundBlocks, len(blocks))]

@@ -25,28 +25,31 @@ type footprint struct {
 	Affected uint32
 }
 
-// globalFootprint stands for a step that affects every process, so that partial-order reduction
-// never reorders it. It is assumed when the model does not say which process takes a step.
+// globalFootprint describes, for partial-order reduction, a step that affects all processes and so
+// must never be reordered. It is assumed when the model does not say which process takes a step.
 var globalFootprint = footprint{noActor, allActors}
 
-// SetActor declares, for partial-order reduction, which process (actor) takes the step that is
-// added next, and gives a bit mask of the processes that the step affects. A step affects a process
-// if it enables, disables or changes one of its steps, or does not commute with one. A step without
-// this declaration depends on every other step.
+// SetActor describes, for partial-order reduction, the step that will be added to the batch next.
+// actor is the process that takes the step, and the second parameter is a bit mask of the processes
+// that the step affects. A process is affected if the step enables, disables or changes one of that
+// process's steps, or does not commute with one. A step that is added without SetActor is assumed
+// to depend on every other step.
 func (b *Batch) SetActor(actor int, affected uint32) { b.nextFootprint = footprint{actor, affected} }
 
-// takeFootprint returns what the model declared with SetActor for the step being added: the process
-// that takes it and the processes that it affects. It clears the declaration for the next step.
+// takeFootprint returns, for partial-order reduction, which process takes the transition that is
+// being added to b, and which processes the transition affects. The model has declared both by
+// calling SetActor. takeFootprint resets them for the next transition.
 func (b *Batch) takeFootprint() footprint {
 	owner := b.nextFootprint
 	b.nextFootprint = globalFootprint
 	return owner
 }
 
-// admitStep reports whether partial-order reduction must explore a step from the state that is
-// being expanded. It need not if another path covers the steps of the process step.Actor, or if
-// they were explored from this state before. For an admitted step, it records which processes can
-// be skipped in the successor (the successor's sleep set).
+// admitStep reports whether the model checker must explore the given step, under partial-order
+// reduction with sleep sets. A step is skipped if its process (step.Actor) is not among those to be
+// expanded in the current state, because its steps are covered elsewhere. If the step must be
+// explored, admitStep records the successor's sleep set: the processes whose steps can be skipped
+// there.
 func (b *Batch) admitStep(step footprint) bool {
 	if b.actorsToExpand>>step.Actor&1 == 0 {
 		return false
@@ -77,10 +80,10 @@ const (
 	realActors = 1<<maxSleepActors - 1
 )
 
-// wokenShift returns the bit offset of a field in the 64-bit record that partial-order reduction
-// keeps for each state. The field lists the processes whose steps were to be skipped in that state,
-// but must now be explored after all. parity selects the field for the next even (0) or odd (1)
-// search depth.
+// wokenShift returns the bit offset of a mask in the 64-bit record that partial-order reduction
+// keeps for each state. The mask holds the processes that have left the state's sleep set, so that
+// their steps must be explored after all. There are two such masks: parity 0 selects the one for
+// the next even depth of the search, and parity 1 the one for the next odd depth.
 func wokenShift(parity int) int { return recordWoken + parity*maxSleepActors }
 
 // queuedBit returns the flag that marks a state as queued for expansion at an even (parity 0) or
@@ -88,13 +91,13 @@ func wokenShift(parity int) int { return recordWoken + parity*maxSleepActors }
 // reduction keeps the state's sleep set.
 func queuedBit(parity int) uint64 { return 1 << (recordQueued + parity) }
 
-// mergeSleepSet stores the sleep set of the successor batch.state(stateIndex): the processes whose
-// steps partial-order reduction may skip there. If the state was visited before (isNew is false),
-// only the processes that are in both the old and the new set remain.
+// mergeSleepSet stores the sleep set of the successor state batch.state(stateIndex). A sleep set
+// holds the processes whose steps partial-order reduction may skip in that state. If the state was
+// visited before (isNew is false), the intersection of the old and the new set is stored.
 //
-// g is the state's shard of the visited set, and slot is its position in g's hash table. The
-// results are the state's sequence number in g, and whether the caller must queue the state for
-// expansion.
+// g is the shard of the visited set that holds the state, and slot is the state's position in g's
+// hash table. mergeSleepSet returns the state's sequence number in g, and whether the caller must
+// queue the state for expansion.
 func (s *search) mergeSleepSet(g *shard, batch *Batch, stateIndex uint32, slot int, isNew bool) (number int, mustQueue bool) {
 	asleep, next := uint64(batch.sleepSets[stateIndex]), 1-s.parity
 	if isNew {
@@ -115,12 +118,13 @@ func (s *search) mergeSleepSet(g *shard, batch *Batch, stateIndex uint32, slot i
 	return number, mustQueue
 }
 
-// expandAwake adds the successors of state to batch, under partial-order reduction. It skips the
-// steps of the processes in the state's sleep set, because other paths cover them.
+// expandAwake adds the successors of a state to the batch, under partial-order reduction with sleep
+// sets. It skips the steps of the processes in the state's sleep set, because other paths cover
+// them.
 //
-// If usePersistentSets is true, it tries to add the steps of just one process and postpone the
-// rest; reduced says whether it did. If isSecondPass is true, it adds the steps that were postponed
-// earlier. terminal is true if the state has no successor.
+// If usePersistentSets is true, it tries to add the steps of just one process and to postpone the
+// rest. The result reduced says whether that succeeded. If isSecondPass is true, it adds the steps
+// that an earlier call postponed. The result terminal is true if the state has no successor.
 func (s *search) expandAwake(w *worker, state []uint32, id stateID, batch *Batch, usePersistentSets, isSecondPass bool) (reduced, terminal bool) {
 	record := s.shards[id.shard()].sleepRecords.ref(id.number())
 	asleep := uint32((*record | *record>>wokenShift(1-s.parity)) & realActors) // This is the sleep set at the start of the level.

@@ -31,9 +31,10 @@ func (s *Stepper) Successors(state []uint32) ([][]uint32, []Label) {
 	return s.copyStates(), slices.Clone(s.batch.labels)
 }
 
-// ActorSuccessors returns the successors of a state that the steps of one process (actor) lead to,
-// and the identifiers of these steps. The result ok is false if the steps may not be explored ahead
-// of other processes' steps, or if the model does not support partial-order reduction.
+// ActorSuccessors returns the states that one process of the model, numbered by actor, can reach
+// from the given state in one step. labels[i] identifies the step to states[i]. It serves
+// partial-order reduction, which explores only one process's steps in a state. ok is false if that
+// would be unsound here, or if the model does not support the reduction.
 func (s *Stepper) ActorSuccessors(state []uint32, actor int) (states [][]uint32, labels []Label, ok bool) {
 	reducible, ok := s.expander.(Reducible)
 	if !ok {

@@ -64,8 +64,9 @@ func (r *Result) checkSuffixes(ctx context.Context, model Model, o *Options) err
 	return nil
 }
 
-// checkSuffix runs a simulation onward from the end of a path that the model checker explored. This
-// checks the properties that need a clock, and their verdicts are merged into r.
+// checkSuffix checks the properties that need a clock, such as availability, which the model
+// checker cannot check itself. It has the simulator m continue the run from the last state of the
+// given path, and merges the resulting verdicts into r.
 func (r *Result) checkSuffix(ctx context.Context, m SuffixSimulator, path *Path) error {
 	verdicts, err := m.SimulateSuffix(ctx, path)
 	r.Suffixes++

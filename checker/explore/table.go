@@ -59,8 +59,8 @@ const (
 	tailSlots   = segmentSlots / 4
 )
 
-// home returns the slot at which linear probing for a hash begins. At any table size, the probe for
-// a greater hash never begins at an earlier slot.
+// home returns the slot at which linear probing for a hash begins. The mapping preserves order at
+// every table size: if a < b, then home(a) <= home(b).
 func (t *fingerprintTable) home(hash uint64) int {
 	high, _ := bits.Mul64(hash<<shardBits, uint64(t.homeSlots))
 	return int(high)
@@ -111,8 +111,9 @@ func (t *fingerprintTable) grow() {
 	}
 }
 
-// unstash reinserts some of the entries that were taken out of the hash table while it grows: those
-// whose probe sequence now begins at or after the slot index minSlot.
+// unstash puts back into the hash table some of the entries that were set aside while the table
+// grows. It reinserts every such entry whose hash now maps to a slot with an index of at least
+// minSlot.
 func (t *fingerprintTable) unstash(minSlot int) {
 	kept := t.stash[:0]
 	for _, moved := range t.stash {

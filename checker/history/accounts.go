@@ -74,9 +74,10 @@ func (s *accounts) apply(state int, in accountsInput) (bool, int) {
 	return true, s.states.intern(values)
 }
 
-// applyTransfer moves amount from the account balance from to the balance to, and returns both new
-// balances. An absent value counts as 0. moved is false, and nothing changes, if a balance is not
-// an integer or the transfer would overdraw or overflow an account.
+// applyTransfer computes a transfer of money between two accounts. It takes the current balances of
+// the source and the destination, and returns their new balances. An absent value counts as 0.
+// moved is false, and nothing changes, if a balance is not an integer or the transfer would
+// overdraw or overflow an account.
 func applyTransfer(from, to Value, amount int64) (newFrom, newTo Value, moved bool) {
 	a, fromOK := parseBalance(from)
 	b, toOK := parseBalance(to)
@@ -96,14 +97,14 @@ func parseBalance(v Value) (int64, bool) {
 	return n, err == nil
 }
 
-// searchLazily is a fast but incomplete search for a linearization of bank transfers. It reports
-// whether it found one. ops and operations are the same history, the latter in the form that the
-// checker Porcupine takes.
+// searchLazily is a fast but incomplete search for a linearization of bank transfers, and reports
+// whether it found one. The arguments `ops` and `operations` hold the same history, the latter in
+// the form that the linearizability checker Porcupine takes. b limits the work.
 //
-// With k operations of unknown outcome, the complete search may try all 2^k subsets of them. This
-// search assumes that such an operation took effect only when it must: directly before an operation
-// on the same key whose response is otherwise impossible. That nearly always suffices, because
-// transfers commute unless an account runs out of money.
+// With k operations of unknown outcome, a complete search may try all 2^k subsets of them.
+// searchLazily instead lets such an operation take effect only directly before an operation on the
+// same key whose response is otherwise impossible. That nearly always suffices, because transfers
+// commute unless an account runs out of money.
 func (s *accounts) searchLazily(ops History, operations []porcupine.Operation, b *budget) bool {
 	numOK := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
 	for maxRun := 1; maxRun < len(ops)-numOK && !b.exhausted(); maxRun *= 2 {
@@ -133,10 +134,10 @@ type lazyState struct {
 	remainingOK int
 }
 
-// lazyModel returns the model of the accounts with which the checker Porcupine does a fast but
-// incomplete search for a linearization. The model allows at most maxRun operations with an unknown
-// outcome in a row before each successful operation. numOK is the number of successful operations
-// in the history.
+// lazyModel returns a sequential specification of the bank accounts for the linearizability checker
+// Porcupine. It makes the search fast but incomplete: at most maxRun consecutive operations with an
+// unknown outcome may be linearized before each successful operation. numOK is the number of
+// successful operations in the history.
 func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	step := func(at lazyState, in accountsInput) (bool, lazyState) {
 		if at.remainingOK == 0 { // All responses are explained, so the remaining order is irrelevant.
@@ -159,7 +160,8 @@ func (s *accounts) lazyModel(numOK, maxRun int) porcupine.Model {
 	return newPorcupineModel(lazyState{sharedKeys: math.MaxUint64, remainingOK: numOK}, step, func(at lazyState) int { return at.state })
 }
 
-// searchModel returns the model of the accounts that Porcupine uses to search for a linearization.
+// searchModel returns the sequential specification of the bank accounts, in the form that the
+// linearizability checker Porcupine takes.
 func (s *accounts) searchModel() porcupine.Model {
 	return newPorcupineModel(0, s.apply, func(state int) int { return state })
 }
@@ -264,8 +266,9 @@ func (h History) splitByObject() []History {
 	return parts
 }
 
-// objectHistory returns the operations on the given key, and on all keys that bank transfers
-// connect it with.
+// objectHistory returns the operations that must be checked for linearizability together with the
+// given key: those on the key itself, and those on any account that is linked to it by a chain of
+// bank transfers.
 func (h History) objectHistory(key string) History {
 	objects := h.objectRoots()
 	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] != objects[key] })

@@ -247,9 +247,9 @@ func (w *contradiction) counterexample(c *causalChecker) History {
 	return c.operationsAt(rests)
 }
 
-// justification shows why the write e.from was inferred to precede the write e.to. It returns a
-// causal path from e.from to a read that returned the value of e.to. The path uses only edges that
-// were known before e.
+// justification explains the edge e, which says that the write e.from must precede the write e.to.
+// It returns a causal path from e.from to a read that returned the value written by e.to. The path
+// uses only edges that were inferred before e, so that the explanation is not circular.
 func (w *contradiction) justification(e edge) []edge {
 	earlier := partialOrder{edges: make([][]edge, len(w.order.edges))}
 	for i, out := range w.order.edges {

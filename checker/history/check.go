@@ -16,13 +16,15 @@ import (
 // In the worst case, that many steps take a few seconds and a gigabyte of memory.
 const DefaultMaxSteps = 5_000_000
 
-// firstPassDivisor divides the limit on search steps to give the limit for a quick first search.
-// Every key gets that quick search before the full limit is spent on any.
+// firstPassDivisor sets the budget of a quick first pass of the linearizability check: the full
+// limit on search steps, divided by this number. Every key of the history is checked with that
+// small budget before any key gets the full one.
 const firstPassDivisor = 50
 
-// lazySearchDivisor limits a fast but incomplete search for a linearization, which is tried on bank
-// transfers before the complete one. The fast search may take the remaining step limit divided by
-// this number. Its steps are not charged to the complete search.
+// lazySearchDivisor sets the budget of a fast but incomplete search for a linearization, which is
+// tried on histories of bank transfers before the complete search. The budget is the number of
+// search steps still allowed, divided by this constant. The steps of the fast search do not count
+// against the complete one.
 const lazySearchDivisor = 4
 
 // Options configures [Check], [CheckSequential] and [LinearizationPoints]. The zero value

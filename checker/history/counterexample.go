@@ -141,10 +141,11 @@ func singletonGroups(ops History) [][]int {
 	return groups
 }
 
-// removeGroups shrinks ops, a history that is not linearizable, by trying to remove groups of
-// operations, first many groups at a time and then fewer. Each group is a list of IDs. It keeps
-// each removal after which the rest still proves the violation, and returns that rest. The
-// operation offenderID is never removed.
+// removeGroups shrinks ops, a history that is not linearizable, and returns the smaller history. It
+// tries to remove groups of operations, first many groups at a time and then fewer. A removal is
+// kept if the remaining operations still prove the violation. Each group is a list of operation
+// IDs. offenderID is the operation whose response cannot be explained, and is never removed. b
+// limits the search.
 func removeGroups(ops History, offenderID int, groups [][]int, b *budget) History {
 	for size := max(1, len(groups)/2); ; size /= 2 {
 		for from := 0; from < len(groups); {
@@ -175,12 +176,12 @@ func withoutGroups(ops History, groups [][]int, offenderID int) History {
 	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return removed[op.ID] })
 }
 
-// isSoundReduction reports whether a linearizability violation in subset would prove one in ops,
-// the history from which subset was taken. That is so if no remaining operation depends on a
-// removed one.
+// isSoundReduction reports whether a counterexample may be shrunk from the history ops to the given
+// subset of it. That is so if a linearizability violation in the subset proves one in ops, because
+// no remaining operation depends on a removed one.
 //
-// A read can always be removed. A write can be removed if no operation in subset observes its
-// value, and subset has no append and no CAS with a failed comparison. The proof is at
+// A read can always be removed. A write can be removed if no remaining operation observes its
+// value, and none is an append or a CAS with a failed comparison. The proof is at
 // dropUnobservedWrites.
 func isSoundReduction(ops, subset History) bool {
 	if isQueueOrLock(ops) {

@@ -195,9 +195,9 @@ func (v Value) describe() i18n.Message {
 	return i18n.Plain(v.Text)
 }
 
-// describeState formats the value for an explanation that compares the ages of a key's values. It
-// calls an absent value "the empty state" instead of "nothing", because "nothing must be newer than
-// 1" would be misread.
+// describeState formats v for a sentence that says which of two values of a key is newer. It calls
+// an absent value "the empty state" instead of "nothing", because "nothing must be newer than 1"
+// would be misread.
 func (v Value) describeState() i18n.Message {
 	if !v.Present {
 		return i18n.New("history.value.empty-state")
@@ -301,8 +301,9 @@ func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
 		"Amount", op.Amount, "From", keyName(op.Key), "To", keyName(op.To), "ReadKey", quoteKey(op.ReadKey))
 }
 
-// describe returns a clause that says what op did, to which key, and in which interval. A single
-// time would not do, because in a chain of overlapping operations it could seem to run backwards.
+// describe returns a clause that says what op did, to which key, and when it was invoked and
+// returned. Both times are given because, with only one, an explanation that involves overlapping
+// operations could seem to go back in time.
 func (c Clock) describe(op *Operation) i18n.Message { return describeEvent(op, op.Key, c.interval(op)) }
 
 // inSequence joins one or more clauses as "a, then b, then c".

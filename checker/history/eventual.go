@@ -91,9 +91,10 @@ func mayReadIndeterminateWrite(ops History, read *Operation) bool {
 	})
 }
 
-// wasWritten reports whether some operation wrote the value that the given read returned. If the
-// read returned several concurrent versions, each must have been written. It always returns true if
-// the operations include an append or a bank transfer, because those compute new values.
+// wasWritten reports whether the value that the given read returned was written by one of ops. If
+// the read returned several concurrent versions, each must have been written. The result is always
+// true if ops includes an append or a bank transfer, because those produce values that no operation
+// wrote literally.
 func wasWritten(ops History, read *Operation) bool {
 	return !slices.ContainsFunc(read.Out.Siblings(), func(sibling Value) bool {
 		return !slices.ContainsFunc(ops, func(op Operation) bool {

@@ -159,8 +159,8 @@ func (e *explainer) staleRead(observed Value) i18n.Message {
 }
 
 // readOlderThanEarlierRead explains a linearizability violation in which a read went back in time:
-// it observed an older value than a read that had finished before it began. It returns the empty
-// message if that is not what happened.
+// the value that it returned, observed, is older than the value returned by an earlier, completed
+// read. The result is the empty message if there is no such earlier read.
 func (e *explainer) readOlderThanEarlierRead(observed Value) i18n.Message {
 	for i := range e.counterexample {
 		r := &e.counterexample[i]
@@ -199,9 +199,10 @@ func (e *explainer) revertedValue(observed Value) i18n.Message {
 	return i18n.Message{}
 }
 
-// lostAppend explains a linearizability violation in which an operation observed a value that lacks
-// an earlier, completed append, although no write can have replaced the value since. It returns the
-// empty message if that is not what happened.
+// lostAppend explains a linearizability violation in which an append was lost. The value that an
+// operation observed lacks an element whose append had already completed, and no write can have
+// overwritten the key in between. lostAppend returns the empty message if that is not what
+// happened.
 func (e *explainer) lostAppend(observed Value) i18n.Message {
 	for _, a := range e.counterexample {
 		if a.Kind != Append || a.Outcome != OK || a.Return >= e.offender.Invoke || strings.Contains(observed.Text, a.In.Text) {

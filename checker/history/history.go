@@ -130,8 +130,9 @@ type Operation struct {
 	Swapped bool
 	// Invoke is the time at which the client sent the request. See [Clock] for the unit.
 	Invoke int64
-	// Return is the time at which the client received the response. If the outcome is Info, it is
-	// the time at which the client gave up, or Never.
+	// Return is the time at which the client received the response. If the outcome is Info
+	// (Jepsen's word for unknown), it is the time at which the client gave up, or the constant
+	// Never.
 	Return int64
 	// Outcome says whether the operation took effect.
 	Outcome Outcome
@@ -223,8 +224,9 @@ func (h History) idSet() map[int]bool {
 }
 
 // SplitTransactions returns the history's non-transactional operations and its transactions,
-// because the two are checked against different models. Operations of kind Request are in neither
-// result. If h has only non-transactional operations, single is h itself and not a copy.
+// because the two are checked against different consistency models. Operations of kind Request,
+// which are arbitrary requests to an external program, are in neither result. If h has only
+// non-transactional operations, the first result is h itself and not a copy.
 func (h History) SplitTransactions() (single, transactions History) {
 	isTxnOrRequest := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
 	if !slices.ContainsFunc(h, isTxnOrRequest) {
@@ -242,8 +244,9 @@ func (h History) SplitTransactions() (single, transactions History) {
 // [Operation.Validate] rejects.
 func (h History) Validate() error { return h.validateEach("operation", (*Operation).Validate) }
 
-// validateEach returns an error for the first operation that has a duplicate ID or that validate
-// rejects. The error calls the operation by noun, such as "transaction".
+// validateEach returns an error for the first operation that has a duplicate ID or fails the given
+// validation function. The argument `noun` is the word for an operation in the error's text, such
+// as "transaction".
 func (h History) validateEach(noun string, validate func(*Operation) error) error {
 	seen := make(map[int]struct{}, len(h))
 	for i := range h {
@@ -311,7 +314,8 @@ func (o *Operation) Validate() error {
 	return nil
 }
 
-// validateOutcome returns an error if the outcome is unknown or contradicts the operation's times.
+// validateOutcome returns an error if o.Outcome is not one of the defined outcomes, or contradicts
+// the operation's times.
 func (o *Operation) validateOutcome() error {
 	switch {
 	case o.Outcome != OK && o.Outcome != Fail && o.Outcome != Info:
@@ -333,7 +337,8 @@ func (o *Operation) returnsValue() bool {
 // third account and returned its value.
 func (o *Operation) hasReadThirdKey() bool { return o.Kind == Transfer && o.ReadKey != "" && o.Swapped }
 
-// expectedKinds lists the valid kinds for error messages.
+// expectedKinds lists the valid kinds of client operation, for the error message about an invalid
+// one.
 const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or transaction"
 
 // IsValid reports whether k is a kind of operation that the history checkers support.
@@ -354,9 +359,9 @@ func (k Kind) withArticle() string {
 	return "a " + string(k)
 }
 
-// InitialWrites returns one completed write for each of the given initial values, with negative
-// IDs. The writes precede time 0 and every operation of history. Prepend them to a history to make
-// [Check] start from these values.
+// InitialWrites returns artificial writes that set each key to its initial value. Prepend them to a
+// history to make [Check] start from these values. The writes have negative IDs, and complete
+// before time 0 and before every operation in the given history.
 func InitialWrites(values map[string]Value, history History) History {
 	began := int64(0)
 	for i := range history {

@@ -223,9 +223,10 @@ func (t *isolationChecker) checkLevels(b *budget) []LevelResult {
 	return verdicts
 }
 
-// buildAcyclicGraph returns the dependency graph of the transactions i for which committed[i] is
-// true. It also returns an isolation anomaly if the reads contradict each other, or if the
-// dependencies of the given kinds form a cycle.
+// buildAcyclicGraph builds the dependency graph of the committed transactions, and checks it for
+// cycles. committed[i] says whether t.txns[i] committed. Only dependencies of the given kinds count
+// toward a cycle. The second result is nil if all is well. It describes an anomaly if there is a
+// cycle, or if the reads contradict each other.
 func (t *isolationChecker) buildAcyclicGraph(committed []bool, kinds dependencyKind) (*dependencyGraph, *finding) {
 	orders, found := t.versionOrders(committed)
 	if found != nil {
@@ -265,7 +266,8 @@ func validateTransactions(history History) error {
 // element identifies one write by its key and the value that was written or appended.
 type element struct{ key, text string }
 
-// txnName returns the short name, such as "T7", of the transaction with index i.
+// txnName returns the short name, such as "T7", of the i-th transaction of the history being
+// checked.
 func (t *isolationChecker) txnName(i int) string { return fmt.Sprintf("T%d", t.txns[i].ID) }
 
 // describeTxn names transaction i together with its client, as in "T7 (client 2)".
@@ -278,8 +280,9 @@ func (t *isolationChecker) describeRead(r txnRead) i18n.Message {
 	return i18n.New("history.txn-read", "Txn", t.describeTxn(r.txn), "Result", t.model.describeRead(r.Key, r.Out))
 }
 
-// newFinding builds the report of an isolation anomaly that involves the transactions with the
-// indices txns. The explanation consists of the anomaly's name, followed by detail.
+// newFinding builds the report of an isolation anomaly. txns gives the transactions involved, by
+// their positions in the history being checked. The report's explanation is the anomaly's name,
+// followed by the text in detail.
 func (t *isolationChecker) newFinding(anomaly Anomaly, detail i18n.Message, txns ...int) *finding {
 	heading := string(anomaly)
 	if strings.HasSuffix(heading, realtimeSuffix) || strings.HasSuffix(heading, processSuffix) {

@@ -77,9 +77,9 @@ func (t *isolationChecker) buildGraph(orders []versionOrder) *dependencyGraph {
 	return g
 }
 
-// addDependency records that transaction from must precede transaction to, because of v, a version
-// of a key. It adds no edge from a transaction to itself, or from the imaginary writer of the
-// initial values.
+// addDependency adds an edge between two transactions, given by their vertex numbers, to record
+// that the first must precede the second. v is the version of a key that causes the dependency. No
+// edge is added from a transaction to itself, or from the imaginary writer of the initial values.
 func (g *dependencyGraph) addDependency(from, to int, kind dependencyKind, v *version) {
 	if from != initialWriter && from != to {
 		g.out[from] = append(g.out[from], dependency{from, to, kind, v})
@@ -141,10 +141,10 @@ func (g *dependencyGraph) findCycle(kinds dependencyKind) *finding {
 	return g.shortestCycle(closing, kinds, component)
 }
 
-// shortestCycle returns the shortest dependency cycle through one of the edges in candidates as an
-// isolation anomaly, or nil if there are no candidates. The rest of the cycle uses only edges of
-// the given kinds. Every candidate must lie on such a cycle. component[i] is the strongly connected
-// component of vertex i.
+// shortestCycle finds the shortest cycle of transaction dependencies that passes through one of the
+// candidate edges. It returns the cycle as an isolation anomaly, or nil if there are no candidates.
+// The cycle's other edges must be of the given kinds, and every candidate must lie on such a cycle.
+// component[i] is the strongly connected component of vertex i.
 func (g *dependencyGraph) shortestCycle(candidates []dependency, kinds dependencyKind, component []int) *finding {
 	best := lightestCycle(candidates, func(d dependency) []dependency { return g.shortestPath(d.to, d.from, kinds, component) }, g.countTxns)
 	if best == nil {

@@ -16,12 +16,13 @@ import (
 // forbidden cycle.
 
 // checkLevel checks whether the writes to each key can be ordered so that the transactions satisfy
-// an isolation level. If they cannot, it also returns an anomaly. level is an index into the result
-// of [Levels], and committed[i] says whether transaction i committed.
+// an isolation level. If no order works, the second result describes an anomaly. level is an index
+// into the result of [Levels], committed[i] says whether transaction i committed, and b limits the
+// search.
 //
-// For speed, it first tries to order the writes by real time, which nearly always works for a real
-// database. That attempt ignores the times of the transactions in outOfOrder, which are already
-// known to contradict real time.
+// For speed, checkLevel first tries to order the writes by real time, which nearly always works for
+// a real database. That attempt ignores the times of the transactions in outOfOrder, because those
+// are already known to contradict real time.
 func (g *dependencyGraph) checkLevel(level int, committed []bool, outOfOrder History, b *budget) (verdict.Status, *finding) {
 	kinds, fallback := ww|wr|rw, g2Item // the kinds of edge that must not form a cycle, and the anomaly to report
 	switch level {
@@ -63,10 +64,11 @@ func (g *dependencyGraph) checkLevel(level int, committed []bool, outOfOrder His
 // real time, which is fast, before it falls back to the general search.
 const maxRealTimeRounds = 5
 
-// solve searches for an order of the writes to each key in which the transactions' dependencies of
-// the given kinds form no cycle. If every order has a cycle, it returns Violated and an anomaly.
-// The anomaly is named after a cycle that all orders share. If there is no such cycle, it gets the
-// name in the argument `fallback`.
+// solve searches for a version order (an order of the writes to each key) under which the
+// dependencies between transactions form no cycle. Only dependencies of the given kinds count. If
+// every order has a cycle, solve returns Violated and the isolation anomaly. If one cycle occurs in
+// all orders, that cycle determines the type of anomaly; otherwise the type is `fallback`. b limits
+// the work of the search.
 func (g *dependencyGraph) solve(kinds dependencyKind, fallback Anomaly, b *budget) (verdict.Status, *finding) {
 	if found := g.findCycle(kinds); found != nil {
 		return verdict.Violated, found
@@ -100,12 +102,11 @@ func (g *dependencyGraph) indicesOf(txns History) []int {
 	return places
 }
 
-// explainUnsolvable returns the anomaly for transactions that violate isolation however their
-// writes are ordered. part holds their indices, and kinds says which dependencies must not form a
-// cycle.
-//
-// If one cycle exists in every order, the anomaly shows that cycle. Otherwise it shows a small
-// subset of the transactions, and gets the name in the argument `fallback`.
+// explainUnsolvable builds the report for transactions that violate an isolation level however
+// their writes are ordered. part holds their indices in g, and kinds says which dependencies must
+// not form a cycle. If the same cycle exists in every order, the report shows that cycle. Otherwise
+// the report lists a small subset of the transactions, and names the anomaly `fallback`. b limits
+// the work.
 func (g *dependencyGraph) explainUnsolvable(part []int, kinds dependencyKind, fallback Anomaly, b *budget) *finding {
 	if found := g.findCycle(kinds); found != nil {
 		return found
@@ -139,9 +140,10 @@ func (g *dependencyGraph) findLostUpdate() *finding {
 	return nil
 }
 
-// withRealTime returns a new dependency graph that also respects real time. It orders transactions
-// that do not overlap in time, and versions of a key that the reads leave unordered. It ignores the
-// times of the transactions whose IDs are in untimed.
+// withRealTime returns a new dependency graph with the additional constraints of real time: a
+// transaction that ended before another began must precede it. Real time also orders those versions
+// of a key whose order no read reveals. committed says which transactions count as committed. The
+// times of the transactions whose IDs are in untimed are ignored.
 func (g *dependencyGraph) withRealTime(committed []bool, untimed map[int]bool) *dependencyGraph {
 	over := make([]int64, len(g.txns)) // the time by which each transaction had certainly taken effect
 	for i := range g.txns {
@@ -189,8 +191,8 @@ func (g *dependencyGraph) withRealTime(committed []bool, untimed map[int]bool) *
 	return timed
 }
 
-// withSessionOrder returns a new graph that also orders the committed transactions within each
-// session.
+// withSessionOrder returns a copy of the dependency graph with extra edges that order each client
+// session's committed transactions. committed[i] says whether transaction i committed.
 func (g *dependencyGraph) withSessionOrder(committed []bool) *dependencyGraph {
 	ordered := g.buildGraph(g.orders)
 	ordered.suffix = processSuffix
@@ -240,12 +242,10 @@ func (g *dependencyGraph) independentParts() [][]int {
 	return parts
 }
 
-// buildPolygraph states the search for an order of each key's writes as a polygraph: a graph with
-// fixed edges, plus open choices between edges. It covers the vertices of g that part lists, and
-// part[i] becomes vertex i.
-//
-// A dependency from a to b becomes a fixed edge if its kind is in kinds. Otherwise it only forbids
-// a path from b to a.
+// buildPolygraph expresses the search for an order of each key's writes as a polygraph: a graph
+// with fixed edges, plus open choices between edges. The polygraph covers a subset of g's vertices,
+// and part[i] becomes its vertex i. A dependency from a to b becomes a fixed edge if it is of one
+// of the given kinds. Any other dependency from a to b only forbids a path from b to a.
 func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *polygraph {
 	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: kinds&rw != 0}
 	local := make(map[int]int, len(part))
@@ -309,9 +309,10 @@ func (g *dependencyGraph) findGSingle(part []int, kinds dependencyKind) *finding
 // shrinking a counterexample to an isolation level.
 const maxIsolationShrinkTests = 2000
 
-// minimizeUnsolvable shrinks a set of transactions that has a forbidden dependency cycle however
-// the keys' versions are ordered. It returns a small subset for which that is still so, labelled
-// with the given anomaly.
+// minimizeUnsolvable shrinks a counterexample to an isolation level. part holds the indices of
+// transactions that have a dependency cycle however their writes are ordered; kinds says which
+// dependencies count. The result is a small subset that still has such a cycle, labelled with the
+// given anomaly. b limits the work.
 func (g *dependencyGraph) minimizeUnsolvable(anomaly Anomaly, part []int, kinds dependencyKind, b *budget) *finding {
 	again := b.withLimit(b.limit)
 	small := shrink.Minimize(part, func(part []int) bool {

@@ -33,7 +33,8 @@ type isolationChecker struct {
 	numDependencies int
 }
 
-// newIsolationChecker sorts a copy of the transactions and indexes their writes.
+// newIsolationChecker returns a checker of isolation levels for the transactions in the given
+// history. The checker holds a sorted copy of the transactions and an index of their writes.
 func newIsolationChecker(history History, model Model, clock Clock) *isolationChecker {
 	t := &isolationChecker{
 		txns: sortByInvocation(slices.Clone(history)), clock: clock, model: model,
@@ -70,8 +71,8 @@ type txnRead struct {
 	MicroOp
 }
 
-// lastElement returns the last element of the read's result, which identifies the version that it
-// saw. The boolean is false if the result is empty.
+// lastElement returns the last element of the list that this read returned. That element identifies
+// the version of the key that the read saw. The boolean is false if the list is empty.
 func (r *txnRead) lastElement() (e element, ok bool) {
 	if len(r.Out) == 0 {
 		return element{}, false
@@ -191,8 +192,9 @@ func (t *isolationChecker) longestReads(committed []bool) (map[string]txnRead, *
 	return longest, nil
 }
 
-// findReorderedAppend returns an anomaly if the read r shows the appends of one transaction out of
-// order, or shows one without an earlier one. Otherwise it returns nil.
+// findReorderedAppend checks the list that the read r returned. It returns an anomaly if the
+// elements that one transaction appended appear out of order, or if one of them appears while an
+// earlier one is missing. Otherwise it returns nil.
 func (t *isolationChecker) findReorderedAppend(r txnRead) *finding {
 	next := map[int]int{} // by transaction, the index of its next unmatched micro-operation
 	for _, text := range r.Out {
@@ -211,9 +213,10 @@ func (t *isolationChecker) findReorderedAppend(r txnRead) *finding {
 	return nil
 }
 
-// committedTxns reports for each transaction whether it counts as committed. Those with the outcome
-// OK do. If includeObserved is true, so does any transaction whose write was read. The remaining
-// transactions with an unknown outcome had no visible effect, so they can be treated as aborted.
+// committedTxns returns, for each transaction, whether the check treats it as committed. A
+// transaction counts as committed if its client saw it succeed. If includeObserved is true, a
+// transaction also counts if some read saw one of its writes. Any other transaction with an unknown
+// outcome had no visible effect, and is treated as aborted.
 func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
 	committed := make([]bool, len(t.txns))
 	for i := range t.txns {
@@ -229,8 +232,9 @@ func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
 	return committed
 }
 
-// versionOrders returns the order of the committed versions of each key, sorted by key. It returns
-// an anomaly instead if the reads of a list contradict each other.
+// versionOrders infers the order in which the committed versions of each key were written. The
+// result is sorted by key. committed[i] says whether t.txns[i] committed. If the reads of a list
+// contradict each other, the method returns that anomaly instead.
 func (t *isolationChecker) versionOrders(committed []bool) ([]versionOrder, *finding) {
 	if t.model.Name == "set" {
 		return t.setVersionOrders(committed), nil
@@ -290,8 +294,10 @@ func (t *isolationChecker) versionOrders(committed []bool) ([]versionOrder, *fin
 // previous one. It is then enough to relate an element to the last reads that lack it and the first
 // reads that contain it.
 
-// setVersionOrders infers version orders for a history of sets. It treats each element that a
-// committed transaction added as a key of its own, with the two versions "absent" and "present".
+// setVersionOrders infers the order of each key's versions, for a history whose transactions add
+// elements to sets and read them. It treats each element that a committed transaction added as a
+// key of its own, with the two versions "absent" and "present". committed[i] says whether t.txns[i]
+// committed.
 func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 	reads := map[string][]txnRead{}
 	for r := range t.reads() {
@@ -317,12 +323,13 @@ func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 }
 
 // elementVersionOrders lets the isolation check treat a set like a group of registers. Each element
-// of the set named key becomes a register with two versions, "absent" and then "present". The
-// result records, for each element, which reads saw which version.
+// becomes a register with two versions, "absent" and then "present". The result records, for each
+// element, which reads saw which version.
 //
-// added holds the elements that committed transactions added, and is modified. reads must be sorted
-// by the size of their results. If two reads each contain an element that the other lacks, the
-// function stops early, because these two elements already prove a violation.
+// The argument `key` is the set's key. The map `added` holds the elements that committed
+// transactions added, and is modified. The reads must be sorted by the size of their results. If
+// two reads each contain an element that the other lacks, the function stops early, because these
+// two elements already prove a violation.
 func (t *isolationChecker) elementVersionOrders(key string, added map[string]bool, reads []txnRead) []versionOrder {
 	var orders []versionOrder
 	link := func(text string, without, with []int) {

@@ -81,13 +81,15 @@ func ListAppend() Model { return mustModel("append") }
 // registers.
 func RWRegister() Model { return mustModel("rw-register") }
 
-// mustModel returns the model with the given name, and panics if there is none.
+// mustModel looks up by name one of the data types that a history can be checked against, such as a
+// register or a set. It panics if there is none with that name.
 func mustModel(name string) Model {
 	all := Models()
 	return all[slices.IndexFunc(all, func(m Model) bool { return m.Name == name })]
 }
 
-// ChecksIsolation reports whether [Check] checks isolation levels for this model.
+// ChecksIsolation reports whether [Check] tests histories of this data type against transaction
+// isolation levels, such as serializability.
 func (m Model) ChecksIsolation() bool { return m.Property == propertyIsolated }
 
 // ChecksLinearizability reports whether histories of this data type are checked for

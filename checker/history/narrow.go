@@ -54,15 +54,20 @@ type narrower struct {
 	// written[i] describes all writers of the value that ops[i] writes, and observed[i] all writers
 	// of the value that it observes. An entry is nil if there is no such value.
 	written, observed []*valueWriters
-	initial           *valueWriters // initial describes the writers of the absent value.
-	blocks            []block
-	blockOf           []int // blockOf gives each operation's index in blocks, or noBlock.
+	// initial describes the operations that restore the register's initial state, in which it has
+	// no value.
+	initial *valueWriters
+	// blocks holds groups of operations that must be adjacent in any linearization, such as a write
+	// and the reads of its value.
+	blocks  []block
+	blockOf []int // blockOf gives each operation's index in blocks, or noBlock.
 }
 
 // valueWriters describes the operations that write one particular value.
 type valueWriters struct {
-	count  int // count is the number of such operations.
-	writer int // writer is the index of one of them.
+	count int // count is the number of such operations.
+	// writer is the index, in the history, of one of those operations.
+	writer int
 }
 
 // These constants take the place of an index where there is nothing to refer to.
@@ -70,13 +75,14 @@ const (
 	// noWriter is used in place of the index of the operation that wrote a value, if the value does
 	// not have exactly one writer.
 	noWriter = -1
-	// noBlock marks an operation that belongs to no block. A block is a value's only write together
-	// with all reads of that value.
+	// noBlock marks an operation that belongs to no block. If a value was written exactly once,
+	// that write and all reads of the value form a block.
 	noBlock = -1
 )
 
-// newNarrower prepares to tighten the time intervals of a register's operations. It indexes the
-// values that they write and observe.
+// newNarrower indexes the values that the operations on a register write and read. The returned
+// narrower uses this index to shorten the time interval in which each operation can have taken
+// effect, which speeds up the search for a linearization.
 func newNarrower(ops History) *narrower {
 	n := &narrower{ops: ops, initial: &valueWriters{}, blockOf: make([]int, len(ops))}
 	values := map[Value]*valueWriters{{}: n.initial}
@@ -183,9 +189,10 @@ func (n *narrower) narrowBlocks() bool {
 	return changed
 }
 
-// latestBefore returns, for each block, a time before which none of its operations can take effect.
-// A block is a value's only write together with all reads of that value. The time is the latest
-// invocation in any other block that certainly comes earlier, or math.MinInt64 if there is none.
+// latestBefore computes a lower bound on the time at which the operations of each block can take
+// effect. A block is a value's only write together with all reads of that value. A block's bound is
+// the latest invocation time in any block that must be linearized before it, or math.MinInt64 if
+// there is no such block.
 func latestBefore(blocks []block) []int64 {
 	byReturn, byInvoke := make([]int, len(blocks)), make([]int, len(blocks))
 	for i := range blocks {
@@ -213,9 +220,10 @@ func latestBefore(blocks []block) []int64 {
 	return latest
 }
 
-// narrowTo shrinks the time interval of op so that it lies within [earliest, latest], and reports
-// whether it changed. If the two intervals do not overlap, that of op shrinks to its nearest
-// endpoint. The history is then not linearizable, and the search finds that quickly.
+// narrowTo shrinks the interval between op's invocation and return so that it lies within
+// [earliest, latest], and reports whether it changed. If the two intervals do not overlap, op's
+// interval shrinks to whichever of its own ends is nearer. The history is then not linearizable,
+// and the linearizability search finds that out quickly.
 func narrowTo(op *Operation, earliest, latest int64) bool {
 	changed := false
 	if earliest = min(earliest, op.Return); earliest > op.Invoke {

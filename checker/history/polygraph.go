@@ -25,8 +25,8 @@ type polygraph struct {
 	antiDependenciesAreEdges bool
 }
 
-// orderVersions decides that version a of a key precedes version b. That puts a's writer and a's
-// readers before b's writer.
+// orderVersions decides that version a of a key precedes version b. It adds edges to the dependency
+// graph, so that the writer and the readers of a come before the writer of b.
 func (p *polygraph) orderVersions(a, b *version) {
 	add := func(from int) { p.edges[from] = append(p.edges[from], edge{from: from, to: b.writer}) }
 	add(a.writer)
@@ -41,8 +41,9 @@ func (p *polygraph) orderVersions(a, b *version) {
 	}
 }
 
-// withoutChoices returns a copy of the graph with only its fixed edges, dropping the pairs of
-// versions whose order is undecided. Adding edges to the copy does not change p.
+// withoutChoices returns a copy of the dependency graph with only the edges that are certain. It
+// drops the choices, which are pairs of writes to one key that could be in either order. Adding
+// edges to the copy does not change p.
 func (p *polygraph) withoutChoices() *polygraph {
 	edges := slices.Clone(p.edges)
 	for i := range edges {
@@ -63,8 +64,9 @@ func (p *polygraph) withChoice(a, b *version) *polygraph {
 	return next
 }
 
-// mustPrecede reports whether version a of a key must precede version b, given a partial order of
-// the transactions. It must if a's writer precedes b's writer or one of b's readers.
+// mustPrecede reports whether version a of a key must be older than version b, given the partial
+// order o of the transactions. That is so if the transaction that wrote a precedes the one that
+// wrote b, or one that read b.
 func mustPrecede(o *partialOrder, a, b *version) bool {
 	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
 }
@@ -112,12 +114,14 @@ func (p *polygraph) solve(b *budget) verdict.Status {
 	return p.guess(o, b)
 }
 
-// choicesPerBudgetCheck is how many undecided pairs of versions the search for a version order
-// handles between two checks for cancellation.
+// choicesPerBudgetCheck says how often the serializability check looks whether it has been
+// cancelled. The check has to choose an order for pairs of versions of a key, and looks once per
+// this many pairs.
 const choicesPerBudgetCheck = 1 << 10
 
-// cost estimates the work of one round of the search for a version order on this graph. The result
-// is in search steps, so that it can be charged to the step limit.
+// cost estimates the work of one pass over this graph during the search for an acyclic order of
+// each key's writes. The result is a number of search steps, which counts against the checker's
+// limit on steps.
 func (p *polygraph) cost() int {
 	edges := len(p.edges)
 	for i := range p.edges {
@@ -126,9 +130,10 @@ func (p *polygraph) cost() int {
 	return 1 + edges*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
 }
 
-// guess tries to order all undecided pairs of a key's versions at once, following a topological
-// sort of the given partial order. If that creates a forbidden dependency cycle, it picks one pair
-// that is involved, and solves the graph for both orders of that pair.
+// guess is a step in the search for an order of writes that satisfies an isolation level. It takes
+// all pairs of writes to the same key whose order is still open, and orders them as a topological
+// sort of o does. If that creates a forbidden dependency cycle, it picks one of the pairs involved
+// and tries both of its orders recursively. b limits the work.
 func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	place := make([]int, len(p.edges))
 	for at, i := range o.topological {
@@ -194,9 +199,9 @@ func (p *polygraph) findConflict() func(a, b *version) bool {
 // edge says that the operation or transaction with index from must precede the one with index to.
 type edge struct {
 	from, to int
-	// read is set if the check of causal consistency inferred this edge between two writes. It is
-	// the index of the read that shows their order: the read causally follows the write from, but
-	// returned the value of the write to.
+	// read is set only on an edge between two writes that the check of causal consistency inferred.
+	// It is the index of the read that shows their order. That read causally follows the edge's
+	// first write, but returned the value of its second.
 	read int
 	// round is the iteration in which the check of causal consistency inferred the edge from a
 	// read, or 0 for a direct edge.
@@ -220,8 +225,8 @@ type partialOrder struct {
 // newPartialOrder returns the relation with the given outgoing edges of each operation.
 func newPartialOrder(edges [][]edge) *partialOrder { return &partialOrder{edges: slices.Clone(edges)} }
 
-// hasCycle reports whether the relation has a cycle. If it has none, o.topological is a topological
-// order afterwards.
+// hasCycle reports whether the ordering constraints in o form a cycle. If they do not, it leaves a
+// topological order in o.topological.
 func (o *partialOrder) hasCycle() bool {
 	waits := make([]int, len(o.edges))
 	for _, out := range o.edges {

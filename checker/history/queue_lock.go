@@ -222,12 +222,13 @@ func queueOrLockGroups(ops History) [][]int {
 	return slices.Concat(elements.ids, pairs, sessions.ids)
 }
 
-// keepDequeuesUnknown keeps a shrunk counterexample from showing a dequeue of an element whose
-// enqueue was removed, which would look like a different bug.
+// keepDequeuesUnknown finishes a minimized counterexample for a queue. Both arguments hold the same
+// operations. In `shrunk`, those that were still in flight have an unknown outcome; in `restored`,
+// they have their real outcomes.
 //
-// shrunk is the counterexample as the shrinker saw it, in which operations still in flight have an
-// unknown outcome. restored holds the same operations with their real outcomes. The result is
-// restored, except that each such dequeue is taken from shrunk.
+// The result has the real outcomes, except for any dequeue that returned an element whose enqueue
+// was removed by minimization. Such a dequeue keeps its unknown outcome, because it would otherwise
+// look like a different bug.
 func keepDequeuesUnknown(restored, shrunk History) History {
 	for i := range restored {
 		op := &restored[i]
@@ -250,8 +251,9 @@ func elementOf(op *Operation) string {
 	return op.Out.Text
 }
 
-// isSoundQueueOrLockReduction reports whether ops, a counterexample on a queue or lock, may be
-// shrunk to subset without creating a false violation. It is safe to remove all operations on an
+// isSoundQueueOrLockReduction is used while minimizing a history of a queue or lock that is not
+// linearizable. It reports whether the history ops may be cut down to the given subset without
+// creating a violation that the original did not have. It is safe to remove all operations on an
 // element, dequeues that found the queue empty, all operations of a session, or an acquire together
 // with the release that certainly matches it.
 func isSoundQueueOrLockReduction(ops, subset History) bool {

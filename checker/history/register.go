@@ -82,15 +82,16 @@ func (r *register) intern(v Value) valueID {
 	return id
 }
 
-// unobservableID is the ID shared by all register values that nothing in the history can observe,
-// even after further appends. They are not a prefix of any value that a read returned or a CAS
-// expected, so the search for a linearization need not tell them apart.
+// unobservableID is the ID shared by all register values that no operation in the history can
+// observe, even after further appends. Such a value is not a prefix of any value that a read
+// returned or a compare-and-set expected. The search for a linearization need not tell these values
+// apart.
 const unobservableID valueID = 1
 
-// concat returns the ID of the value that results from appending the text with ID suffix to the
-// value with ID current. All results that no read or CAS in the history can observe get one shared
-// ID. Otherwise every order of the appends would be a separate state in the search for a
-// linearization.
+// concat models an append to the register. Values are represented by IDs: `current` identifies the
+// register's value, `suffix` the appended text, and the result their concatenation. All
+// concatenations that no read or CAS in the history can observe share one ID. Otherwise every order
+// of the appends would be a separate state in the search for a linearization.
 func (r *register) concat(current, suffix valueID) valueID {
 	if r.values[suffix].Text == "" || current == unobservableID {
 		return current // Appending "" leaves even an absent key unchanged.
@@ -109,8 +110,9 @@ func (r *register) concat(current, suffix valueID) valueID {
 	return id
 }
 
-// isComparedPrefix reports whether text is a prefix of a value that a read returned or a CAS
-// expected.
+// isComparedPrefix reports whether text is a prefix of some value that a read in the history
+// returned or that a compare-and-set expected. If not, no operation can observe text, even after
+// further appends.
 func (r *register) isComparedPrefix(text string) bool {
 	at, _ := slices.BinarySearch(r.comparedTexts, text)
 	return at < len(r.comparedTexts) && strings.HasPrefix(r.comparedTexts[at], text)
@@ -153,9 +155,10 @@ func (r *register) apply(state valueID, in registerInput) (bool, valueID) {
 	panic("history: a register has no operation of kind " + string(in.kind))
 }
 
-// displayModel returns the Porcupine model for the HTML visualization, which shows the register's
-// exact value in each state. It turns off the merging of equivalent values, so r must not be used
-// to search for a linearization afterwards.
+// displayModel returns the model with which the linearizability checker Porcupine draws its HTML
+// visualization, showing the register's exact value in each state. The search for a linearization
+// normally treats values that no read can tell apart as one. displayModel turns that off in r, so r
+// must not be used for a search afterwards.
 func (r *register) displayModel(render func(i18n.Message) string) porcupine.Model {
 	r.comparedTexts = nil
 	clear(r.concatCache)
@@ -196,9 +199,9 @@ type searchState struct {
 	value int32
 	// remainingOK is the number of operations with the outcome OK that are not linearized yet.
 	remainingOK int32
-	// placedCounts records how many operations with an unknown outcome have been linearized so far,
-	// from each group with the same effect. It is the number under which that vector of counts is
-	// stored in register.placedCounts.
+	// placedCounts is the ID of a vector of counts that is stored in register.placedCounts.
+	// Operations with an unknown outcome are grouped by their effect, such as writing the value 3.
+	// The vector says how many operations of each group have been linearized so far.
 	placedCounts int32
 	// valueUnobserved is true if the last operation linearized so far has an unknown outcome and
 	// wrote the register's current value.
@@ -260,15 +263,17 @@ func (r *register) representative(state valueID) valueID {
 	return r.representatives[state]
 }
 
-// searchModel returns the model of the register that Porcupine uses to search for a linearization.
-// The model skips orders that are equivalent to others.
+// searchModel returns the sequential specification of the register, in the form that the
+// linearizability checker Porcupine needs. To shorten the search, the specification rejects some
+// orders of operations that are equivalent to an order that it accepts.
 func (r *register) searchModel() porcupine.Model {
 	return newPorcupineModel(searchState{remainingOK: r.numOK}, r.searchStep, func(at searchState) int { return int(at.value) })
 }
 
-// searchStep tries to linearize one more operation on the register, and returns the next state of
-// the search. It rejects an operation whose response is impossible. It also rejects one if the
-// search is sure to try an equivalent order.
+// searchStep is the step function of the linearizability search on one register. It applies the
+// operation `in` to the search state `at`, and returns the resulting state. ok is false if the
+// operation's response is impossible in that state. To prune the search, ok is also false if an
+// equivalent order of operations is tried anyway.
 func (r *register) searchStep(at searchState, in registerInput) (ok bool, next searchState) {
 	ok, value := r.apply(valueID(at.value), in)
 	if !ok || in.kind == Write && at.valueUnobserved && at.remainingOK > 0 {

@@ -42,10 +42,10 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 // a counterexample.
 const maxSequentialShrinkTests = 2000
 
-// containsAllWriters reports whether subset contains every write of the history all that could
-// explain one of the responses in subset. Those are the writes of the values that it observes and,
-// for a failed CAS, all writes of that key. Only then does a violation in subset prove one in the
-// full history.
+// containsAllWriters reports whether a consistency violation among the operations in `subset` also
+// proves one in the full history, `all`. That is so if the subset contains every write that could
+// explain one of its responses. Such writes are those of a value that an operation in the subset
+// observed and, if the subset has a failed CAS, all writes to that key.
 func containsAllWriters(subset, all []Operation) bool {
 	there := History(subset).idSet()
 	for i := range subset {
@@ -133,8 +133,8 @@ type sequentialSearch struct {
 }
 
 // newSequentialSearch prepares a search for a sequentially consistent order of the given
-// operations, which must be sorted by invocation. The search counts its steps separately, with the
-// same limit as b.
+// operations, which must be sorted by invocation time. initial holds the keys' initial values. The
+// search takes its limit on steps from b, but does not charge its steps to b.
 func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *sequentialSearch {
 	s := &sequentialSearch{
 		budget: b.withLimit(b.limit), ops: dropIneffective(all),
@@ -200,9 +200,10 @@ func (s *sequentialSearch) search() verdict.Status {
 	return verdict.Violated
 }
 
-// placeObservers extends the total order that the search is building. It appends every operation
-// that may come next, changes nothing, and whose response matches the keys' current values.
-// Ordering such an operation later could never help. It returns their indices.
+// placeObservers greedily extends the total order that the search for sequential consistency is
+// building. It appends every read-only operation that may come next and whose response matches the
+// keys' current values, because placing such an operation later could never help. It returns the
+// indices of the appended operations.
 func (s *sequentialSearch) placeObservers() (observed []int) {
 	for again := true; again; {
 		again = false
@@ -247,9 +248,9 @@ func (s *sequentialSearch) unplace(i int) {
 	s.markReady(i)
 }
 
-// adjustCounts updates the counts of the successful operations, readers and writers that the search
-// has yet to put in order. delta is -1 when operation i is added to the order, and 1 when it is
-// removed again.
+// adjustCounts updates the counts of what the search has not yet placed in its total order:
+// successful operations, and the readers and writers of each value. delta is -1 when operation i is
+// placed, and 1 when the search backtracks over it.
 func (s *sequentialSearch) adjustCounts(i, delta int) {
 	if s.ops[i].Outcome == OK {
 		s.remainingOK += delta
@@ -352,8 +353,9 @@ func (s *sequentialSearch) indexValues() {
 	}
 }
 
-// overwritesNeededValue reports whether ordering operation i next would overwrite its key's current
-// value, although a remaining operation must observe that value and none can write it again.
+// overwritesNeededValue detects a dead end in the search for a sequentially consistent order. It
+// reports whether placing operation i next would overwrite `current`, its key's present value,
+// although an unplaced operation must observe that value and no unplaced operation writes it again.
 func (s *sequentialSearch) overwritesNeededValue(i int, current valueID) bool {
 	now := s.usageOf[keyValue{s.ops[i].Key, s.register.values[current]}]
 	if now == nil || now.unplacedWriters > 0 {
@@ -367,9 +369,12 @@ func (s *sequentialSearch) overwritesNeededValue(i int, current valueID) bool {
 }
 
 // inferOrder speeds up the search for a sequentially consistent order. It infers an order of each
-// key's writes from the reads, and adds it to the search's constraints. impossible is true if no
-// valid order exists. decided is true if all writes were ordered; that may involve arbitrary
-// choices, so a failed search is then not conclusive.
+// key's writes from the reads, and makes the search follow that order. initial holds each key's
+// initial value.
+//
+// impossible is true if the history cannot be sequentially consistent. decided is true if
+// inferOrder ordered all the writes. It may have had to guess for that, so if the search then
+// fails, a different order might still succeed.
 func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, decided bool) {
 	if len(s.ops) > maxPolygraphOps {
 		return false, false

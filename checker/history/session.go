@@ -125,7 +125,8 @@ type constraint struct {
 	evidence []int
 }
 
-// target returns the newer value, to which the constraint leads as an edge of a graph.
+// target returns the newer of the two values that the constraint orders. It lets the constraint
+// serve as a graph edge from the older value to the newer.
 func (c constraint) target() int { return c.to }
 
 // sessionChecker checks one session guarantee. It visits the operations in the order of their
@@ -167,7 +168,7 @@ type sessionState struct {
 
 // inFlightOp is an operation that has been invoked and has not returned yet.
 type inFlightOp struct {
-	// index is the operation's index in valueIndex.ops.
+	// index is the operation's position in the list of operations being checked (valueIndex.ops).
 	index int
 	// older lists the values that the operation's session had already seen. The operation must not
 	// observe anything older than these.
@@ -179,9 +180,9 @@ type inFlightOp struct {
 // at which it gets a response.
 func precedesInSession(a, b *Operation) bool { return a.Return <= b.Invoke && a.Invoke < b.Invoke }
 
-// onInvoke handles the invocation of operation i. It first completes the operations of the same
-// session that have returned by then. It then records what operation i implies about which values
-// are older than others.
+// onInvoke processes the invocation of the operation with index i in the history. It first
+// processes the results of the same session's operations that returned before this invocation. It
+// then records the constraints on the order of values that the new operation implies.
 func (s *sessionChecker) onInvoke(i int) {
 	op := &s.ops[i]
 	state := s.states[op.Session]
@@ -212,9 +213,10 @@ func (s *sessionChecker) onInvoke(i int) {
 	state.inFlight = append(state.inFlight, now)
 }
 
-// onWrite records which values must be older than the one that operation i writes, under the
-// session guarantee being checked. written is that value's index in s.values. For a CAS, observed
-// holds the index of the value that it replaces.
+// onWrite handles the write with index i in the history, by a client session with the given state.
+// It records which values the session guarantee being checked requires to be older than the written
+// one. The argument written is the index of the new value in s.values. For a compare-and-set,
+// observed holds the index of the replaced value.
 func (s *sessionChecker) onWrite(state *sessionState, i, written int, observed []int) {
 	switch s.guarantee {
 	case MonotonicWrites:
@@ -236,10 +238,10 @@ func (s *sessionChecker) onWrite(state *sessionState, i, written int, observed [
 	}
 }
 
-// addImplication records that any session which reads the value s.values[written] has thereby also
-// seen the value `earlier`, as monotonic writes and writes-follow-reads require. i is the index of
-// the operation that wrote s.values[written]. If both values belong to the same key, it also
-// records that `earlier` is the older one.
+// addImplication records that a session which reads one value must also have seen an earlier one,
+// as the guarantees monotonic writes and writes-follow-reads require. The later value is
+// s.values[written], and i is the index of the history operation that wrote it. The earlier value
+// is the argument `earlier`. If both values belong to the same key, their order is recorded too.
 func (s *sessionChecker) addImplication(earlier seenValue, i, written int) {
 	if s.writer[earlier.value] == initialWriter {
 		return // The initial value is the oldest anyway.
@@ -250,8 +252,9 @@ func (s *sessionChecker) addImplication(earlier seenValue, i, written int) {
 	}
 }
 
-// onReturn adds to a session's state the values that one of its operations wrote or observed, once
-// that operation has returned.
+// onReturn is called when an operation of a client's session has completed. It records in the
+// session's state the values that the operation wrote or read, against which the session's later
+// operations are checked.
 func (s *sessionChecker) onReturn(state *sessionState, returned inFlightOp) {
 	i := returned.index
 	op := &s.ops[i]
@@ -287,8 +290,9 @@ func (s *sessionChecker) onReturn(state *sessionState, returned inFlightOp) {
 	}
 }
 
-// addSeenValue records that a session has seen a value of a key. If that is already recorded, it
-// prefers the entry that follows from the session guarantee being checked.
+// addSeenValue records that a client's session has seen a value of a key. Each value is recorded
+// once. An existing entry is replaced only if the new one has fromGuarantee set and the existing
+// one does not.
 func addSeenValue(state *sessionState, key string, new seenValue) {
 	at := slices.IndexFunc(state.seenValues[key], func(old seenValue) bool { return old.value == new.value })
 	switch {
@@ -299,8 +303,8 @@ func addSeenValue(state *sessionState, key string, new seenValue) {
 	}
 }
 
-// observedIDs returns the indices of the values that operation i observed and whose writers are
-// known.
+// observedIDs returns the values that the i'th operation of the history has read, as indices into
+// valueIndex.values. It omits a value if the operation that wrote it is not known.
 func (s *sessionChecker) observedIDs(i int) []int {
 	ids, all := s.valueIndex.identifiedValues(&s.ops[i])
 	if !all && len(ids) == 1 {
@@ -309,12 +313,11 @@ func (s *sessionChecker) observedIDs(i int) []int {
 	return ids
 }
 
-// addConstraint records in set that s.values[older] is older than s.values[newer]. fromGuarantee
-// says whether that follows from the session guarantee being checked, and evidence lists the
-// operations that show it.
-//
-// It does nothing if either value was written more than once. If set already has the relation, it
-// keeps the entry that gives the better explanation.
+// addConstraint adds to the given set the constraint that s.values[older] was written before
+// s.values[newer]. fromGuarantee is true if the constraint follows from the session guarantee being
+// checked, such as read-your-writes. evidence lists the operations that imply it. Nothing is added
+// if either value was written more than once. If the set already has the constraint, the version
+// that gives the better explanation is kept.
 func (s *sessionChecker) addConstraint(set constraintSet, older, newer int, fromGuarantee bool, evidence []int) {
 	if fromGuarantee {
 		s.exercised++
@@ -329,10 +332,11 @@ func (s *sessionChecker) addConstraint(set constraintSet, older, newer int, from
 	}
 }
 
-// isWeakerThan reports whether c should be replaced by another proof that the same value is older
-// than the same other value, because that proof explains a violation better. The arguments describe
-// the other proof. A proof is better if it follows from the session guarantee being checked
-// (fromGuarantee) or, in a tie, if it needs fewer operations (evidence).
+// isWeakerThan compares two proofs that one value is older than another, in order to keep the one
+// that explains a violation better. The first proof is c. The arguments describe the second:
+// whether it follows from the session guarantee being checked, and which operations it rests on.
+// The result is true if the second proof is better. A proof that follows from the guarantee is
+// better than one that does not; in a tie, the one with fewer operations is better.
 func (c constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
 	return fromGuarantee && !c.fromGuarantee || fromGuarantee == c.fromGuarantee && len(evidence) < len(c.evidence)
 }
@@ -369,9 +373,10 @@ func (s constraintSet) sortedPairs() [][2]int {
 	})
 }
 
-// findCycleIn returns a short cycle in the given "is older than" relations between values, or nil.
-// At least one relation in the cycle must follow from the checked session guarantee. Each key's
-// initial value is taken to be its oldest.
+// findCycleIn returns a short cycle among the given constraints, or nil if there is none. Each
+// constraint says that one value of a key is older than another, so a cycle is a contradiction. At
+// least one constraint in the cycle must follow from the session guarantee that is being checked.
+// Each key's initial value is taken to be its oldest.
 func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
 	newer := make([][]constraint, len(s.values)) // the outgoing edges of each value
 	pairs := all.sortedPairs()
@@ -403,9 +408,10 @@ func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
 	}, evidenceCount)
 }
 
-// lightestCycle returns a cycle of least weight among those through one of the edges in candidates,
-// or nil if there are no candidates. pathBack returns the path from an edge's end back to its
-// start. The search stops early at weight 2, or after maxCycleCandidates edges.
+// lightestCycle finds a simple cycle to show as a counterexample. For each edge in candidates, it
+// forms a cycle from the edge and pathBack(edge), the path from the edge's end back to its start.
+// It returns the cycle with the lowest weight, or nil if there are no candidates. It stops early at
+// a cycle of weight 2, or after maxCycleCandidates edges.
 func lightestCycle[E any](candidates []E, pathBack func(E) []E, weight func([]E) int) []E {
 	var best []E
 	for _, edge := range candidates[:min(len(candidates), maxCycleCandidates)] {

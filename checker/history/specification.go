@@ -51,8 +51,9 @@ func newPorcupineModel[S comparable, I any](initial S, step func(S, I) (bool, S)
 }
 
 // newSpecification returns the sequential specification that fits the operations on one object: a
-// register, bank accounts, or a queue or lock. The operations must be sorted by invocation, and
-// must have passed through prepare, which drops those that cannot matter.
+// register, bank accounts, or a queue or lock. The operations must be sorted by invocation. The
+// function `prepare` must already have dropped those that cannot affect linearizability, such as
+// failed ones.
 func newSpecification(ops History) specification {
 	if isQueueOrLock(ops) {
 		return newQueueOrLock(ops)

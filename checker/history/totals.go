@@ -67,11 +67,14 @@ func checkTotals(ctx context.Context, history History, model Model, options Opti
 // After counterBounds.accumulate, the fields hold the sums of all changes up to that time.
 type counterBound struct{ time, lower, upper int64 }
 
-// counterBounds lists how the lowest and highest possible value of a counter change over time. One
-// list covers the invocations of the counter's adds, and another their returns.
+// counterBounds is a timeline of the lowest and highest value that a counter can have, given the
+// additions so far. The checker keeps two such timelines: one with an entry for each invocation of
+// an addition, and one with an entry for each return.
 type counterBounds []counterBound
 
-// accumulate sorts the changes by time and replaces each by the running total.
+// accumulate turns a list of changes to a counter's lowest and highest possible value into a
+// timeline of those bounds. It sorts the entries by time, and replaces each by the sum of the
+// changes up to it.
 func (b counterBounds) accumulate() {
 	slices.SortFunc(b, func(x, y counterBound) int { return cmp.Compare(x.time, y.time) })
 	for i := 1; i < len(b); i++ {
@@ -79,8 +82,8 @@ func (b counterBounds) accumulate() {
 	}
 }
 
-// before returns the total change of the counter's lower and upper bound strictly before the given
-// time. The list must already hold running totals.
+// before returns by how much the lowest and the highest possible value of the counter have changed
+// strictly before the given time. The elements of b must already be cumulative sums.
 func (b counterBounds) before(time int64) counterBound {
 	at, _ := slices.BinarySearchFunc(b, time, func(x counterBound, time int64) int { return cmp.Compare(x.time, time) })
 	if at == 0 {
@@ -140,8 +143,8 @@ func (t *totalsChecker) checkCounters() (Result, error) {
 }
 
 // counterCounterexample builds the counterexample for a read that returned an impossible value of a
-// counter. It consists of enough completed adds to show that, followed by the read. tooLow says
-// whether value is too low or too high.
+// counter. The counterexample has enough completed additions to rule out that value, followed by
+// the read. tooLow is true if the value is too low, and false if it is too high.
 func (t *totalsChecker) counterCounterexample(read *Operation, value int64, tooLow bool) History {
 	var counterexample History
 	sum := int64(0)
@@ -157,10 +160,10 @@ func (t *totalsChecker) counterCounterexample(read *Operation, value int64, tooL
 	return append(counterexample, *read)
 }
 
-// checkBank checks the reads of all bank accounts. It looks for one with a missing or negative
-// balance, or one that differs from the first read in its set of accounts or its total. It returns
-// the zero Result if there is none, and an error if a transaction is not a read of integer
-// balances.
+// checkBank checks the transactions that read all bank accounts at once. Such a read is a violation
+// if a balance is missing or negative, or if its set of accounts or its total differs from that of
+// the first such read. checkBank returns the zero Result if there is no violation, and an error if
+// a transaction is not a read of integer balances.
 func (t *totalsChecker) checkBank() (Result, error) {
 	var first *Operation
 	total := int64(math.MinInt64)

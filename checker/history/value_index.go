@@ -69,9 +69,10 @@ func (x *valueIndex) returnedValues(op *Operation) []Value {
 	return v.Siblings()
 }
 
-// identifiedValues returns the indices in x.values of the values that op observed and whose origin
-// is certain. Such a value is initial, or has exactly one write, which was invoked before op
-// returned. all is true if every value that op observed is of this kind.
+// identifiedValues returns the indices in x.values of those values that op observed and whose
+// origin is certain. The origin is certain if the value is its key's initial value, or if exactly
+// one operation wrote it and was invoked before op returned. The second result is true if that
+// holds for every value that op observed.
 func (x *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {
 	values := x.returnedValues(op)
 	for _, v := range values {

@@ -26,9 +26,10 @@ func Visualize(w io.Writer, history History, result Result, faults []Fault, rend
 	return visualize(w, history, result, faults, render, DefaultMaxSteps)
 }
 
-// visualize writes the HTML timeline of a linearizability violation, with a limit on the steps of
-// the search. If the search reaches the limit, the page shows the partial linearizations found
-// until then.
+// visualize writes an HTML timeline of a linearizability violation to w. To draw it, visualize
+// searches for a linearization again; the parameter steps limits that search. If the limit is
+// reached, the page shows the partial linearizations found until then. The timeline also marks the
+// given faults, and render turns its texts into the reader's language.
 func visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string, steps int) error {
 	if result.Status != verdict.Violated {
 		return errors.New("only a violated key can be shown")

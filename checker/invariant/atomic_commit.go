@@ -116,9 +116,9 @@ func decisionTimeout(setup *sim.Setup) time.Duration {
 // every participant that has not voted releases the transaction's locks.
 type ac5Monitor struct{ baseMonitor }
 
-// finalVerdict reports a violation if a participant is still blocked by a transaction at the end of
-// the run. It does so only if the faults are long over and the transaction has had enough time to
-// be decided.
+// finalVerdict checks termination of atomic commitment (property AC5) at the end of the run. It
+// reports a violation if a participant is still blocked by a transaction, provided that the last
+// fault ended long enough ago for the transaction to be decided.
 func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 	f, c := m.result, s.commits
 	timeout := decisionTimeout(s.view.Setup())
@@ -159,8 +159,8 @@ func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 // holds at least as many locks for the transaction as when it voted.
 type inDoubtLocksMonitor struct{ baseMonitor }
 
-// onTxnStep checks that the node still holds its locks for every transaction on which it has voted
-// YES and not yet decided.
+// onTxnStep checks that a participant still holds its locks for every transaction on which it has
+// voted YES and whose decision it has not learned.
 func (m *inDoubtLocksMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	p := resourceOf(s.view, node)
 	if p == nil {

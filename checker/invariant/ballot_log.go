@@ -164,8 +164,8 @@ func (l *ballotLog) minAllowedBallot(node protocols.NodeID, slot uint64) uint64 
 	return highest
 }
 
-// recordConfiguration stores the set of voters that a node reports in a membership change, unless a
-// set that starts at the same slot is already stored.
+// recordConfiguration remembers which nodes vote from which Paxos slot on, as node has reported in
+// note. If voters are already recorded for the same first slot, the earlier report is kept.
 func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *protocols.Note) {
 	now, ok := note.Value.(protocols.Reconfigure)
 	at, known := l.findConfiguration(note.Slot)

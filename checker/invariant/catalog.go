@@ -56,9 +56,9 @@ type topic int
 const (
 	// topicDeliveries covers the transactions that nodes broadcast and deliver.
 	topicDeliveries topic = iota
-	// topicPositions is subscribed to by invariants that depend on the exact sequence of
-	// transactions that each node has delivered. They get the verdict Unknown if a node restores a
-	// snapshot whose transactions cannot be identified.
+	// topicPositions is for invariants that depend on the exact sequence of transactions that each
+	// node has delivered. Their verdict is Unknown if a node restores a snapshot whose transactions
+	// cannot be identified.
 	topicPositions
 	// topicReplay is subscribed to by invariants that need the expected results of the delivered
 	// commands. The checker then executes those commands on a reference state machine.

@@ -153,10 +153,10 @@ func (t *distributedTxn) isUnfinished() bool {
 	return slices.ContainsFunc(t.votes, func(b txnVote) bool { return b.isInDoubt() || b.pendingAmount != 0 })
 }
 
-// faultsAfter returns the values that c.lastFaultTime and c.hadFault should have after the given
-// simulator step: when a fault last began or ended, and whether there has been any. A restart or
-// resume counts as the end of a fault. A lost message counts as a fault but leaves the time
-// unchanged, because links may be lossy throughout a run.
+// faultsAfter returns the time at which a fault last began or ended, and whether there has been any
+// fault, up to and including the given simulator step. It does not update the tracker. Restarting
+// or resuming a node counts as the end of a fault. A lost message counts as a fault but leaves the
+// time unchanged, because links may be lossy throughout a run.
 func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 	isFault := step.Fault != nil || step.Stopped != 0
 	switch step.Choice.Kind {
@@ -248,7 +248,8 @@ func (s *Set) YesVotes() (votes []YesVote) {
 	return votes
 }
 
-// asYesVote converts a YES vote on transaction t to its exported form.
+// asYesVote converts v, the checker's internal record of a YES vote on transaction t, to the
+// exported type YesVote.
 func (v *txnVote) asYesVote(t *distributedTxn) YesVote {
 	return YesVote{v.node, t.id, v.locks, v.decided}
 }

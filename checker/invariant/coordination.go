@@ -45,8 +45,9 @@ func (m *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note
 	}
 }
 
-// onFault releases the distributed locks that a crashed node held in its own name, because the node
-// forgets them. Locks held by client sessions remain.
+// onFault updates the record of who holds which distributed lock after a crash. The locks that the
+// crashed node itself held count as released, because the node forgets them. Locks that belong to a
+// client session stay held.
 func (m *lockMonitor) onFault(s *Set) {
 	maps.DeleteFunc(m.holders, func(_ string, h lockHolder) bool { return h.node == s.step.Stopped && h.session == 0 })
 }
@@ -182,10 +183,10 @@ func (m *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note)
 // the end of the simulation.
 func (m *jobMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(m) }
 
-// pending looks for an execution of a cron-like job that is due but has not been carried out.
-// missing describes the first such execution, or is empty if there is none. since is the time at
-// which it was reported as due. exercised is false if nodes have reported no execution at all, so
-// that nothing was tested.
+// pending looks for an execution of a cron-like job that is due but has not been carried out. The
+// first result is false if nodes have reported no execution at all, so that nothing was tested. The
+// second describes the first overdue execution, or is empty if there is none. The third is the time
+// at which that execution was reported as due.
 func (m *jobMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
 	for _, job := range m.runs {
 		if job.due && job.doneCount == 0 {

@@ -62,8 +62,8 @@ func (m *customMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.No
 	}
 }
 
-// appendFacts adds the whole state of the protocol's own checking code to f, the encoding by which
-// the model checker tells states apart.
+// appendFacts appends to f the whole state of an invariant checker that the protocol itself
+// supplies. The model checker compares such lists to decide whether two states are the same.
 func (m *customMonitor) appendFacts(f *factList) {
 	f.add("own", m.result.Property)
 	f.appendValue(m.watcher)
@@ -73,8 +73,9 @@ func (m *customMonitor) appendFacts(f *factList) {
 // eventually.
 type customLivenessMonitor struct{ customMonitor }
 
-// appendFacts adds the state of a protocol-defined liveness check to f, the encoding by which the
-// model checker tells states apart. It also adds whether the check has been tested yet.
+// appendFacts adds the state of a liveness check that a protocol defines to f, the encoding by
+// which the model checker tells states apart. It also adds whether any event so far has been
+// relevant to the check.
 func (m *customLivenessMonitor) appendFacts(f *factList) {
 	m.customMonitor.appendFacts(f)
 	f.extend(m.result.Exercised > 0)
@@ -84,9 +85,10 @@ func (m *customLivenessMonitor) appendFacts(f *factList) {
 // invariant requires is overdue.
 func (m *customLivenessMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(m) }
 
-// pending asks the protocol's own checking code whether a liveness invariant is still waiting for
-// some event. missing describes that event, or is empty, and since is when it became required.
-// exercised is true if an event was ever required.
+// pending returns the state of a liveness invariant that the protocol defines itself, of the form
+// "event X must eventually happen". If X is required and has not happened yet, `missing` describes
+// X and `since` is the time at which X became required. Otherwise `missing` is empty. exercised is
+// true if X was required at any time in the run.
 func (m *customLivenessMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
 	missing, since = m.watcher.(protocols.LivenessWatcher).Pending()
 	return m.result.Exercised > 0 || !missing.IsZero(), missing, since
@@ -118,9 +120,10 @@ func (s *Set) IsLiveness(index int) bool {
 }
 
 // Pending reports what a liveness invariant is still waiting for. index is the invariant's position
-// among the arguments of NewSet. missing describes the awaited event, or is empty. exercised is
-// true if the invariant has ever awaited one. Both are zero for a safety invariant, and for one
-// that is already violated.
+// among the arguments of NewSet. The result `missing` describes the event that has yet to occur,
+// and is empty if there is none. The result `exercised` is true if the invariant has waited for an
+// event at any time. Both results are zero for a safety invariant, and for an invariant that is
+// already violated.
 func (s *Set) Pending(index int) (exercised bool, missing i18n.Message) {
 	if d, ok := s.monitors[index].(livenessMonitor); ok && d.base().result.Status != verdict.Violated {
 		exercised, missing, _ = d.pending()

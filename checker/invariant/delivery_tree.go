@@ -27,11 +27,11 @@ type deliveryTree struct {
 	latestPrimary int32
 	// maxTerm is the highest epoch of any primary.
 	maxTerm uint64
-	// branches holds the linear pieces of the prefix tree of delivered sequences. Index 0 starts at
-	// the root; another is added each time that a node diverges from all earlier sequences.
+	// branches holds the unbranched paths of which the prefix tree consists. branches[0] starts at
+	// the root. A new path is added whenever a node's sequence diverges from all earlier ones.
 	branches []branch
-	// laterPositions maps a transaction's index to its places in the prefix tree of delivered
-	// sequences, other than the first. It has several places only if nodes delivered it after
+	// laterPositions maps an index in `transactions` to that transaction's second and further
+	// places in the prefix tree. A transaction has several places only if nodes delivered it after
 	// different sequences.
 	laterPositions map[int32][]position
 	// cursors[i] tracks which sequence of transactions node i+1 has delivered so far.
@@ -58,8 +58,8 @@ type transaction struct {
 	// nextWithKey is the index of another transaction with the same epoch and slot but a different
 	// value, or 0. Only a faulty protocol produces one.
 	nextWithKey int32
-	// firstPosition is the place in the prefix tree of delivered sequences at which the transaction
-	// was first delivered. Its depth is 0 until then.
+	// firstPosition says where the transaction was first delivered, in the prefix tree that stores
+	// all nodes' sequences of deliveries. firstPosition.depth is 0 if no node has delivered it.
 	firstPosition position
 }
 
@@ -88,8 +88,9 @@ type primary struct {
 // whole sequence.
 type position struct{ branch, depth int32 }
 
-// branch is a linear piece of the prefix tree of the transaction sequences that nodes have
-// delivered. It begins where a sequence diverges from all that were delivered earlier.
+// branch is an unbranched path in a prefix tree (trie) that stores the sequence of transactions
+// that each node has delivered. While all nodes agree, the tree is a single branch. A new branch
+// begins where a node's sequence diverges from all earlier ones.
 type branch struct {
 	// from is the vertex at which this branch forks off in the prefix tree of delivered
 	// transactions.
@@ -100,8 +101,8 @@ type branch struct {
 }
 
 // delivery is an entry in the prefix tree of the transaction sequences that nodes have delivered.
-// It holds a transaction's index, and the node and simulator step that first delivered it at this
-// place in the tree.
+// tx is the number under which the tree has interned the transaction. The other fields say which
+// node first delivered the transaction at this place in the tree, and in which simulator step.
 type delivery struct {
 	tx   int32
 	node protocols.NodeID
@@ -140,8 +141,9 @@ func (dt *deliveryTree) cursorOf(id protocols.NodeID) *cursor {
 	return &dt.cursors[id-1]
 }
 
-// findOrAdd returns the index in dt.transactions of the transaction with the epoch, slot and value
-// in note, a node's report of a broadcast or delivery. It adds the transaction if it is new.
+// findOrAdd returns the index of a transaction in dt.transactions, and adds the transaction if it
+// is new. The argument is a node's report that it broadcast or delivered the transaction. The
+// epoch, slot and value in that report identify the transaction.
 func (dt *deliveryTree) findOrAdd(note *protocols.Note) int32 {
 	k := txnKey{note.Term, note.Slot}
 	first, found := dt.firstByKey[k]
@@ -187,7 +189,8 @@ func (dt *deliveryTree) addRequest(id requestID) int32 {
 }
 
 // recordBroadcast records a node's report that it has broadcast a transaction. It returns the
-// transaction's index, and whether this is its first broadcast.
+// number under which the tree has interned the transaction, and whether this is the transaction's
+// first broadcast.
 func (dt *deliveryTree) recordBroadcast(node protocols.NodeID, note *protocols.Note) (int32, bool) {
 	tx := dt.findOrAdd(note)
 	t := &dt.transactions[tx]
@@ -227,7 +230,9 @@ func (dt *deliveryTree) deliveryAfter(seq position) (delivery, bool) {
 	return delivery{}, false
 }
 
-// deliveryAt returns the n-th entry, counted from 1, of seq, a sequence of delivered transactions.
+// deliveryAt returns the n-th transaction, counted from 1, in a sequence of transactions that a
+// node has delivered. The sequences are stored as paths in a tree, and seq identifies the end of
+// the path.
 func (dt *deliveryTree) deliveryAt(seq position, n int32) delivery {
 	b := &dt.branches[seq.branch]
 	for n <= b.from.depth {
@@ -236,17 +241,18 @@ func (dt *deliveryTree) deliveryAt(seq position, n int32) delivery {
 	return b.deliveries[n-b.from.depth-1]
 }
 
-// tip returns the longest sequence of delivered transactions on branch number index. The sequences
-// that nodes have delivered form a prefix tree, with a new branch wherever nodes disagree; branch 0
-// is the first sequence.
+// tip returns the position at the end of one branch of the tree; index is the branch's number. The
+// tree merges the sequences of transactions that the nodes have delivered. If all nodes agree, it
+// has only branch 0. A new branch starts wherever a node delivers a different transaction.
 func (dt *deliveryTree) tip(index int) position {
 	b := &dt.branches[index]
 	return position{int32(index), b.from.depth + int32(len(b.deliveries))}
 }
 
-// ancestor returns the prefix, of the given length, of a sequence of transactions that nodes have
-// delivered. All such sequences form a prefix tree, and branch selects one by the index of the
-// tree's branch on which it ends.
+// ancestor returns a prefix of a sequence of transactions that some node has delivered. All
+// delivered sequences are stored in a prefix tree, which is divided into numbered branches. The
+// first argument is the number of the branch in which the sequence ends. The second is the number
+// of transactions in the prefix.
 func (dt *deliveryTree) ancestor(branch, length int32) position {
 	for length <= dt.branches[branch].from.depth && branch != 0 {
 		branch = dt.branches[branch].from.branch
@@ -275,8 +281,8 @@ func (dt *deliveryTree) commonPrefixLen(a, b position) int32 {
 	return min(a.depth, b.depth)
 }
 
-// contains reports whether seq, a sequence of delivered transactions, contains the transaction with
-// index tx.
+// contains reports whether seq, a sequence of delivered transactions, contains a given transaction.
+// tx is the number that dt gave the transaction when it first recorded it.
 func (dt *deliveryTree) contains(seq position, tx int32) bool {
 	if at := dt.transactions[tx].firstPosition; at.depth == 0 {
 		return false
@@ -304,22 +310,23 @@ type newDelivery struct {
 	node protocols.NodeID
 	// tx is the index of the delivered transaction in deliveryTree.transactions.
 	tx int32
-	// from and at identify the sequence of transactions that the node had delivered before and
-	// after this delivery.
+	// from identifies the sequence of transactions that the node had delivered before this
+	// delivery. The field at identifies the sequence after it.
 	from, at position
 	// forked is true if nodes now disagree: after the same sequence of earlier transactions, some
 	// node has already delivered a different one.
 	forked bool
 }
 
-// occursElsewhere reports whether the transaction of d had already been delivered, by any node,
-// after a different sequence of earlier transactions.
+// occursElsewhere reports whether the transaction that was just delivered (d) had been delivered
+// before, by any node, after a different sequence of earlier transactions.
 func (dt *deliveryTree) occursElsewhere(d newDelivery) bool {
 	return dt.transactions[d.tx].firstPosition != d.at
 }
 
-// advance appends the transaction with index tx to the sequence that a node has delivered. It
-// reports true if no node had delivered the resulting sequence before.
+// advance records that a node has delivered the transaction dt.transactions[tx], in the simulator
+// step with the given number. If no node had delivered the resulting sequence of transactions
+// before, it returns a description of this delivery and true.
 func (dt *deliveryTree) advance(node protocols.NodeID, step uint64, tx int32) (newDelivery, bool) {
 	n := dt.cursorOf(node)
 	d := newDelivery{node: node, tx: tx, from: n.at}
@@ -361,13 +368,11 @@ func (dt *deliveryTree) resetCursor(node protocols.NodeID) {
 	*n = cursor{previous: n.previous}
 }
 
-// restore handles a node that has loaded a snapshot: from now on the node counts as having
-// delivered the transactions that the snapshot covers. term and slot identify the last of these
-// transactions; a term of 0 matches any.
-//
-// restore finds the transactions by searching the sequences that nodes have delivered, beginning
-// with the node's own. If the search fails, it marks the node's sequence as unknown and returns
-// false.
+// restore records that a node has loaded a snapshot, and so counts as having delivered the
+// transactions that the snapshot covers. term and slot identify the last of these transactions; a
+// term of 0 matches any. restore looks for that transaction in the sequences that the nodes have
+// delivered so far, beginning with this node's. If there is no such transaction, it marks what this
+// node has delivered as unknown, and returns false.
 func (dt *deliveryTree) restore(node protocols.NodeID, term, slot uint64) bool {
 	n := dt.cursorOf(node)
 	own := n.at

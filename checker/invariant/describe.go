@@ -51,8 +51,8 @@ func (s *Set) describeValue(value any) i18n.Message {
 	return i18n.Plain(formatValue(value))
 }
 
-// describeTxn returns a phrase with the slot and value of a broadcast or delivered transaction,
-// given its index.
+// describeTxn returns a phrase with the slot and value of a transaction that was broadcast or
+// delivered. tx is the number that the checker gave the transaction when it first saw it.
 func (s *Set) describeTxn(tx int32) i18n.Message {
 	t := &s.tree.transactions[tx]
 	return i18n.New("invariant.txn", "Slot", describeSlot(t.term, t.slot), "Value", s.describeValue(t.value))

@@ -11,10 +11,10 @@ import (
 // later leader must have delivered it. If the client's retries put the write into several
 // transactions, one of them is enough.
 //
-// A leader counts as later if its term is higher than every term that had a leader or a chosen
-// value when the write was acknowledged. Disk losses can make the terms start again. So a leader
-// also counts as later if its term has been used before, or if it lacks transactions that it
-// delivered before it lost its disk.
+// A leader counts as later if its term is higher than every term that, at the time of the
+// acknowledgement, had a leader or a chosen value. After disk losses, however, term numbers can
+// start again from the beginning. A leader therefore also counts as later if its term number has
+// been used before, or if it lacks transactions that it had delivered before losing its disk.
 type durabilityMonitor struct {
 	baseMonitor
 	// firstTxn maps the internal number of a client request to the index of the first transaction
@@ -25,13 +25,13 @@ type durabilityMonitor struct {
 	nextTxn map[int32]int32
 	// acks holds the writes that have been acknowledged to clients, in order.
 	acks []ack
-	// ackedDepth is the length of a prefix of the agreed log that contains all acknowledged writes,
-	// except those listed in offTrunk. A new leader that has delivered this prefix need not be
+	// ackedDepth is the length of a prefix of the reference log that contains all acknowledged
+	// writes except those in offTrunk. The reference log has, at each position, the transaction
+	// that any node delivered there first. A new leader that has delivered this prefix need not be
 	// checked for each write separately.
 	ackedDepth int32
-	// offTrunk holds the indexes in acks of the writes that were acknowledged although they were
-	// not in the agreed log, the sequence of transactions that was delivered first. Each new leader
-	// is checked for these writes one by one.
+	// offTrunk holds the indexes in acks of the acknowledged writes that are not in the reference
+	// log. Each new leader is checked for these writes one by one.
 	offTrunk []int
 	// maxTerm is the highest term so far that had a leader or a chosen value.
 	maxTerm uint64
@@ -53,8 +53,8 @@ type ack struct {
 	// deliveryTree.requests).
 	requestNumber int32
 	step          uint64
-	// term is the highest term that had had a leader or a chosen value when the write was
-	// acknowledged.
+	// term is the highest term in which, at the time of the acknowledgement, a leader had been
+	// elected or a value had been chosen.
 	term uint64
 }
 
@@ -64,7 +64,9 @@ func newDurabilityMonitor() *durabilityMonitor {
 	return &durabilityMonitor{nextTxn: map[int32]int32{}, terms: map[uint64]bool{}, positionAtDiskLoss: map[protocols.NodeID]position{}}
 }
 
-// onBroadcast indexes a transaction by the client request that it contains, if any.
+// onBroadcast is called when a leader proposes a transaction. If the transaction contains a client
+// request, the monitor remembers which one, so that it can find the transaction when the request is
+// acknowledged. tx is the number by which s identifies the transaction.
 func (m *durabilityMonitor) onBroadcast(s *Set, tx int32) {
 	number := s.tree.transactions[tx].request
 	if number == 0 {
@@ -80,7 +82,7 @@ func (m *durabilityMonitor) onBroadcast(s *Set, tx int32) {
 }
 
 // onAcknowledged records that a client has just received a successful reply. It reports a violation
-// if the request is a write that no node has broadcast.
+// if the request is a write that no leader has ever proposed for replication.
 func (m *durabilityMonitor) onAcknowledged(s *Set) {
 	c := &s.step.Client
 	if int(c.Node) > s.view.Setup().Servers() {
@@ -175,10 +177,10 @@ func (m *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocol
 	}
 }
 
-// checkDelivered reports a violation if a new leader lacks the acknowledged write m.acks[i]. A
-// leader is exempt if its term is no higher than the highest at the time of the acknowledgement,
-// because it may already be deposed. There is no exemption if termsRestarted is true, which means
-// that disk losses have made the terms start again.
+// checkDelivered reports a violation if a new leader has not delivered the acknowledged write
+// m.acks[i]. A leader may already be deposed, and is therefore exempt, if its term is no higher
+// than the highest term that existed when the write was acknowledged. No leader is exempt if
+// termsRestarted is true, which means that the cluster has reused term numbers after losing disks.
 func (m *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
 	a := &m.acks[i]
 	if leader.term <= a.term && !termsRestarted || !m.beginCheck() {

@@ -6,9 +6,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// monitor checks one invariant during one run. Its methods are callbacks, each called only if the
-// invariant subscribes to that group of events. An implementation embeds baseMonitor, and overrides
-// only the methods that it needs.
+// monitor checks one invariant during one run. The methods whose names begin with "on" are
+// callbacks. Each invariant declares which kinds of event it needs, and gets only those callbacks.
+// An implementation embeds baseMonitor, and overrides only the methods that it needs. The parameter
+// s holds the record of the run that all monitors share.
 type monitor interface {
 	// base returns the part that all invariant checkers share, which holds the verdict so far.
 	base() *baseMonitor

@@ -13,8 +13,9 @@ import (
 // broadcast it.
 type integrityMonitor struct{ baseMonitor }
 
-// onNewDelivery counts a delivery as an occasion on which the invariant was tested, so that its
-// verdict is not vacuous.
+// onNewDelivery counts one more delivered transaction to which the integrity invariant (only
+// broadcast transactions are delivered) applied. If the count stays 0, the invariant is reported as
+// not exercised by the run.
 func (m *integrityMonitor) onNewDelivery(*Set, newDelivery) { m.result.Exercised++ }
 
 // onUnknownDelivery reports a violation, because the node has delivered a transaction that no node
@@ -27,9 +28,10 @@ func (m *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx i
 // A before B, then every node that delivers B has delivered A first. Also, no node may deliver a
 // transaction twice.
 //
-// It tests an equivalent condition: each transaction is always delivered after the same sequence of
-// earlier ones. For suppose that B follows two different sequences. Then some A precedes B in only
-// one of them, or two earlier transactions are swapped, and either case violates total order.
+// The monitor tests an equivalent condition: each transaction is always delivered after the same
+// sequence of earlier ones. To see why, suppose that B follows two different sequences. Then some A
+// precedes B in only one of them, or two earlier transactions are swapped, and either case violates
+// total order.
 type totalOrderMonitor struct{ baseMonitor }
 
 // onNewDelivery reports a violation if the transaction of d had already been delivered, by any
@@ -60,8 +62,9 @@ func (m *totalOrderMonitor) onNewDelivery(s *Set, d newDelivery) {
 // is a prefix of the other.
 type prefixMonitor struct{ baseMonitor }
 
-// onNewDelivery reports a violation if, after the same sequence of earlier transactions, some node
-// has already delivered a different transaction than that of d.
+// onNewDelivery checks that the nodes deliver transactions in the same order. d describes a
+// transaction that a node has just delivered. It is a violation if some node has delivered a
+// different transaction after the same sequence of earlier ones.
 func (m *prefixMonitor) onNewDelivery(s *Set, d newDelivery) {
 	if !m.beginCheck() || !d.forked {
 		return

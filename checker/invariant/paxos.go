@@ -111,8 +111,8 @@ func (m *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *prot
 // because no ballot is lower.
 type p2cMonitor struct{ baseMonitor }
 
-// onBallotNote checks that a new proposal is allowed by the promises and earlier votes of the
-// slot's acceptors.
+// onBallotNote checks condition P2c of "Paxos Made Simple" when a node reports a new proposal. The
+// proposed value must be allowed by the promises and earlier votes of the slot's acceptors.
 func (m *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != notes.Proposed || note.Term == 0 || !m.beginCheck() {
 		return

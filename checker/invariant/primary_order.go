@@ -56,8 +56,9 @@ func (m *globalOrderMonitor) onNewDelivery(s *Set, d newDelivery) {
 // has delivered every transaction of an earlier epoch that any node ever delivers.
 type primaryIntegrityMonitor struct{ baseMonitor }
 
-// onBroadcast checks, at a primary's first broadcast, that the primary has delivered all
-// transactions of earlier epochs that other nodes have delivered so far.
+// onBroadcast checks Zab's primary integrity when a primary broadcasts its first transaction. By
+// then the primary must have delivered every transaction of earlier epochs that any other node has
+// delivered. tx is the number by which s identifies the broadcast transaction.
 func (m *primaryIntegrityMonitor) onBroadcast(s *Set, tx int32) {
 	h := &s.tree
 	t := &h.transactions[tx]
@@ -103,8 +104,10 @@ func (m *primaryIntegrityMonitor) onNewDelivery(s *Set, d newDelivery) {
 	}
 }
 
-// startedWithout reports whether the transaction with index tx was broadcast in an earlier epoch
-// than that of primary p, and p began to broadcast without having delivered it.
+// startedWithout reports whether the primary p began to broadcast without having delivered a
+// certain transaction of an earlier epoch. tx is that transaction's index in
+// deliveryTree.transactions. The result is false if the transaction is not from an epoch before
+// p's.
 func (m *primaryIntegrityMonitor) startedWithout(s *Set, p *primary, tx int32) bool {
 	t := &s.tree.transactions[tx]
 	return t.primary != 0 && t.term < p.term && !s.tree.contains(p.start, tx)

@@ -14,13 +14,15 @@ import (
 // delivered transactions on state machines of its own. It executes each client request once, and
 // never expires a client's session.
 type replayer struct {
-	// tips holds one reference state machine for each branch of the prefix tree of the transaction
-	// sequences that nodes delivered. Each has executed everything up to the end of its branch.
+	// tips holds the checker's own state machines. If all nodes deliver the same sequence of
+	// transactions, there is one. Each conflicting sequence adds another. Each state machine has
+	// executed its whole sequence.
 	tips []*replica
-	// executions holds the result of executing each transaction, at the transaction's index.
+	// executions holds the result of executing each transaction. It is indexed by the number that
+	// the checker gave the transaction when it first saw it.
 	executions []execution
-	// firstExecuted maps the internal number of a client request to the index of the first
-	// transaction that executed it, or 0.
+	// firstExecuted holds, for each client request, the number of the first transaction that
+	// executed it, or 0. It is indexed by the number that the checker gave the request.
 	firstExecuted []int32
 	// sawOpaqueRequest is true once a node has delivered a client request whose command the checker
 	// cannot extract. The expected state can then no longer be computed.
@@ -37,14 +39,16 @@ type replayer struct {
 	lagging map[protocols.NodeID]*positionedReplica
 }
 
-// positionedReplica is a reference state machine together with the sequence of delivered
-// transactions that it has executed.
+// positionedReplica is the checker's own copy of the state machine, which it uses to compute the
+// results that the nodes should return. The field `at` identifies the sequence of committed
+// transactions that this copy has executed.
 type positionedReplica struct {
 	*replica
 	at position
 }
 
-// execution records the result of replaying a transaction that contains a client request.
+// execution holds the result that a client request should have. The checker computes it by
+// executing the request's transaction on its own reference copy of the state machine.
 type execution struct {
 	// executed is true if the reference state machine has executed this transaction. It stays false
 	// for a duplicate of an earlier client request.
@@ -84,8 +88,9 @@ func newReplayer() *replayer {
 	return &replayer{wantPosition: position{branch: -1}} // No position is cached yet.
 }
 
-// canReplay reports whether the delivered transactions can be executed to compute the expected
-// state. That needs a state machine, and every delivered request must expose its command.
+// canReplay reports whether the checker can compute the expected state by executing the delivered
+// transactions itself. The run must have a state machine, and the checker must be able to extract
+// the command from every delivered client request.
 func (r *replayer) canReplay(s *Set) bool {
 	return !r.sawOpaqueRequest && s.view.Setup().NewStateMachine != nil
 }
@@ -150,8 +155,10 @@ func (r *replayer) executeNewDelivery(s *Set, d newDelivery) {
 	}
 }
 
-// recordResult stores the expected result of the transaction with index tx, and records that it
-// executed a client request. request is the request's number in deliveryTree.requests.
+// recordResult stores the result that a correct state machine gives for a delivered transaction, so
+// that the reply to the client can be compared with it. tx is the transaction's index in the
+// deliveryTree's list of transactions. The parameter request is the number, in
+// deliveryTree.requests, of the client request that the transaction executed.
 func (r *replayer) recordResult(request, tx int32, result protocols.Result) {
 	o := &r.executions[tx]
 	if o.result = result; o.executed {
@@ -165,8 +172,9 @@ func (r *replayer) recordResult(request, tx int32, result protocols.Result) {
 	*last = tx
 }
 
-// firstExecution returns the index of the first transaction that executed a client request, or 0 if
-// none has. request is the request's number in deliveryTree.requests.
+// firstExecution returns the first transaction that executed a client request, or 0 if none has.
+// Both the request and the transaction are given by the numbers under which the deliveryTree has
+// interned them.
 func (r *replayer) firstExecution(request int32) int32 {
 	if int(request) < len(r.firstExecuted) {
 		return r.firstExecuted[request]
@@ -174,16 +182,17 @@ func (r *replayer) firstExecution(request int32) int32 {
 	return 0
 }
 
-// isRetry reports whether the client request in transaction tx is a duplicate of one that was first
-// executed in a different slot.
+// isRetry reports whether a transaction only repeats a client request that was first executed in a
+// different slot of the log. tx is the number that the checker gave the transaction when it first
+// saw it.
 func (r *replayer) isRetry(s *Set, tx int32) bool {
 	t := &s.tree.transactions[tx]
 	first := r.firstExecution(t.request)
 	return first != 0 && s.tree.transactions[first].slot != t.slot
 }
 
-// replayTo returns a new reference state machine that has executed seq, a sequence of delivered
-// transactions.
+// replayTo returns a new state machine that has executed seq, a sequence of delivered transactions.
+// The checker compares a node's state with it.
 func (r *replayer) replayTo(s *Set, seq position) *replica {
 	w := positionedReplica{newReplica(s), position{branch: seq.branch}}
 	w.advanceTo(s, seq)
@@ -199,9 +208,10 @@ func (r *positionedReplica) advanceTo(s *Set, seq position) {
 	}
 }
 
-// replicaForLaggingNode returns a reference state machine that has executed the same transactions
-// as a node that is behind the others. It continues the machine from that node's previous check,
-// because starting over each time would take quadratic time while a restarted node catches up.
+// replicaForLaggingNode returns a state machine with the state that a lagging node should have. The
+// machine has executed seq, the sequence of transactions that the node has delivered. It is kept
+// for the node's next check, because replaying from the start each time would take quadratic time
+// while a restarted node catches up.
 func (r *replayer) replicaForLaggingNode(s *Set, node protocols.NodeID, seq position) *replica {
 	w := r.lagging[node]
 	if w == nil || w.at.branch != seq.branch || w.at.depth > seq.depth {
@@ -249,12 +259,13 @@ func (r *replayer) describeDifference(s *Set, node protocols.NodeID, seq positio
 	return i18n.Message{}
 }
 
-// describeCacheDifference compares cache, a node's saved replies to its clients, with the replies
-// that a correct node would have saved. It returns the first difference, or an empty message.
+// describeCacheDifference compares the replies that a node has cached for its clients' retries with
+// those that a correct node would have. It returns the first difference, or an empty message.
 //
-// A reply may be missing if the node has expired that client's session. The node must expire the
-// least recently used sessions first. The exception is a session that was last used before one of
-// the protocol's own commands, which may expire any session.
+// A reply may be missing if the node has expired that client's session. Sessions must expire in
+// least-recently-used order. However, a log entry that the protocol itself created, rather than a
+// client, may expire any session. So the order is not checked for sessions that were last used
+// before such an entry.
 func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i18n.Message {
 	newestExpired, oldestKept := lastReply{}, lastReply{at: r.executed}
 	for _, last := range r.lastReplies {

@@ -340,7 +340,8 @@ func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
 }
 
 // detectRetry finds out whether a delivered transaction repeats a client request that was executed
-// in another slot. It remembers the answer, so that the node's state is checked once the node has
+// in another log slot. tx is the number under which the Set has interned the transaction. The
+// answer is stored for later, because the node's state can be checked only once the node has
 // finished handling the current event.
 func (s *Set) detectRetry(tx int32) {
 	if s.replay != nil && s.replay.isRetry(s, tx) {

@@ -12,14 +12,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// AppendState appends a canonical encoding of what the invariant checks remember to dst, and
-// returns the result. The model checker uses it to recognize states that it has visited: two Sets
-// with equal invariants and equal encodings give the same verdicts on any further steps. encode
+// AppendState appends a canonical encoding of the invariant checkers' state to dst, and returns the
+// result. The model checker uses it to recognize states that it has visited: two Sets with the same
+// invariants and equal encodings give the same verdicts on any further steps. The callback `encode`
 // must append the canonical bytes of a value, such as a proposed command.
 //
 // The encoding does not depend on the order of independent steps. It omits times, details that
-// appear only in explanations (such as step numbers), and the locks and balances that can be read
-// from the nodes.
+// appear only in explanations (such as step numbers), and the locks and account balances that can
+// be read from the nodes.
 func (s *Set) AppendState(dst []byte, encode func(dst []byte, value any) []byte) []byte {
 	f := &factList{encode: encode, data: dst, spans: make([]span, 0, 16)}
 	for _, r := range s.monitors {
@@ -58,8 +58,8 @@ type factList struct {
 	spans []span
 }
 
-// span is the range of bytes [from, to) that one fact occupies in the buffer that encodes the
-// invariant checkers' state.
+// span is a range of bytes [from, to). The state of the invariant checkers is encoded as a list of
+// byte strings in one buffer, and a span locates one of them.
 type span struct{ from, to int }
 
 // add starts a new fact in the encoding of the invariant checkers' state. A fact is a tuple of the
@@ -69,9 +69,9 @@ func (f *factList) add(parts ...any) {
 	f.extend(parts...)
 }
 
-// extend appends values to the last fact (tuple) in the encoding of the invariant checkers' state.
-// Each must be an integer, a bool or a string; other types panic. This restriction keeps the
-// arguments from escaping to the heap.
+// extend appends values to the last tuple of f. The list f encodes the invariant checkers' state as
+// tuples, so that the model checker can tell states apart. Each value must be an integer, a bool or
+// a string; other types panic. This restriction keeps the arguments from escaping to the heap.
 func (f *factList) extend(parts ...any) {
 	for _, part := range parts {
 		switch p := part.(type) {
@@ -96,16 +96,18 @@ func (f *factList) extend(parts ...any) {
 	f.spans[len(f.spans)-1].to = len(f.data)
 }
 
-// appendValue appends an arbitrary value, such as a proposed command, to the last fact (tuple) in
-// the encoding of the invariant checkers' state.
+// appendValue adds v, an arbitrary value such as a proposed command, as one more element of the
+// last tuple in f. f is a list of tuples that encodes the invariant checkers' state for the model
+// checker.
 func (f *factList) appendValue(v any) {
 	f.data = f.encode(f.data, v)
 	f.spans[len(f.spans)-1].to = len(f.data)
 }
 
-// sortedBytes finishes the encoding of the invariant checkers' state, and returns it. The collected
-// facts are sorted, deduplicated and prefixed with their lengths. The first keep bytes of f.data
-// belong to the caller and stay in front.
+// sortedBytes finishes encoding the state of the invariant checkers, and returns the bytes. The
+// state was collected as a list of byte strings (facts). These are sorted, deduplicated and
+// prefixed with their lengths, so that equal states get equal encodings. The parameter is the
+// length of a prefix of f.data that belongs to the caller and is left unchanged.
 func (f *factList) sortedBytes(keep int) []byte {
 	fact := func(s span) []byte { return f.data[s.from:s.to] }
 	slices.SortFunc(f.spans, func(a, b span) int { return bytes.Compare(fact(a), fact(b)) })
@@ -118,8 +120,9 @@ func (f *factList) sortedBytes(keep int) []byte {
 	return append(f.data[:keep], f.data[end:]...)
 }
 
-// appendFacts adds the broadcasts, all delivered sequences and each node's progress in them to f,
-// the encoding by which the model checker tells states apart.
+// appendFacts adds this checker's state to f, so that the model checker can compare it with other
+// states. The state consists of the transactions that were broadcast, the sequences in which they
+// were delivered, and how far each node has got in its sequence.
 func (dt *deliveryTree) appendFacts(f *factList) {
 	for tx := 1; tx < len(dt.transactions); tx++ {
 		if t := &dt.transactions[tx]; t.primary != 0 {
@@ -152,8 +155,8 @@ func (dt *deliveryTree) appendFacts(f *factList) {
 	}
 }
 
-// appendFacts adds the proposals, votes, promises, disk losses and configurations to f, the
-// encoding by which the model checker tells states apart.
+// appendFacts appends the recorded Paxos proposals, votes, promises, disk losses and configurations
+// to f. The model checker includes f in its state, to tell states apart.
 func (l *ballotLog) appendFacts(f *factList) {
 	for _, slot := range slices.Sorted(maps.Keys(l.slots)) {
 		d := l.slots[slot]
@@ -185,8 +188,8 @@ func (l *ballotLog) appendFacts(f *factList) {
 	f.add("ballots", l.promisesPerSlot, l.maxChosenSlot)
 }
 
-// appendFacts adds the votes and decisions of nodes 1 to nodeCount on every transaction to f, the
-// encoding by which the model checker tells states apart.
+// appendFacts appends to f every vote and decision that the nodes 1 to nodeCount have made on a
+// transaction. The model checker compares such lists to decide whether two states are the same.
 func (c *commitTracker) appendFacts(f *factList, nodeCount int) {
 	f.add("faulty", c.hadFault)
 	for _, t := range c.transactions {
@@ -254,8 +257,8 @@ func (m *fencingMonitor) appendFacts(f *factList) {
 	}
 }
 
-// appendFacts adds whether each scheduled run of a job is due, and how often it was done, to f, the
-// encoding by which the model checker tells states apart.
+// appendFacts appends the monitor's state to f: for each scheduled run of a job, whether it is due
+// and how often it was executed. The model checker includes f in its state, to tell states apart.
 func (m *jobMonitor) appendFacts(f *factList) {
 	for _, job := range m.runs {
 		f.add("job", job.job, job.dueMillis, job.due, job.doneCount)

@@ -5,10 +5,10 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// compareWithReplay compares a node's state with the result of executing the transactions that it
-// has delivered. It returns the difference, or an empty message if there is none or if the
-// comparison is impossible. m is the invariant check that asks; each comparison increments its
-// count of how often the invariant was tested.
+// compareWithReplay compares a node's state machine with a reference copy that has executed the
+// transactions that the node delivered. It returns the difference, or an empty message if there is
+// none or if the comparison is impossible. Each comparison is counted in m, the checker of the
+// invariant, as evidence that the invariant was tested.
 func (s *Set) compareWithReplay(m *baseMonitor, node protocols.NodeID) i18n.Message {
 	n := s.tree.cursorOf(node)
 	if n.unknown || !s.replay.canReplay(s) || !m.beginCheck() {

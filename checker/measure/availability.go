@@ -100,12 +100,12 @@ func FaultWindows(faults []Window, maxLatency, runEnd int64) []Window {
 
 // Availability counts how many operations were answered within maxLatency, for each group of
 // clients and kind of operation. It considers the operations that were scheduled to start in one of
-// windows. One that a blocked client never started counts as unanswered. All times are in
-// nanoseconds.
+// the given time windows. If a client was still blocked and never started an operation, that
+// operation counts as unanswered. All times are in nanoseconds.
 //
-// An operation is left out if the protocol does not support it, or if it was answered in time but
-// after its window had ended. It is also left out if the run ended, at runEnd, before the operation
-// was answered or overdue.
+// Three kinds of operation are left out: those that the protocol does not support, those that were
+// answered in time but after their window had ended, and those that were neither answered nor
+// overdue when the run ended at runEnd.
 func Availability(ops iter.Seq[Operation], windows []Window, maxLatency, runEnd int64) []SideShare {
 	var shares []SideShare
 	for op := range ops {
@@ -260,12 +260,11 @@ const (
 	recoveryWindowStep   = int64(100 * time.Millisecond)
 )
 
-// RecoveryTime returns the time from the end of a fault until availability is back at 95% of its
-// level during beforeFault. It must stay there until workEnds, when the clients stop. Availability
-// is the share of operations answered within maxLatency, over a sliding window of two seconds.
-//
-// All times are in nanoseconds. ok is false if availability never recovers, or if there are no
-// operations to compare.
+// RecoveryTime measures how long the service took to recover after the time window `fault` ended.
+// Availability is the share of ops that were answered within maxLatency, over a sliding window of
+// two seconds. The service has recovered once availability reaches 95% of what it was in the window
+// beforeFault, and stays there until the clients stop at workEnds. All times are in nanoseconds. ok
+// is false if the service never recovers, or if there are no operations to compare.
 func RecoveryTime(ops []Operation, beforeFault, fault Window, workEnds, maxLatency int64) (after int64, ok bool) {
 	baseline, known := answeredIn(ops, beforeFault, maxLatency).Ratio()
 	if !known || baseline == 0 {

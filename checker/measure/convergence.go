@@ -96,8 +96,8 @@ func MaxDivergence(levels []DivergenceLevel, window Window) int {
 }
 
 // UnchangedKeys returns the keys on which replicas can be expected to have converged. A key maps to
-// true if it was written before the time quietFrom, in nanoseconds, and no operation that could
-// change it began later.
+// true if it was written before the time quietFrom, and no operation that could change it began
+// after that time. quietFrom is in nanoseconds.
 func UnchangedKeys(ops history.History, quietFrom int64) map[string]bool {
 	unchanged := map[string]bool{}
 	for i := range ops {
@@ -117,9 +117,9 @@ func UnchangedKeys(ops history.History, quietFrom int64) map[string]bool {
 	return unchanged
 }
 
-// LostWrites returns the IDs of the acknowledged writes that the last read of their key did not
-// return. A write is checked only if it ended before that read began, and no other operation can
-// have overwritten it. checked is the number of such writes.
+// LostWrites returns the IDs of the acknowledged writes whose values were missing at the last read
+// of their key. It considers only writes that ended before that read began and that no other
+// operation can have overwritten. The second result is the number of writes that it considered.
 func LostWrites(ops history.History) (lost []int, checked int) {
 	last := map[string]*history.Operation{}
 	for i := range ops {

@@ -83,7 +83,8 @@ func historyOf(keys map[string]*keyHistory, key string) *keyHistory {
 	return keys[key]
 }
 
-// add records one operation on the key: which value it wrote or read, and by when.
+// add records an operation on this key, for measuring stale reads: the value that the operation
+// wrote or read, and the time by which it had done so.
 func (k *keyHistory) add(op *history.Operation) {
 	switch {
 	case op.Kind == history.Transfer || op.Kind == history.Append:
@@ -126,8 +127,9 @@ func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 	return latest, true
 }
 
-// measureRead returns the staleness of read. writtenBy is the time, in nanoseconds, by which the
-// returned value had certainly been written. Writes invoked after that time count as newer.
+// measureRead returns how stale the value that a read returned was. The parameter writtenBy is a
+// time, in nanoseconds, at which that value had certainly been written already. Writes that were
+// invoked after this time count as newer than the value.
 func (k *keyHistory) measureRead(read *history.Operation, writtenBy int64) ReadStaleness {
 	r := ReadStaleness{ID: read.ID, SinceLatest: -1, SawLatest: true}
 	for _, w := range k.acked {
@@ -146,10 +148,12 @@ func (k *keyHistory) measureRead(read *history.Operation, writtenBy int64) ReadS
 	return r
 }
 
-// StaleByVersion counts the reads that returned an older version than a write that was acknowledged
-// before they began. Versions are ordered by their first appearance on any replica in updates,
-// which orders even concurrent writes. checked is the number of successful reads whose value
-// appears in updates.
+// StaleByVersion counts the stale reads in ops. A read is stale if it returned an older version
+// than a write that was acknowledged before the read began.
+//
+// The argument `updates` lists the values that the replicas stored over time. One version counts as
+// older than another if it appeared on some replica first, so even concurrent writes have an order.
+// The result `checked` is the number of successful reads whose value occurs in that list.
 func StaleByVersion(ops history.History, updates []ReplicaValue) (stale, checked int) {
 	versions := map[string][]history.Value{}
 	for _, update := range updates {

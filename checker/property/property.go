@@ -53,8 +53,8 @@ func StrictestIsolation() string {
 	return levels[len(levels)-1].Name
 }
 
-// NeedsEnd reports whether the named property is about the end of a run, so that the model
-// checker cannot check it in a single state.
+// NeedsEnd reports whether the named property can be decided only once a run has ended. The model
+// checker cannot check such a property by looking at a single state.
 func NeedsEnd(name string) bool {
 	return name == Termination || name == Convergence || name == Eventual || name == LockAvailable
 }

@@ -23,8 +23,8 @@ type FaultTracker struct {
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
 	faultyMTUs map[network.Pair]uint64
-	// mtusChangedAt is when a fault last changed the network's links during a period in which some
-	// link had an abnormal MTU. The changes that begin and end such a period count too.
+	// mtusChangedAt is the time of the last change to the network's links for which some link had
+	// an abnormal MTU, either before or after the change.
 	mtusChangedAt time.Duration
 	diskLosses    []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
@@ -85,8 +85,8 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 }
 
 // update checks whether the node whose disk was lost or damaged has recovered its data, and if so
-// sets l.RepairedAt. A node that keeps running does not notice the damage, and counts as repaired
-// until it restarts.
+// sets l.RepairedAt. A node reads its disk only when it starts. If it keeps running after the
+// damage, it still has its data in memory, and so counts as repaired until it restarts.
 func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 	node := w.Nodes[l.Node-1].Node
 	if node == nil {
@@ -154,16 +154,16 @@ func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, n
 	}
 }
 
-// begin records that a fault on the affected node or partition starts now, unless the same fault is
-// already active.
+// begin records that a fault starts now, unless the same fault is already active. The argument
+// `affected` identifies what the fault hits, such as a node.
 func (t *FaultTracker) begin(kind FaultKind, affected target, now time.Duration) {
 	if t.activeSpan(affected) < 0 {
 		t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: sim.Forever})
 	}
 }
 
-// end records that the fault identified by affected ends now. It does nothing if that fault is not
-// active.
+// end records that a fault ends now. The argument `affected` identifies the fault by what it hits,
+// such as a node. Nothing happens if no such fault is active.
 func (t *FaultTracker) end(affected target, now time.Duration) {
 	if i := t.activeSpan(affected); i >= 0 {
 		t.spans[i].to = now
@@ -202,8 +202,8 @@ func (t *FaultTracker) updateDegraded(f *sim.Fault) {
 }
 
 // isDegraded reports whether a link's current conditions are slower or less reliable than its
-// normal ones. A delay that never exceeds the normal typical delay does not count, and neither does
-// the MTU.
+// normal ones. A changed delay counts only if it can exceed the typical delay under normal
+// conditions. A changed MTU does not count.
 func isDegraded(current, normal network.Conditions) bool {
 	d := &current.Delay
 	if d.Kind != network.LogNormal && max(d.Min, d.Max)+d.Spike.Max <= normal.Delay.Typical() {
@@ -215,10 +215,10 @@ func isDegraded(current, normal network.Conditions) bool {
 	return current != normal
 }
 
-// updateMTUs records the limits on message size (MTUs) that the fault f sets on links. The liveness
-// check needs them separately from delay and loss. It requires no progress at all while a link is
-// slow or lossy, but it treats a link with an MTU like a cut link, which the other nodes must work
-// around.
+// updateMTUs records the limits on message size (MTUs) that the fault f sets on links. They are
+// kept apart from delay and loss, because the liveness check treats them differently. While any
+// link is slow or lossy, that check excuses the cluster from making progress. A link with an MTU is
+// no excuse: it counts as cut, and the nodes must work around it.
 func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 	if t.currentMTUs == nil {
 		t.currentMTUs, t.faultyMTUs = map[network.Pair]uint64{}, map[network.Pair]uint64{}

@@ -69,8 +69,8 @@ type Health struct {
 	LinksWithMTU []network.Pair
 	// FaultyMTUs holds the MTU, in bytes, of each link that has one because of a fault.
 	FaultyMTUs map[network.Pair]uint64
-	// MTUsChangedAt is when a fault last changed the network's links during a period in which some
-	// link had an abnormal MTU. The changes that begin and end such a period count too.
+	// MTUsChangedAt is the last time at which a fault set or removed an MTU, or changed any link
+	// while such an MTU was in force.
 	MTUsChangedAt time.Duration
 	// DiskHangs is true if some node's disk still hangs.
 	DiskHangs bool

@@ -31,8 +31,8 @@ type GroundTruth struct {
 	// Superseded lists the IDs of the acknowledged writes that no node has at the end because a
 	// concurrent write won, as happens under last-writer-wins.
 	Superseded []int
-	// LostKnown is true if the fields Lost and Superseded, which list missing writes, are valid.
-	// That takes at least one replica that is running at the end of the run.
+	// LostKnown is true if Lost and Superseded could be computed, which requires that at least one
+	// replica is running at the end of the run.
 	LostKnown bool
 }
 

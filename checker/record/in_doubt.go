@@ -120,8 +120,9 @@ func countLocks(w *sim.World, b branch) int {
 	return 0
 }
 
-// addInterval records that a participant waited for a commit decision from its yes vote until end.
-// It updates the longest wait and the total time for which locks were held.
+// addInterval records one period in which a participant was in doubt, from its YES vote until the
+// given end time. It updates the longest such period, and the total time for which locks were held
+// in doubt.
 func (m *inDoubtMeter) addInterval(vote yesVote, end time.Duration) {
 	m.longest = max(m.longest, end-vote.at)
 	m.lockTime += time.Duration(vote.locks) * (end - vote.at)

@@ -76,7 +76,8 @@ type Recorder struct {
 	// field because observers get a pointer to it, which would move a local variable to the heap.
 	currentNote protocols.Note
 	leaders     LeaderTracker
-	// explored is true if some steps of the run were chosen by the model checker.
+	// explored is true if the model checker, rather than the simulator's random scheduling, chose
+	// some steps of the run.
 	explored bool
 }
 
@@ -115,8 +116,8 @@ func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
 	return r, nil
 }
 
-// scheduleOf merges the planned operations of all clients into one list, indexed by operation
-// number minus 1.
+// scheduleOf merges the planned operations of all clients into one list. Operations are numbered
+// from 1 across all clients, and operation n is at index n-1.
 func scheduleOf(clients []sim.Client) []ScheduledOperation {
 	count := 0
 	for i := range clients {
@@ -183,10 +184,10 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	}
 }
 
-// MarkExplored tells the recorder that the model checker, not the simulator, chose the steps of the
-// run after the first stepsBefore. Simulated time stands still during those steps, which would make
-// their client operations look concurrent. So MarkExplored adds one nanosecond per step to the
-// operations' times, to preserve their order for the consistency checks.
+// MarkExplored tells the recorder that this run replays a path found by the model checker, starting
+// after step number stepsBefore. Simulated time stands still along such a path, which would make
+// all its client operations look concurrent. MarkExplored therefore adds one nanosecond per step to
+// the operations' times, to preserve their order for the consistency checks.
 func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	for i, steps := range r.clients.steps {
 		op := &r.clients.history[i]
@@ -290,7 +291,8 @@ func (t *lockTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// set records whether node holds the distributed lock from the time now on.
+// set records that a node has acquired (holds is true) or released the distributed lock at the
+// given time.
 func (t *lockTracker) set(now time.Duration, node protocols.NodeID, holds bool) {
 	if i := slices.Index(t.holders, node); i >= 0 {
 		t.holders, t.releasedAt = slices.Delete(t.holders, i, i+1), now

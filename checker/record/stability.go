@@ -30,8 +30,9 @@ type stabilityChecker struct {
 	step uint64
 }
 
-// shouldCheck reports whether the leader must still be stable at the given simulator step. It need
-// not be after a fault, a leadership transfer or an earlier violation.
+// shouldCheck reports whether the property that the leader does not change still applies at the
+// given simulator step. The property stops applying after a fault, a leadership transfer or its
+// first violation.
 func (c *stabilityChecker) shouldCheck(step *sim.Step) bool {
 	return c.violation.IsZero() && step.Time < c.until && len(c.faults.spans) == 0
 }
@@ -76,8 +77,9 @@ func (c *stabilityChecker) recordViolation(step *sim.Step, detail i18n.Message) 
 	c.violation, c.step = detail, step.Number
 }
 
-// verdict says whether the leader and the clients' connections stayed stable while there were no
-// faults. It is unknown if no simulator step was checked.
+// verdict returns the result of the stability check: while there were no faults, the leader must
+// not have changed and clients must not have lost their connections. The result is unknown if no
+// simulator step was checked.
 func (c *stabilityChecker) verdict() verdict.Verdict {
 	v := verdict.Verdict{Property: property.Stability, Status: verdict.Holds, Exercised: c.steps}
 	switch {

@@ -60,9 +60,10 @@ type Incarnation struct {
 // counted from 1, in the merged sequence of all nodes' events.
 func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 
-// Check replays the trace files of a cluster's real nodes, and checks them against their protocol's
-// invariants and its formal specification, if there is one. protocolCatalog supplies the protocol's
-// implementation. Each of watchers is called after every replayed step.
+// Check replays the trace files (sources) that a cluster's real nodes have written. It checks them
+// against the protocol's invariants, and against its formal specification if there is one.
+// protocolCatalog supplies the protocol's implementation. Each of the watchers is called after
+// every replayed step.
 //
 // If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded, Check
 // returns the report so far together with the error. The report is nil if the replay cannot start.

@@ -39,7 +39,7 @@ type logTail struct {
 	last protocols.Record
 }
 
-// tailOf returns the end of the log on a disk.
+// tailOf returns a summary of where the log on the given disk ends.
 func tailOf(disk *protocols.Disk) logTail {
 	tail := logTail{next: disk.NextIndex()}
 	if len(disk.Log) > 0 {
@@ -48,8 +48,9 @@ func tailOf(disk *protocols.Disk) logTail {
 	return tail
 }
 
-// addDisk adds the current length, last log record and metadata of a disk to the states that the
-// disk is known to have had.
+// addDisk remembers the current state of a node's disk: the length of its log, its last log record
+// and its metadata. After a restart, the disk is compared with the remembered states to detect lost
+// writes.
 func (h *diskHistory) addDisk(disk *protocols.Disk) {
 	h.tails, h.metas = append(h.tails, tailOf(disk)), append(h.metas, disk.Meta)
 }
@@ -69,9 +70,9 @@ func (h *diskHistory) addWrites(writes []protocols.Write) {
 	}
 }
 
-// has reports whether disk matches a state that the node's disk had earlier, according to its
-// trace. tailMatches is true if the log once had the same length and last record. metaMatches is
-// true if the same metadata was once written.
+// has compares the given disk contents with all earlier states of the same node's disk, as its
+// trace file records them. tailMatches is true if the log once had the same length and the same
+// last record. metaMatches is true if the same metadata was once written.
 func (h *diskHistory) has(disk *protocols.Disk) (tailMatches, metaMatches bool) {
 	found := tailOf(disk)
 	tailMatches = slices.ContainsFunc(h.tails, func(t logTail) bool {
@@ -131,10 +132,10 @@ func (r *Run) checkRestart(n *node, startupDisk *protocols.Disk) {
 	n.hasUnexplainedDisk = false // The loss explains the disk, so the run continues with it.
 }
 
-// FsyncVerdict returns the verdict on whether restarted nodes found all their synced writes on
+// FsyncVerdict returns the verdict on whether restarted nodes found all their fsynced writes on
 // disk. A restart with an empty, damaged or outdated disk is no violation if the disk was replaced
-// on purpose. replacements holds how often that was done to each node. If replacements is nil,
-// every such restart is assumed to be on purpose.
+// on purpose. The map replacements gives the number of deliberate disk replacements for each node.
+// If the map is nil, every such restart is assumed to be deliberate.
 func (r *Report) FsyncVerdict(replacements map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
 	if !r.MissingRecords.IsZero() {

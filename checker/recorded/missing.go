@@ -13,9 +13,10 @@ import (
 
 // This file detects records that are missing from the traces.
 
-// canStep reports whether the next event in a node's trace can be replayed now. A received message
-// must already have been sent, unless its sender is a client or has no trace. At a restart, the
-// writes in the trace must account for the contents of the disk.
+// canStep reports whether the next event in the trace of node n can be replayed now. The traces of
+// all nodes are replayed together. The receipt of a message must wait until its sending has been
+// replayed, unless the sender is a client or has no trace. A restart can be replayed only if the
+// disk that it found is consistent with the writes replayed so far.
 func (r *Run) canStep(n *node) bool {
 	if _, receives := n.next.Event.(protocols.Received); !receives {
 		return !n.hasUnexplainedDisk
@@ -43,12 +44,11 @@ func (r *Run) MissingRecords() i18n.Message {
 	return i18n.New("recorded.missing.send", "Node", name, "Time", elapsed, "Sender", r.setup.Name(first.nextMessage.from))
 }
 
-// classifyDisk checks whether startupDisk, the disk that a node found when it restarted, agrees
-// with the writes in the node's trace. It agrees if it has all synced writes and a prefix of the
-// others, or if it is empty or a different disk.
-//
-// Otherwise there are two cases. If startupDisk equals the disk at an earlier start, it is an old
-// copy, and classifyDisk sets n.rolledBackTo. If not, the trace has a gap, and classifyDisk sets
+// classifyDisk compares startupDisk, the disk that a real node found when it restarted, with the
+// writes recorded in the node's trace. Nothing is amiss if the disk has all synced writes and a
+// prefix of the unsynced ones, or if it is empty or a replacement disk. Otherwise, if the disk has
+// the same content as at an earlier start, it was restored from a backup, and classifyDisk sets
+// n.rolledBackTo. In the remaining case, part of the trace must be missing, and classifyDisk sets
 // n.hasUnexplainedDisk.
 func (n *node) classifyDisk(startupDisk *protocols.Disk) {
 	last, isKnownDisk := n.disk, startupDisk.Serial == n.disk.Durable.Serial
@@ -81,10 +81,11 @@ func (n *node) classifyDisk(startupDisk *protocols.Disk) {
 	}
 }
 
-// skipIncarnation skips a node's trace up to the point where its process stopped, so that the
-// invariant checks do not see those events. It is used when the node started from an outdated copy
-// of its disk. Such a node should have no effect, because its peers detect the outdated disk and
-// accept none of its messages. If a peer did accept one, the replay ends at that message.
+// skipIncarnation skips the events in a real node's trace file until its process next stopped, so
+// that the invariant checks do not see them. It is used when the node started from an outdated
+// backup of its disk. Such a node should have no effect, because its peers detect the rollback and
+// accept none of its messages. If a peer did accept one, the replay of the traces ends at that
+// message.
 func (n *node) skipIncarnation() error {
 	for {
 		if err := n.player.Next(); errors.Is(err, io.EOF) {
@@ -95,8 +96,9 @@ func (n *node) skipIncarnation() error {
 	}
 }
 
-// diskOutline is a summary of a disk's contents, just detailed enough to show that writes are
-// missing from a trace.
+// diskOutline is a summary of a disk's contents. A replay compares the outline of a node's real
+// disk with the one that the writes in its trace produce, to detect that the trace lacks some
+// writes.
 type diskOutline struct {
 	serial uint64
 	// first and next are the indexes of the first log record and of the next one to be appended.

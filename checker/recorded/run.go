@@ -48,8 +48,9 @@ type Run struct {
 	// clientSteps queues the events in which clients receive the replies that a node has just sent.
 	// They are made up during the replay, because clients write no traces.
 	clientSteps []sim.Step
-	// audience infers what ZooKeeper clients observed, such as replies and watch events, from their
-	// messages with the servers. Real clients leave no trace of their own.
+	// audience infers what ZooKeeper clients observed, such as replies and watch events, from the
+	// messages that they exchanged with the servers. It is needed because clients write no trace
+	// files.
 	audience zookeeper.ClientObserver
 
 	// restarts counts the restarts at which a node's disk was checked for lost writes.
@@ -94,8 +95,9 @@ type node struct {
 	formerDisks map[uint64]sim.Disk
 	// startDisks holds a summary of the disk's contents at each start of the node.
 	startDisks []diskOutline
-	// rolledBackTo is not 0 if the node restarted with an outdated copy of its disk. It then says
-	// at which earlier start of the node, counted from 1, the disk had the same contents.
+	// rolledBackTo is 0 unless the node restarted from an outdated backup of its disk. It then
+	// numbers the earlier start of the node, counted from 1, at which the disk had the contents of
+	// that backup.
 	rolledBackTo int
 	// history holds all states that the node's disks have had according to the trace.
 	history diskHistory
@@ -405,9 +407,10 @@ func (r *Run) applyEffects(n *node) {
 	}
 }
 
-// queueClientNotes infers what a ZooKeeper client observed, such as a reply or a watch event, from
-// a message that it exchanges with the server n. Real clients write no traces, so it queues a
-// made-up step in which the client reports those observations to the invariant checks.
+// queueClientNotes lets the invariant checks cover real ZooKeeper clients, which write no traces.
+// From a message between a client and the server n, it infers what the client observed, such as a
+// reply or a watch event. It then queues a synthetic step in which the client reports these
+// observations.
 func (r *Run) queueClientNotes(n *node, client protocols.NodeID, message protocols.Message) {
 	var clientNotes protocols.Effects
 	for _, note := range r.audience.Notes(n.id, client, message) {

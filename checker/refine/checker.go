@@ -52,7 +52,8 @@ func NewChecker() *Checker {
 // field counts the actions of the specification that the nodes have performed.
 func (c *Checker) Verdict() verdict.Verdict { return c.result }
 
-// Count returns how often the nodes have taken an action of the specification.
+// Count returns how many steps of the nodes have so far been matched to action a of the TLA+
+// specification of Zab.
 func (c *Checker) Count(a Action) uint64 { return c.counts[a] }
 
 // Observe checks the next step of a simulated run against Zab.tla. It implements sim.Observer.

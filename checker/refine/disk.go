@@ -9,18 +9,19 @@ import (
 // This file checks a node's disk writes. A crash may keep any prefix of the writes, so each single
 // write must leave a state with which a server of the specification could restart.
 
-// endInitialHistory records that the server's current transaction history is the one with which the
-// given epoch starts. Once the node has written that history to disk, it may write the epoch as its
-// currentEpoch.
+// endInitialHistory marks the end of Zab's synchronization phase for the given epoch: the
+// transactions that the server has now are the epoch's initial history. Only after the node has
+// written them to disk may it save the epoch as its currentEpoch.
 func (x *stepChecker) endInitialHistory(epoch zab.Epoch) {
 	x.PendingOps = append(x.PendingOps, LogOp{Kind: OpAdoptEpoch, Epoch: epoch})
 	x.dropAdoptMarkers()
 }
 
-// dropAdoptMarkers allows the node to write a new currentEpoch once that epoch's initial history is
-// on disk. In s.PendingOps, the queue of log changes that are not yet durable, an OpAdoptEpoch
-// marker follows the last change of such a history. dropAdoptMarkers removes the markers that have
-// reached the front of the queue, and stores the epoch of the last in s.AdoptableEpoch.
+// dropAdoptMarkers tracks which epoch the node may write as its currentEpoch. Zab allows that write
+// only once the history received from the epoch's leader is on disk. s.PendingOps queues the log
+// changes that are not yet on disk, and an OpAdoptEpoch marker follows the last change of such a
+// history. A marker at the front of the queue thus means that its history is on disk.
+// dropAdoptMarkers removes those markers, and stores the epoch of the last one in s.AdoptableEpoch.
 func (s *Server) dropAdoptMarkers() {
 	for len(s.PendingOps) > 0 && s.PendingOps[0].Kind == OpAdoptEpoch {
 		s.AdoptableEpoch = s.PendingOps[0].Epoch
@@ -36,9 +37,10 @@ func (s *Server) dropAdoptMarkers() {
 	s.clearAdoptableEpoch()
 }
 
-// clearAdoptableEpoch resets AdoptableEpoch, the epoch that the node may write as its currentEpoch,
-// once the node has written it. It does nothing if the node's log is damaged. The reset makes
-// equivalent states compare equal in the model checker.
+// clearAdoptableEpoch resets s.AdoptableEpoch once that field is no longer needed, so that
+// equivalent states compare equal in the model checker. The field holds the epoch that the Zab node
+// is allowed to write to disk as its currentEpoch. It is reset after that write, unless the node's
+// log is damaged.
 func (s *Server) clearAdoptableEpoch() {
 	if s.AdoptableEpoch <= s.Written.Current && !s.Damaged {
 		s.AdoptableEpoch = 0
@@ -135,8 +137,8 @@ func (x *stepChecker) checkSetMeta(record protocols.Record) {
 	x.clearAdoptableEpoch()
 }
 
-// nextOp returns the change to its log that the specification requires the node to write next, or
-// nil if there is none.
+// nextOp returns the log change that the node must write to disk next in order to conform to Zab's
+// TLA+ specification. It returns nil if the node has already issued all required writes.
 func (x *stepChecker) nextOp() *LogOp {
 	if x.SubmittedOps < len(x.PendingOps) {
 		return &x.PendingOps[x.SubmittedOps]
@@ -174,8 +176,9 @@ func (x *stepChecker) checkAppend(record protocols.Record) {
 	x.SubmittedOps++
 }
 
-// checkTruncate checks a node's truncation of its log at the given index: it must be the next
-// change to the log that the specification requires.
+// checkTruncate checks that a node may truncate its log on disk from the given index on. The
+// truncation must match the oldest change that the specification has made to the node's history and
+// that the node has not yet written.
 func (x *stepChecker) checkTruncate(fromIndex uint64) {
 	did := func() i18n.Message { return i18n.New("refine.did.truncate", "Index", fromIndex) }
 	op := x.nextOp()
@@ -189,9 +192,10 @@ func (x *stepChecker) checkTruncate(fromIndex uint64) {
 	x.AdoptableEpoch = 0
 }
 
-// mayRepairLog reports whether a node with a damaged log may now write the lost transactions that
-// its peers sent it during the election. Zab.tla does not model damage, so these writes match none
-// of its actions. With a slow disk they can last into the start of the handshake with a leader.
+// mayRepairLog reports whether the node is now allowed to repair its damaged log, by writing the
+// lost transactions that peers sent it during the election. The TLA+ specification Zab.tla does not
+// model disk damage, so these writes need an exception. On a slow disk, the writes may continue
+// after the node has begun its handshake with a leader.
 func (x *stepChecker) mayRepairLog() bool {
 	return x.Damaged && (x.State == Looking || x.State == Following && x.Follower.Stage <= ReceivedNEWEPOCH)
 }

@@ -51,8 +51,9 @@ func (x *stepChecker) becomeLeader() {
 	x.chooseEpoch()
 }
 
-// addLearner registers x.Nodes[peerIndex], a follower or observer that has connected to this
-// leader. This is the Zab.tla action LeaderProcessCEPOCH.
+// addLearner records that x.Nodes[peerIndex], a follower or observer, has connected to this leader
+// and sent the CEPOCH message info. This is the action LeaderProcessCEPOCH of the specification
+// Zab.tla.
 func (x *stepChecker) addLearner(peerIndex int, info CEpoch) {
 	leader := &x.Leader
 	p := &leader.Peers[peerIndex]
@@ -199,9 +200,12 @@ func (x *stepChecker) checkSyncStart(peer protocols.NodeID, peerIndex int, mode 
 	p.Stage, p.LastSent = SendingHistory, syncZxid
 }
 
-// checkProposal checks that the leader may send the transaction in record to peer, in a PROPOSAL
-// or, if isInform is true, in an INFORM. peerIndex is the index of peer in x.Nodes. In Zab.tla the
-// message is part of NEWLEADER during synchronization, and later the action LeaderBroadcastPROPOSE.
+// checkProposal checks that the specification Zab.tla allows the leader to send a transaction to
+// peer. record holds the transaction, and peerIndex is the index of peer in x.Nodes. The message is
+// an INFORM if isInform is true, and otherwise a PROPOSAL.
+//
+// During synchronization, the message corresponds to a part of the specification's NEWLEADER
+// message. Afterwards it corresponds to the action LeaderBroadcastPROPOSE.
 func (x *stepChecker) checkProposal(peer protocols.NodeID, peerIndex int, record protocols.Record, isInform bool) {
 	t, _ := txnOf(record)
 	did := func() i18n.Message {

@@ -47,9 +47,9 @@ func (s *Server) configurations() (active, pending *Txn) {
 	}
 }
 
-// hasMajority reports whether supports is true for a majority of the voters that the
-// reconfiguration transaction c lists. supports receives a voter's index in s.Nodes. A voter counts
-// only if it still has the disk that c names for it.
+// hasMajority reports whether the predicate supports is true for a majority of the voters that c, a
+// membership change, lists. The predicate receives a voter's index in s.Nodes. c names each voter
+// together with the ID of its disk, and a voter whose disk has since been replaced does not count.
 func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	count := 0
 	for i, id := range c.Members {

@@ -383,8 +383,9 @@ func (s *Server) appendTxn(t Txn) {
 	s.trackConfig(&t)
 }
 
-// truncateHistory keeps only the given number of transactions at the start of the server's history,
-// and records that the node must truncate its log on disk.
+// truncateHistory cuts the server's transaction history, as Zab's specification models it, down to
+// its first `count` transactions. It also records that the real node must now truncate its log on
+// disk to match.
 func (s *Server) truncateHistory(count int) {
 	clear(s.History[count:])
 	s.History = s.History[:count]

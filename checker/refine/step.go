@@ -64,16 +64,18 @@ type stepChecker struct {
 	leftRole bool
 }
 
-// Follow checks that Zab.tla allows a node to answer event with effects, its outputs, and updates
-// the specification's variables. It returns an empty message if the step is allowed, and otherwise
-// the reason why not. The model checker calls it for every event that a node handles.
+// Follow checks one step of a Zab node against the TLA+ specification Zab.tla, and updates the
+// specification's variables in s. event is the node's input, and effects holds its outputs, such as
+// messages and disk writes. The result is empty if the specification allows the step, and otherwise
+// says why not. The model checker calls Follow for every event that a node handles.
 func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message) {
 	return s.CheckStep(event, effects, Options{})
 }
 
-// CheckStep checks that Zab.tla allows a node to answer event with effects, its outputs, and
-// updates the specification's variables. It returns an empty message if the step is allowed.
-// Otherwise it returns the reason why not, and s must not be used again.
+// CheckStep checks one step of a Zab node against the TLA+ specification Zab.tla. In the step, the
+// node handled `event` and produced the outputs in `effects`. If the specification allows that,
+// CheckStep updates the specification's variables in s and returns an empty message. Otherwise it
+// describes the deviation, and s must not be used again.
 func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, options Options) (deviation i18n.Message) {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
@@ -99,9 +101,10 @@ func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, opt
 	return x.deviation
 }
 
-// deviate records that the node did something that Zab.tla does not allow. Only the first such
-// violation is kept. action is the Zab.tla action that the node seemed to attempt, describeEffect
-// says what the node did, and reason says why action is not enabled.
+// deviate records that the node did something that the specification Zab.tla does not allow. Only
+// the first such violation is kept. The arguments give the specification's action that the node
+// seemed to attempt, a description of what the node did, and the reason why that action is not
+// enabled.
 func (x *stepChecker) deviate(action Action, describeEffect effectDescription, reason i18n.Message) {
 	if x.deviation.IsZero() {
 		x.deviation = i18n.New("refine.deviation", "Did", describeEffect(), "Action", action, "Reason", reason, "Server", x.describeServer())
@@ -194,8 +197,9 @@ func (x *stepChecker) leaveRole() {
 	x.State, x.Follower, x.Leader, x.leftRole = Looking, FollowerState{}, LeaderState{}, true
 }
 
-// checkDeliveredInTime records a violation of Zab.tla if a follower has just handled a COMMIT or
-// COMMITLD without delivering the committed transactions.
+// checkDeliveredInTime records a deviation from the specification Zab.tla if a follower has just
+// handled a commit message without delivering the committed transactions. Such a message is COMMIT,
+// or COMMITLD at the end of synchronization.
 func (x *stepChecker) checkDeliveredInTime() {
 	if !x.deviation.IsZero() || x.leftRole || x.mustDeliver <= x.LastCommitted {
 		return
@@ -217,9 +221,10 @@ func (x *stepChecker) onDisconnect(peer protocols.NodeID) {
 	}
 }
 
-// onClose handles the closing of connection number attempt with the server x.Nodes[peerIndex]. It
-// forgets that peer's pending request to follow and, on a leader, removes the peer from the
-// connected followers. It does nothing if a newer connection has replaced the closed one.
+// onClose handles the closing of a connection with the server x.Nodes[peerIndex]. The parameter
+// attempt is the sequence number of that connection. The peer's pending request to follow is
+// forgotten, and a leader removes the peer from its connected followers. Nothing happens if a newer
+// connection has replaced the closed one.
 func (x *stepChecker) onClose(peerIndex int, attempt uint64) {
 	if x.PendingCEpochs[peerIndex].Attempt == attempt {
 		x.PendingCEpochs[peerIndex] = CEpoch{}
@@ -278,8 +283,8 @@ func (x *stepChecker) checkRestore(z zab.Zxid) {
 }
 
 // checkMembershipChange checks a node's report that it uses a new configuration of voters. The
-// configuration must match the history, and must be committed unless the node learned it from its
-// disk, an election message or a snapshot.
+// configuration must match the node's transaction log. It must also be committed, unless the node
+// learned it from its disk, an election message or a snapshot.
 func (x *stepChecker) checkMembershipChange(note *protocols.Note) {
 	version := zab.Zxid(note.Slot)
 	now, _ := note.Value.(protocols.Reconfigure)

@@ -16,9 +16,10 @@ import (
 	"quorumlab/protocols/recipes"
 )
 
-// Invariants returns the definitions of all properties that can be checked: the invariants of the
-// protocols in known and of the client applications, conformance to Zab's TLA+ specification, and
-// the properties of whole runs, such as linearizability.
+// Invariants returns the definitions of all properties that can be checked. These are the
+// invariants of the given protocols, the invariants of services built on them (such as locks),
+// conformance to Zab's TLA+ specification, and the properties of whole runs, such as
+// linearizability.
 func Invariants(known catalog.Catalog) []invariant.Description {
 	return slices.Concat(invariant.All(allOwners(known)...), []invariant.Description{refine.Description()}, property.All())
 }
@@ -63,9 +64,9 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	return reasons
 }
 
-// allOwners returns everything that defines invariants: the protocols in known, and a
-// pseudo-protocol that holds the invariants of the client applications, such as locks and job
-// schedulers.
+// allOwners returns every protocol in the given catalog, plus one pseudo-protocol that holds the
+// invariants of the simulated client applications, such as locks and job schedulers. Together they
+// define all invariants.
 func allOwners(known catalog.Catalog) []protocols.Protocol {
 	applications := protocols.Protocol{Name: "applications"}
 	for _, r := range recipes.All() {
@@ -74,9 +75,10 @@ func allOwners(known catalog.Catalog) []protocols.Protocol {
 	return append(slices.Clone(known), applications)
 }
 
-// isCheckedOnCluster reports whether a run on real processes checks the named protocol's
-// invariants. It does not if the protocol runs only in simulation. It also skips the invariants of
-// the ZooKeeper service, which need events that only simulated client applications report.
+// isCheckedOnCluster reports whether the named protocol's invariants are checked when a scenario
+// runs on real processes. The result is false for a protocol that runs only in simulation. It is
+// also false for the ZooKeeper service, whose invariants need events that only simulated clients
+// report.
 func isCheckedOnCluster(known catalog.Catalog, protocol string) bool {
 	p, err := known.Lookup(protocol)
 	return err == nil && p.NewMachine == nil && p.LabOnly == ""

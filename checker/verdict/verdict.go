@@ -62,7 +62,8 @@ type Verdict struct {
 	// Operation is the ID of the client operation that violated a property of the history, such as
 	// linearizability, or 0 if there is none.
 	Operation int `json:"operation,omitempty"`
-	// Exercised counts the occasions on which the run could have violated the property.
+	// Exercised counts how often the check had something to examine in the run. If it is 0, the
+	// property holds only vacuously.
 	Exercised uint64 `json:"exercised"`
 	// Invariant is true if the property is one of the protocol's invariants.
 	Invariant bool `json:"-"`

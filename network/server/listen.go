@@ -155,10 +155,11 @@ func (s *server) disabledOperations() map[string]string {
 	return disabled
 }
 
-// enablingSetting returns the configuration line that an operator needs to turn on a disabled admin
-// operation. yamlPath names the setting that disables it, such as http.disableBackup. For a YAML
-// file the line sets that setting to false. ZooKeeper's zoo.cfg has an "enabled" setting instead,
-// which the line sets to true.
+// enablingSetting returns the line that an operator must add to the configuration to turn on a
+// disabled admin operation, for use in an error message. yamlPath names the setting that disables
+// the operation, such as http.disableBackup. If the server was configured with a YAML file, the
+// line sets that setting to false. If it was configured with a zoo.cfg, the line sets ZooKeeper's
+// corresponding "enabled" setting to true.
 func (s *server) enablingSetting(yamlPath string) string {
 	return s.config.SettingSyntax(yamlPath, strconv.FormatBool(s.config.ZooCfg != nil))
 }

@@ -49,9 +49,9 @@ func (s *server) logIgnoredSettings() {
 	}
 }
 
-// observeNotes logs the notes (a node's reports about itself) in step that matter to an operator,
-// such as a change of role. If a note says that the node's history has diverged from its peers',
-// observeNotes also saves a backup of the node's data.
+// observeNotes logs the events that the node has reported while handling one input, if they matter
+// to an operator, such as a change of role. If the node reports that its history has diverged from
+// its peers', observeNotes also saves a backup of the node's data.
 func (s *server) observeNotes(step tcp.Step) {
 	for _, effect := range step.Effects {
 		note, ok := effect.(protocols.Note)
@@ -87,8 +87,9 @@ func (s *server) observeNotes(step tcp.Step) {
 	}
 }
 
-// saveDivergedData writes a backup of the node's data to the data folder before the node adopts the
-// history of its peers. Some of the data may have been acknowledged and exist nowhere else.
+// saveDivergedData writes a backup of the node's data to the data folder. It is called when the
+// node's log conflicts with its peers' logs and is about to be replaced by theirs. The node's data
+// may include acknowledged writes that exist nowhere else.
 func (s *server) saveDivergedData(node protocols.Node) {
 	write := s.admin.CaptureLocalBackup(node)
 	file := filepath.Join(s.config.Data, time.Now().UTC().Format("diverged-20060102T150405.jsonl"))

@@ -76,8 +76,9 @@ func (s *server) preflight() (p startPlan, err error) {
 	return p, s.rejectZooKeeperData()
 }
 
-// loadTLSIdentity reads the certificate, key and certificate authority that files names. It returns
-// nil if files is nil. yamlPath locates the TLS settings in the configuration, for error messages.
+// loadTLSIdentity reads a certificate, its key and the certificate authority from the given files.
+// It returns nil if the argument `files` is nil. yamlPath locates the TLS settings in the
+// configuration, for error messages.
 func (s *server) loadTLSIdentity(yamlPath string, files *nodeconfig.TLS) (*tcp.TLSIdentity, error) {
 	if files == nil {
 		return nil, nil

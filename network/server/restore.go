@@ -92,9 +92,10 @@ func (s *server) importInstructions(snapshotDir, logDir string) string {
 		commandLine(arguments...), strings.Join(settings, " and "), login, commandLine("cluster", "restore", backup, "--admin", address))
 }
 
-// awaitsRestoreFile returns the path of a marker file that exists while the node waits for a backup
-// to be restored. The file outlives the process, so the node keeps its empty data hidden from
-// clients even if it is restarted without the setting awaitRestore.
+// awaitsRestoreFile returns the path of a marker file that exists while a new, empty node waits for
+// a backup to be restored into it. During that time the node serves no clients. The file keeps that
+// so across a restart, even if the setting awaitRestore, which began the wait, has been removed
+// from the configuration.
 func (s *server) awaitsRestoreFile() string { return filepath.Join(s.config.Data, "awaiting-restore") }
 
 // beginAwaitingRestore makes the node reject clients until a backup has been restored into the

@@ -127,9 +127,9 @@ func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options [
 // maxShutdownStall is how long a node that is shutting down waits for one fsync.
 const maxShutdownStall = 3 * time.Second
 
-// runUnlessDiskHangs runs the server until ctx is canceled or the node fails. If a hung fsync then
-// blocks the shutdown, it returns an error without waiting, so that the process can exit. That is
-// as safe as a crash.
+// runUnlessDiskHangs runs the server until ctx is canceled or the node fails. If the shutdown that
+// follows is blocked by a hung fsync, runUnlessDiskHangs stops waiting and returns an error, so
+// that the process can exit. Such an exit is equivalent to a crash, which the protocol tolerates.
 func (s *server) runUnlessDiskHangs(ctx context.Context) error {
 	monitorCtx, stop := context.WithCancel(context.Background())
 	defer stop()

@@ -76,7 +76,8 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	return zkport.New(config), nil
 }
 
-// clientTransport returns whether clients use TLS at the main client address.
+// clientTransport says whether ZooKeeper clients use TLS at the server's main client port, as
+// opposed to its optional second, TLS-only port.
 func clientTransport(z *nodeconfig.ZooKeeper) zkport.Transport {
 	switch {
 	case z.Unified:

@@ -105,9 +105,9 @@ func (a *acceptor) shouldWarn(reason string) bool {
 // acceptPeer completes the handshake of an incoming connection from a peer. h is the first frame
 // that the peer sent.
 //
-// If this node is still starting, acceptPeer waits rather than refuses. After a refusal, a peer
-// that is starting too would assume that this node is down. It would then not ask this node for the
-// evidence by which it detects a rollback of its own disk.
+// If this node is still starting, acceptPeer waits rather than refuses. A starting peer asks the
+// other nodes whether its disk has lost writes, as after a restore from a backup. If it were
+// refused, the peer would take this node for down and would not ask it.
 func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 	select {
 	case <-d.idIsUnique:

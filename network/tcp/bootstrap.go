@@ -17,9 +17,10 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// ErrRolledBack means that the node's disk was replaced by an older copy: a peer has seen a start
-// or a write of this node that the disk lacks. The node can be started again after this error. It
-// is then treated like a node with a new disk, and may not vote until the others readmit it.
+// ErrRolledBack means that the node's disk has gone back in time, for example because a backup was
+// restored: a peer has seen a boot or a write of this node that the disk lacks. The node can be
+// started again after this error. It is then treated like a node with a new disk, and may not vote
+// until the other members give it its vote back.
 var ErrRolledBack = errors.New("the data folder is an older copy: the node has forgotten later promises, and has no vote until the others readmit it")
 
 // NodeFactory creates the consensus node once the cluster's membership is known. members lists the
@@ -32,9 +33,10 @@ type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
 // own disk was wiped or rolled back (see package bootstrap). A new cluster starts only when all its
 // initial members are up.
 //
-// members lists the initial voters, and is ignored if the cluster already exists. newNode creates
-// the consensus node; config.Node is ignored. config.Codec must know bootstrap.Types. ctx limits
-// only the wait, not the lifetime of the returned Driver.
+// The argument `members` lists the initial voters, and is ignored if the cluster already exists.
+// The consensus node is created by newNode, so config.Node is ignored. The types in bootstrap.Types
+// must be registered with config.Codec. ctx limits only the wait, not the lifetime of the returned
+// Driver.
 func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, newNode NodeFactory) (*Driver, error) {
 	d, content, err := newDriver(config)
 	if err != nil {
@@ -102,10 +104,10 @@ func (d *Driver) logBootstrapNote(note protocols.Note) {
 // of that disk can be detected.
 const maxLabelWait = time.Second
 
-// saveLabelBeforeStop makes a stopping node save its label, the record on disk that holds what the
-// node has seen of its peers' disks. With that record the node can later detect that a peer's disk
-// was replaced by an older copy. saveLabelBeforeStop triggers the write by reporting every peer as
-// disconnected, and waits briefly for it. The consensus node gets no more events.
+// saveLabelBeforeStop makes a stopping node save what it knows about its peers' disks, in the disk
+// record called its label. With that record, the node can later detect that a peer's disk was
+// restored from a backup. The method triggers the write by reporting every peer as disconnected,
+// and waits briefly for the write to finish. The consensus protocol gets no more events.
 func (d *Driver) saveLabelBeforeStop() {
 	if d.bootstrap == nil || d.err != nil || !d.hasStarted() {
 		return
@@ -134,8 +136,9 @@ func (d *Driver) saveLabelBeforeStop() {
 	}
 }
 
-// isBootstrapMessage reports whether message belongs to package bootstrap. Such messages are sent
-// only once on a connection, so the connection must deliver them in order, or break.
+// isBootstrapMessage reports whether the message belongs to package bootstrap, whose handshake runs
+// before the consensus protocol starts. Such messages are never retransmitted on the same
+// connection, so the connection must deliver them in order or else break.
 func isBootstrapMessage(message protocols.Message) bool {
 	switch message.(type) {
 	case bootstrap.Hello, bootstrap.Progress:

@@ -59,11 +59,12 @@ type Link struct {
 
 	// inbox holds the client's messages that the event loop has not fetched yet.
 	inbox []protocols.Message
-	// scheduled is true while this client's connection waits for its turn in the event loop or is
+	// scheduled is true while this Link is in the event loop's queue of clients to serve, or is
 	// being served.
 	scheduled bool
-	// changed is true if the client has sent messages, been released by flow control, or
-	// disconnected since the event loop last fetched its messages.
+	// changed is true if there is news for the event loop since it last fetched this client's
+	// messages: the client has sent more, is no longer held back by flow control, or has
+	// disconnected.
 	changed bool
 	// closed is true once the client has disconnected (Close was called).
 	closed bool
@@ -110,14 +111,16 @@ func (d *Driver) Connect(client Client, admission Admission) (*Link, error) {
 	return &Link{driver: d, id: c.lastID, admission: admission}, nil
 }
 
-// Deliver queues messages of the client for the node. It never blocks, so the caller must bound the
-// queue by counting the messages that Admission.Admit has let through.
+// Deliver queues a client's messages for the node's event loop. It never blocks and the queue has
+// no limit, so the caller must limit how many messages are waiting. A message has left the queue
+// once the event loop has accepted it in a call of Admission.Admit.
 func (l *Link) Deliver(messages []protocols.Message) {
 	l.driver.scheduler.wake(l, messages, false)
 }
 
-// Resume makes the event loop ask again whether the client's next message, which Admission.Admit
-// has held back, may go to the node. Any goroutine may call it.
+// Resume tells the event loop to retry this client's next message, which admission control
+// (Admission.Admit) has held back. The event loop then calls Admit again. Resume is safe to call
+// from any goroutine.
 func (l *Link) Resume() { l.driver.scheduler.wake(l, nil, false) }
 
 // DeliverAhead gives the node a message before the client's queued messages, bypassing the client's
@@ -131,10 +134,10 @@ func (l *Link) DeliverAhead(message protocols.Message) {
 	}})
 }
 
-// Charge tells the event loop that another goroutine will spend the duration work on this client,
-// for example to write a large response. The event loop counts that time as if it had spent it
-// itself, and so does not start such tasks faster than they get done. Charge may be called only
-// from a method of Client or Admission.
+// Charge tells the event loop that another goroutine will spend the given amount of time on this
+// client, for example to write a large response. The event loop's scheduler counts that time as its
+// own, and so does not start such tasks faster than they finish. Charge may be called only from a
+// method of Client or Admission.
 func (l *Link) Charge(work time.Duration) { l.driver.scheduler.charged += work }
 
 // Close tells the node that the client has disconnected. Before that, the node gets the client's

@@ -171,12 +171,12 @@ func ReadConfigFile(name string) ([]byte, error) {
 type Disk interface {
 	// Recover opens the disk and returns its content, which then belongs to the node. An error
 	// means that the disk cannot be used, for example because it is locked or belongs to another
-	// node. Damaged records are not an error, but are reported in the content.
+	// node. Damaged records are not an error, but are flagged in the content.
 	//
-	// From then on the disk calls report, which does not block, from any goroutine. If err is nil,
-	// the Persist request with the sequence number mark and all earlier ones are durable. Otherwise
-	// the disk has failed, the outcome of the remaining writes is unknown, and no further call
-	// follows.
+	// From then on the disk announces completed writes through the callback `report`, from any
+	// goroutine; the callback does not block. A call with a nil err means that all Persist requests
+	// up to the sequence number `mark` are durable. A call with an error means that the disk has
+	// failed; the outcome of the remaining writes is unknown, and no further call follows.
 	Recover(report func(mark uint64, err error)) (protocols.Disk, error)
 
 	// Persist queues writes behind all earlier ones. It never waits: if too much is queued, the

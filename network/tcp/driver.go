@@ -202,9 +202,10 @@ func (d *Driver) Close() error {
 	return d.err
 }
 
-// Inspect has the event loop call inspect between two events, with the consensus node and the
-// current reading of its clock. inspect must not change the node or keep references into it. called
-// is false if the driver stops or ctx ends before the call.
+// Inspect gives other goroutines safe access to the consensus node. The event loop calls the given
+// function between two events, with the node and the current reading of the node's clock. The
+// function must not change the node or keep references into it. The result is false if the function
+// was never called, because the driver stopped or ctx ended first.
 func (d *Driver) Inspect(ctx context.Context, inspect func(node protocols.Node, now time.Duration)) (called bool) {
 	var once sync.Once
 	finished := make(chan struct{})
@@ -313,8 +314,9 @@ func (d *Driver) drainMailbox() bool {
 // readings of the two clocks.
 const wallClockTolerance = 5 * time.Millisecond
 
-// reportWallClock tells the node by how much the wall clock is ahead of its monotonic clock, if the
-// node wants to know and the offset has changed.
+// reportWallClock tells the node the difference between the wall clock and the node's monotonic
+// clock, so that it can compute timestamps. It does so only if the node's protocol needs wall-clock
+// time, and the difference has changed.
 func (d *Driver) reportWallClock() {
 	if ahead := time.Duration(d.wallTime.UnixNano()) - d.now; d.config.WallClockCommand != nil && d.node != nil && (ahead-d.wallOffset).Abs() > wallClockTolerance {
 		d.wallOffset = ahead
@@ -359,9 +361,10 @@ func (d *Driver) fireTimers() {
 // fail makes the event loop stop with the given error. Any goroutine may call it.
 func (d *Driver) fail(reason error) { d.mailbox.post(mailboxEntry{do: func() { d.err = reason }}) }
 
-// observedNode wraps the consensus node, and reports each event that it handles to
-// Config.Observers. It is the innermost wrapper, so observers and traces do not see the messages of
-// package bootstrap.
+// observedNode wraps the consensus node, and reports each event that the node handles to
+// Config.Observers. Observers and traces see only the consensus protocol's events. The messages
+// with which nodes check each other's disks at startup (package bootstrap) are handled before they
+// get here.
 type observedNode struct{ driver *Driver }
 
 // Step passes an event to the consensus node, which it creates if necessary, and then calls the
@@ -418,8 +421,9 @@ func (d *Driver) step(event protocols.Event) {
 	}
 }
 
-// onNote handles a report that the node makes about itself. It stops the driver if the node has
-// halted, and logs the reports of package bootstrap.
+// onNote handles a note, an event that the node reports about itself. If the note says that the
+// node has halted, the driver stops. Notes about forming a new cluster, which come from package
+// bootstrap, are logged.
 func (d *Driver) onNote(note protocols.Note) {
 	switch {
 	case note.Kind == protocols.Halted && d.bootstrap != nil && d.bootstrap.Phase == bootstrap.Halted:

@@ -150,8 +150,8 @@ func (w welcome) encode() []byte { return encodeHandshake(kindWelcome, w.fields(
 // encode returns the wire form of the handshake frame that refuses a connection.
 func (r *refusal) encode() []byte { return encodeHandshake(kindRefusal, r.fields()) }
 
-// encode returns the wire form of the answer to a probe, a peer's one-off query for known nodes and
-// duplicate IDs.
+// encode returns the wire form of the reply to a probe. A probe is a one-off connection with which
+// a peer asks which nodes this node knows, and whether the peer's ID is already in use.
 func (r probeReply) encode() []byte { return encodeHandshake(kindProbeReply, r.fields()) }
 
 // maxTextBytes is the length at which a text in a handshake is cut off.
@@ -317,9 +317,10 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address 
 	return agreed, answer, err
 }
 
-// exchangeHello completes h, the first handshake frame, with the protocol versions, the node IDs
-// and the cluster's description, and sends it over conn to node id. It returns the connection,
-// wrapped in TLS if that is configured, and the node's answer. A refusal is returned as the error.
+// exchangeHello sends the first frame of the handshake over conn to the node with the given ID, and
+// reads the answer. h is that frame, in which exchangeHello first fills in the protocol versions,
+// the node IDs and the cluster's description. The results are the connection, wrapped in TLS if
+// that is configured, and the answer. If the node refuses the connection, its refusal is the error.
 func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
 		conn = tls.Client(conn, c.TLS.clientConfig(id, c.Cluster)) // The TLS handshake happens with the first write.

@@ -62,8 +62,9 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// limitedConn is a connection whose listener closes the longest-silent connection when too many are
-// open. It keeps its own place in that eviction order up to date.
+// limitedConn is a connection from a listener that limits how many are open. At the limit, the
+// listener closes the connection that has been silent for the longest time. Whenever a limitedConn
+// receives data, it moves itself to the end of the listener's list of candidates for closing.
 type limitedConn struct {
 	net.Conn
 	open    *connectionList

@@ -27,8 +27,9 @@ type LimitedLog struct {
 	count int
 }
 
-// NewLimitedLog returns a rate-limited log that writes message to log at level, at most burst times
-// in 5 s.
+// NewLimitedLog returns a rate-limited logger for one kind of event. Each event is written to the
+// given log with the given level and message. burst is the largest number of events that are logged
+// within 5 s.
 func NewLimitedLog(log *slog.Logger, level slog.Level, message string, burst int) *LimitedLog {
 	return &LimitedLog{log: log, level: level, message: message, burst: burst}
 }

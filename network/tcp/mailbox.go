@@ -39,8 +39,8 @@ func newMailbox(maxBytes int) *mailbox {
 	return m
 }
 
-// deliver waits until the event loop's queue has room, and then queues messages from the peer
-// sender. encodedBytes is their total size. deliver reports false if the queue is closed.
+// deliver queues messages from a peer (sender) for the event loop, and waits first if the queue is
+// full. encodedBytes is their total size. deliver reports false if the queue is closed.
 func (m *mailbox) deliver(sender protocols.NodeID, messages []protocols.Message, encodedBytes int) bool {
 	m.mu.Lock()
 	for !m.closed && m.bytes > 0 && m.bytes+encodedBytes > m.maxBytes {

@@ -23,6 +23,7 @@ import (
 // connectionState is the state of the connection with a peer.
 type connectionState uint8
 
+// These are the states of this node's connection with a peer.
 const (
 	// stateIdle means that there is no connection and no attempt to make one.
 	stateIdle connectionState = iota

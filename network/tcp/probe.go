@@ -155,8 +155,9 @@ func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string)
 	return reply, nil
 }
 
-// answerProbe tells the peer that sent h which nodes this node is configured with, and whether
-// another process is connected under that peer's ID.
+// answerProbe answers a probe, a peer's one-off query; h is the peer's request. The answer lists
+// the nodes in this node's configuration, and says whether another process is already connected
+// under the asking peer's ID.
 func (d *Driver) answerProbe(h hello) probeReply {
 	return probeReply{
 		DuplicateID: d.currentPeers()[h.From].isConnectedToOtherProcess(h.ProcessID),

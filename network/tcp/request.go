@@ -27,10 +27,10 @@ type requestID struct {
 	request uint64
 }
 
-// Request asks the node to execute a client's command, and waits for the reply. The client's ID and
-// the request number together identify the request. It may be submitted several times, even
-// concurrently, and each call gets the reply. If ctx ends first, the response's error is
-// ErrUnknown.
+// Request asks the node to execute a client's command, and waits for the reply. The arguments
+// client and request, a sequence number, together identify the request. The same request may be
+// submitted several times, even concurrently, and each call gets the reply. If ctx ends first, the
+// response's error is ErrUnknown.
 func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) Response {
 	bytes := 0
 	if sized, ok := command.(protocols.Sized); ok {

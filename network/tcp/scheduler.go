@@ -59,7 +59,8 @@ func (q *linkQueue) isEmpty() bool { return q.head == len(q.links) }
 // push adds a client connection at the end of the queue.
 func (q *linkQueue) push(l *Link) { q.links = append(q.links, l) }
 
-// pop removes and returns the first link. The queue must not be empty.
+// pop removes and returns the client connection at the front of the queue. The queue must not be
+// empty.
 func (q *linkQueue) pop() *Link {
 	l := q.links[q.head]
 	if q.head++; 2*q.head >= len(q.links) {
@@ -97,8 +98,9 @@ func (s *scheduler) suspend(l *Link) {
 	}
 }
 
-// collect hands the newly arrived messages of all clients over to the event loop, and queues each
-// of those clients by the priority of its next message.
+// collect takes over the messages that have newly arrived from clients, for the event loop to
+// process. Each client with such messages joins the queue that matches the priority of its next
+// message.
 func (s *scheduler) collect(node protocols.Node) {
 	s.mu.Lock()
 	woken := s.woken
@@ -124,8 +126,9 @@ func (s *scheduler) collect(node protocols.Node) {
 	s.spare = woken
 }
 
-// prioritize sets l.priority to the priority of the client's next message, or of its pending
-// disconnection. It reports false if the client has neither.
+// prioritize sets l.priority, which decides how soon the event loop serves this client's
+// connection. The priority is that of the client's next message, or of its pending disconnection.
+// The result is false if the client has neither.
 func (l *Link) prioritize(node protocols.Node) bool {
 	if l.next == len(l.messages) {
 		l.priority = Normal
@@ -135,8 +138,9 @@ func (l *Link) prioritize(node protocols.Node) bool {
 	return true
 }
 
-// serveClients passes clients' messages to the node. Each priority from Urgent down to lowest gets
-// one time slice. serveClients reports whether any client was served.
+// serveClients passes clients' messages to the node, in order of priority. Each priority gets one
+// time slice, from Urgent down to the one given as the argument lowest. The result is true if any
+// client was served.
 func (d *Driver) serveClients(lowest Priority) (served bool) {
 	if d.err != nil {
 		return false
@@ -165,7 +169,8 @@ func (d *Driver) serveClients(lowest Priority) (served bool) {
 	return served
 }
 
-// serveLink passes one expensive message, or a few cheap ones, from a client link to the node.
+// serveLink gives one client connection its turn in the event loop. It passes the connection's
+// queued messages to the node: one if it is expensive to handle, or a few if they are cheap.
 func (d *Driver) serveLink(l *Link) {
 	s, priority := &d.scheduler, l.priority
 	for handled := 1; d.err == nil; handled++ {

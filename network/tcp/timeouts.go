@@ -69,7 +69,8 @@ func (c progressConn) Read(b []byte) (int, error) {
 }
 
 // maxWriteBytes is how many bytes are written to a peer's socket before the write deadline is
-// renewed. It covers an ordinary full frame.
+// renewed. It is large enough that an ordinary batch of messages is written under a single
+// deadline.
 const maxWriteBytes = 2 * fullFrameBytes
 
 // Write implements io.Writer.

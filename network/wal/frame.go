@@ -53,8 +53,9 @@ type frame struct {
 	sequence uint64
 	// syncedSequence is the number of the last frame that was durable when this frame was written.
 	syncedSequence uint64
-	// writes is the number of writes that the node has made up to and including this frame. Peers
-	// compare it to detect a rolled-back disk (see protocols.Disk.Writes).
+	// writes is the total number of disk writes that the node has made up to and including this
+	// frame. Peers remember this count. If it ever decreases, they know that the disk was rolled
+	// back (see protocols.Disk.Writes).
 	writes uint64
 	// bounds is the range of record indices that the log has after this frame.
 	bounds
@@ -68,9 +69,9 @@ type frame struct {
 type bounds struct{ first, next uint64 }
 
 // headerBytes is the size of the header of a frame, one entry in a file of the write-ahead log. The
-// header holds, in big-endian order: its own checksum (4 bytes), the frame's kind (1), and the
-// payload's length and checksum (4 each). Five 8-byte fields of the type frame follow: sequence,
-// syncedSequence, first, next and writes.
+// header is big-endian. It holds its own checksum (4 bytes), the frame's kind (1), the payload's
+// length (4) and the payload's checksum (4). Then come five fields of the struct frame, with 8
+// bytes each: `sequence`, `syncedSequence`, `first`, `next` and `writes`.
 const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
 // castagnoli is the table for the CRC-32C checksums of the write-ahead log.
@@ -131,7 +132,8 @@ type snapshotPointer struct {
 	sum uint32
 }
 
-// encode returns the payload of the frame that points to the snapshot.
+// encode returns p in binary form, as the payload of the write-ahead log entry that says which
+// snapshot file is current.
 func (p snapshotPointer) encode() []byte {
 	return binary.BigEndian.AppendUint32(encodeUint64s(p.file, p.bytes), p.sum)
 }
@@ -153,8 +155,9 @@ func encodeUint64s(all ...uint64) (b []byte) {
 	return b
 }
 
-// encodeIdentity returns the payload of the first frame of a log file: the format version, followed
-// by identity, the text that names the cluster and node that own the log.
+// encodeIdentity returns the payload of the first entry (frame) of a log file. It consists of the
+// format version and the argument `identity`, a text that names the cluster and node that own the
+// log.
 func encodeIdentity(identity string) []byte { return append(encodeUint64s(FormatVersion), identity...) }
 
 // checkIdentity checks the payload of the first frame of a log file. It returns an error unless the
@@ -179,8 +182,9 @@ func checkIdentity(payload []byte, wantIdentity string) error {
 // interrupted. The file is written after each fsync of the log, but is not synced itself. After a
 // power failure it may therefore lag behind the log, but it is never ahead.
 type syncMarker struct {
-	// sequence is the number of the last durable frame, and writes is the node's count of writes at
-	// that frame. bounds is the log's range of indices at the same point.
+	// sequence is the sequence number of the last durable entry (frame) of the log. The field
+	// `writes` is how many disk writes the node had made up to that entry, and `bounds` is the
+	// range of record indices that the log then held.
 	sequence, writes uint64
 	bounds
 }

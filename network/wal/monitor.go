@@ -143,8 +143,9 @@ func (m *Monitor) warnIfStalled() {
 	}
 }
 
-// measure calls operation, a file system call on file, and tracks how long it takes. A nil Monitor
-// only makes the call.
+// measure runs the function operation and records how long it takes, so that a slow disk is
+// noticed. The function makes one file system call, and the parameter file names the file
+// concerned. A nil Monitor only runs the function.
 func (m *Monitor) measure(file string, operation func() error) error {
 	if m == nil {
 		return operation()

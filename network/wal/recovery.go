@@ -23,8 +23,8 @@ import (
 // replayState is the node's stored data as recovery has rebuilt it so far, by replaying the entries
 // (frames) of the write-ahead log.
 type replayState struct {
-	// sequence is the number of the last replayed frame, and writes is the node's count of writes
-	// at that frame.
+	// sequence is the number of the last replayed frame, and writes is the total number of disk
+	// writes that the node had made up to that frame.
 	sequence, writes uint64
 	bounds
 	// log holds the encoded log records, beginning with the one at the log's first index. A damaged
@@ -342,13 +342,13 @@ func (r *replayState) resizeLog(b bounds) {
 	r.bounds = b
 }
 
-// skipMissingFrames handles a gap in the write-ahead log during recovery. f is the first readable
-// entry (frame) after the gap. The method marks as damaged whatever the missing frames may have
-// held.
+// skipMissingFrames handles a gap in the write-ahead log during recovery. It marks as damaged
+// whatever the missing entries (frames) may have held. f is the first readable frame after the gap.
 //
-// If the consensus log grew by one record for each missing frame, the frames held just those
-// records. Otherwise they may have held anything, so the node's metadata (such as its term and
-// vote), its snapshot and the end of its log all count as damaged.
+// Each frame records the length of the consensus log. If that length grew by one record for each
+// missing frame, the frames held just those records. Otherwise they may have held anything, so the
+// node's metadata (such as its term and vote), its snapshot and the end of its log all count as
+// damaged.
 func (r *replayState) skipMissingFrames(f *frame) {
 	r.hasNewDamage = true
 	missing, next := f.sequence-r.sequence-1, f.next
@@ -368,9 +368,10 @@ func (r *replayState) skipMissingFrames(f *frame) {
 	r.resizeLog(bounds{r.first, max(r.first, next)})
 }
 
-// discardLog renames all segments to *.damaged, and returns the state of a disk whose metadata and
-// snapshot are damaged and whose log is empty. It is used when any part of the log could be
-// missing.
+// discardLog gives up on a log that is so damaged that any part of it could be missing. It renames
+// all segment files to *.damaged, and returns a recovered state with an empty log, in which the
+// metadata and the snapshot are marked as damaged. syncedSequence is the number of the last log
+// frame that is known to have been durable.
 func (s *Store) discardLog(syncedSequence uint64) (*replayState, error) {
 	if len(s.segments) == 0 {
 		s.reportDamage("log-*", "is missing")

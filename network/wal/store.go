@@ -60,7 +60,8 @@ type Store struct {
 
 	// The next fields are used by Recover, and afterwards only by the writer goroutine.
 
-	// segments lists the existing segments in order. The last one is open as segmentFile.
+	// segments lists the files (segments) of the write-ahead log in order. Each is a sequence of
+	// checksummed entries called frames. The last one is open as segmentFile.
 	segments []segment
 	// snapshots lists the numbers of the existing snapshot files.
 	snapshots   []uint64
@@ -140,11 +141,12 @@ func New(dir string, options Options) *Store {
 	return s
 }
 
-// Recover opens the store's folder and returns the node's data. Damaged data is listed in the
+// Recover opens the store's folder and returns the node's data. Damaged records are listed in the
 // returned Disk; an error means that the folder cannot be used at all.
 //
-// From then on the store calls report from any goroutine, with mark set to the sequence number of
-// the latest durable Persist request. If the disk fails, one last call passes the error.
+// From then on the store calls the callback report, from any goroutine, whenever writes have become
+// durable. The callback's argument mark is the sequence number of the latest durable Persist
+// request. If the disk fails, one last call passes the error.
 func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, error) {
 	if s.recovered || s.closing {
 		return protocols.Disk{}, errors.New("wal: Recover was called twice, or after Close")
@@ -166,8 +168,8 @@ func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, er
 	return disk, nil
 }
 
-// Advice tells an operator what to do with a folder that its node cannot use. It is meant as the
-// hint of an error.
+// Advice is the hint that is shown to an operator, after the error message, when a node cannot use
+// its data folder.
 const Advice = "if most of the other nodes are serving, move the folder away, and this node gets all data from them; otherwise keep the folders of all nodes, which may hold the only copy of some data, and see quorumlab cluster backup --help"
 
 // replaceFile replaces a small file atomically. The caller syncs the folder.
@@ -198,7 +200,8 @@ func (s *Store) lockFolders() (err error) {
 	return nil
 }
 
-// lockFolder creates a folder and locks it against other processes.
+// lockFolder creates a folder if necessary, and locks it against other processes. Closing the
+// result releases the lock.
 func (s *Store) lockFolder(folder string) (io.Closer, error) {
 	if err := makeFolders(s.fs, folder); err != nil {
 		return nil, describeFolderError(folder, err)

@@ -149,8 +149,9 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 	return s.appendFrame(kindTruncate, nil)
 }
 
-// truncateSegments records in memory that the log's records from fromIndex on were truncated, so
-// that they no longer keep their segment files from being removed.
+// truncateSegments updates the in-memory list of segment files after the log was truncated at
+// fromIndex. A segment file can be deleted only when it holds no live record, and the records from
+// fromIndex on no longer count as live.
 func (s *Store) truncateSegments(fromIndex uint64) {
 	for i := range s.segments {
 		s.segments[i].end = min(s.segments[i].end, fromIndex)
@@ -238,8 +239,8 @@ func (s *Store) sync() error {
 	return nil
 }
 
-// removeObsoleteFiles starts a goroutine that removes the segments without valid records and all
-// snapshots except the current one.
+// removeObsoleteFiles starts a goroutine that deletes the log files (segments) whose records are no
+// longer needed, and all snapshot files except the current one.
 func (s *Store) removeObsoleteFiles() {
 	if !s.removeMu.TryLock() {
 		return // A removal is in flight. The next sync removes the rest.
@@ -271,8 +272,9 @@ func (s *Store) removeObsoleteFiles() {
 	}()
 }
 
-// removeFiles removes the given segments and snapshots. It syncs the folder after each segment,
-// because recovery would take a gap between segments for damage.
+// removeFiles removes the given log segments and snapshots. It syncs the folder after each segment,
+// so that a crash cannot leave a gap between the remaining segments. Recovery would mistake such a
+// gap for damage.
 func (s *Store) removeFiles(segments []segment, snapshots []uint64) error {
 	for _, segment := range segments {
 		if err := errors.Join(s.fs.Remove(s.path(fmt.Sprintf(segmentName, segment.first))), s.fs.SyncFolder(s.logDir())); err != nil {

@@ -94,9 +94,9 @@ func extendVector(vector []byte, count uint64, entries []byte) (extended []byte,
 }
 
 // addFuelMetering rewrites a WebAssembly module so that it counts its calls and loop iterations
-// against a budget, the fuel, and traps when that runs out. It adds two globals: the exported fuel
-// and a scratch value. A WASI command imports no globals, so their indices follow those of the
-// module's own.
+// against a budget, called fuel, and traps when the budget runs out. It adds two global variables:
+// the remaining fuel, which is exported, and a scratch value. A WASI program imports no globals, so
+// the new ones get the indices right after those that the module defines.
 func addFuelMetering(module []byte) ([]byte, error) {
 	const header = "\x00asm\x01\x00\x00\x00"
 	rest, is := bytes.CutPrefix(module, []byte(header))

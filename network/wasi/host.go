@@ -99,8 +99,9 @@ func (h *Host) load(file string, allowNative bool) (external.Program, error) {
 	return nativeProgram(path), err
 }
 
-// compile makes a WebAssembly module count its own work so that an endless loop can be stopped,
-// compiles it to machine code, and checks that it is a WASI command.
+// compile turns the code of a WebAssembly module into a runnable program. It instruments the module
+// with a counter of executed work, so that an endless loop can be stopped, and compiles it to
+// machine code. It also checks that the module is a standalone WASI program.
 func (h *Host) compile(code []byte) (external.Program, error) {
 	code, err := addFuelMetering(code)
 	if err != nil {

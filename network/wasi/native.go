@@ -34,6 +34,8 @@ type nativeProcess struct {
 	failure string
 }
 
+// These constants apply to a user's node program that runs as a native process, rather than as
+// WebAssembly inside the simulator.
 const (
 	// reactionTime is how long the simulator waits for a native process's output after writing a
 	// line of input to it.
@@ -84,7 +86,7 @@ func (n nativeProgram) Start(uint64) external.Process {
 	return p
 }
 
-// fail records the process's failure unless one is recorded already.
+// fail records why the external program has failed. Only the first reason is kept.
 func (p *nativeProcess) fail(failure string) {
 	p.lock.Lock()
 	defer p.lock.Unlock()

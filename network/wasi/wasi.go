@@ -51,7 +51,8 @@ type instance struct {
 	// uptime is the simulated time since the program started. skew is the node's wall clock minus
 	// uptime.
 	uptime, skew time.Duration
-	// yields counts the program's calls of sched_yield since the simulator last resumed it.
+	// yields counts the program's calls of the WASI function sched_yield since the simulator last
+	// resumed the program.
 	yields int
 	// failure says why the program has ended or must be aborted. It is "" until then.
 	failure string
@@ -315,8 +316,10 @@ func (p *instance) prestatName(args []uint64) errno {
 	return success
 }
 
-// pathOpen implements WASI's path_open. It succeeds only if the open flags, args[4], ask to create
-// the file. It then stores at the address args[8] a descriptor that is an alias of standard error.
+// pathOpen implements WASI's path_open. The simulated program has no real files, so it can only
+// create new ones, and what it writes to them goes to its standard error. pathOpen therefore fails
+// unless the open flags, args[4], ask to create the file. It stores the new descriptor at the
+// address args[8].
 func (p *instance) pathOpen(args []uint64) errno {
 	if create := args[4]&1 != 0; !create {
 		return errNoEntry

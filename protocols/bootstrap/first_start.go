@@ -45,8 +45,9 @@ func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	return unanimous
 }
 
-// completeBootstrap records, in memory, that the initial members have agreed to start a new cluster
-// with the given disks. The caller must make that decision durable.
+// completeBootstrap records, in memory, that the initial members have agreed to start a new
+// cluster. disks identifies the disk that each member has at that moment. The caller must make the
+// decision durable.
 func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
 	n.Label.InitialDisks, n.Label.Complete = disks, true
 	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})

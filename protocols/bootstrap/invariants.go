@@ -10,8 +10,8 @@ import (
 )
 
 // invariants returns the two properties that this package guarantees. First, all nodes agree on
-// which disks the members had when the cluster first started. Second, a disk that was replaced by
-// an older copy is detected if a peer has seen a newer state of it.
+// which disks the members had when the cluster first started. Second, if a disk is restored from a
+// backup, the loss of its later writes is detected, provided that some peer knew of them.
 func invariants() []protocols.Invariant {
 	return []protocols.Invariant{
 		{
@@ -35,27 +35,30 @@ func invariants() []protocols.Invariant {
 	}
 }
 
-// InitialDisksWatcher checks the invariant "bootstrap-once": all nodes agree on the disks with
-// which the cluster started, unless every member that knew them has lost its disk.
+// InitialDisksWatcher checks the invariant "bootstrap-once", which says that a cluster is formed
+// only once. When it first starts, its members record the IDs of each other's disks. All nodes must
+// agree on that list, unless every member that recorded it has lost its disk.
 type InitialDisksWatcher struct {
 	// InitialDisks identifies the disks that the members had when the cluster first started, as
 	// reported by the first node that decided on them. It is nil until that report.
 	InitialDisks []InitialDisk
 	// Holders has an entry for each member that has durably recorded the cluster's first start. The
-	// value is the simulator's ID of the disk that holds the record.
+	// value is the member's entry in Entropy at that time, and identifies the disk that holds the
+	// record.
 	Holders map[protocols.NodeID]uint64
-	// Entropy holds the simulator's ID of the disk with which each node last started. The ID
-	// changes when the disk is wiped or rolled back.
+	// Entropy holds the value of Boot.Entropy from each node's latest boot. That number changes
+	// only when the node's disk is wiped or rolled back, so this check uses it to tell disks apart.
 	Entropy map[protocols.NodeID]uint64
 	// Forgotten is true once every member that knew which disks the cluster started with has lost
 	// its disk. Nothing is guaranteed after that.
 	Forgotten bool
 }
 
-// Observe checks that all nodes agree on which disks the members had when the cluster first
-// started. event is a node's report that it has booted or has decided on those disks. Observe
-// returns a violation if a decision differs from an earlier one. exercised is true if there was an
-// earlier one to compare with.
+// Observe checks that all nodes agree on the IDs of the disks with which the cluster's members
+// first started. Each node keeps such a list in order to recognize replaced disks. event is a
+// node's report that it has booted, or that it has adopted a list. Observe returns a violation if
+// that list differs from one adopted earlier. exercised is true if there was an earlier list to
+// compare with.
 func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	switch value := event.Value.(type) {
 	case Boot:
@@ -85,10 +88,11 @@ func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool
 	return exercised, violation
 }
 
-// RollbackWatcher checks the invariant "rollback-detected", which concerns disks that were replaced
-// by an older copy. A node with such a disk must not talk to a peer that has seen a newer state of
-// it, and no node may report a rollback that did not happen. The watcher reconstructs the true
-// history of every disk from the nodes' reports of their starts.
+// RollbackWatcher checks the invariant "rollback-detected". A disk is rolled back if it has lost
+// its latest writes, as when it is restored from a backup. A node with such a disk must not talk to
+// a peer that knows of the lost writes, and no node may report a rollback that did not happen. The
+// watcher reconstructs the true history of every disk from what the nodes report each time they
+// start.
 type RollbackWatcher struct {
 	// Nodes holds the history of each node that has booted.
 	Nodes map[protocols.NodeID]NodeHistory
@@ -104,10 +108,10 @@ type NodeHistory struct {
 	Evidence []Observation
 }
 
-// Observe checks, from a node's report about itself, that rolled-back disks (those replaced by an
-// older copy) are detected correctly. There are two possible violations: the node talks to a peer
-// that has seen a newer state of the node's disk, or the node reports a rollback that did not
-// happen. exercised is true if the report was relevant to either check.
+// Observe checks that nodes correctly detect a rollback of their disks, such as the restore of a
+// backup. event is a node's report about itself. Two things are violations: the node talks to a
+// peer that has seen a newer state of the node's disk, or the node reports a rollback that did not
+// happen. The first result is true if the report was relevant to either check.
 func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	history := w.Nodes[event.Node]
 	switch value := event.Value.(type) {
@@ -139,9 +143,10 @@ func (w *RollbackWatcher) Observe(event protocols.NoteEvent) (exercised bool, vi
 	return exercised || event.Kind == RolledBack, violation
 }
 
-// addEvidence records, for the check that disk rollbacks are detected, that this node has saved o,
-// a state in which it saw a peer's disk. It keeps h.Evidence sorted, so that the order does not
-// depend on the timing of events.
+// addEvidence records that the node has saved o, its observation of how far a peer's disk had
+// advanced. With such an observation the node can detect a later rollback of the peer's disk, and
+// an invariant checks that it does. h.Evidence is kept sorted, so that its order does not depend on
+// the timing of events.
 func (h *NodeHistory) addEvidence(o Observation) {
 	i, found := slices.BinarySearchFunc(h.Evidence, o, func(a, b Observation) int {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.Incarnation, b.Incarnation))
@@ -158,9 +163,9 @@ func (h *NodeHistory) wasReplaced() bool {
 	return slices.ContainsFunc(h.Boots, func(b Boot) bool { return b.Entropy != h.Boots[0].Entropy })
 }
 
-// hasLost reports whether the node's disk has been rolled back past o, a state in which a peer once
-// saw that disk. o names one start of the node and a number of writes. The state is lost if the
-// disk no longer records that start, or records fewer writes for it.
+// hasLost reports whether the node's disk has been rolled back to before a state that a peer once
+// saw. o describes that state by one of the node's boots and the number of disk writes made by
+// then. The state is lost if the disk no longer records that boot, or records fewer writes for it.
 func (h *NodeHistory) hasLost(o Observation) bool {
 	ancestor, writesAtEnd := h.Boots[len(h.Boots)-1].Incarnation, uint64(math.MaxUint64)
 	for _, boot := range slices.Backward(h.Boots) {

@@ -6,9 +6,12 @@ import (
 	"quorumlab/protocols"
 )
 
+// These constants limit the bookkeeping with which nodes detect that a disk has lost writes, for
+// example because it was restored from a backup.
 const (
-	// maxIncarnations is how many of a node's latest starts its disk remembers. If a peer last saw
-	// an even earlier start, the disk counts as rolled back, which is safe.
+	// maxIncarnations is how many of a node's most recent process starts are recorded on its disk.
+	// If a peer last saw the node in a start that is no longer recorded, the disk is assumed to
+	// have lost writes, which errs on the safe side.
 	maxIncarnations = 1000
 	// maxDisksPerPeer limits how many different disks of one peer a node keeps records of. More
 	// than one is needed because an operator may put back a disk that had been replaced.
@@ -16,8 +19,8 @@ const (
 )
 
 // Label is the record on a node's disk that identifies the disk and the cluster. It also holds the
-// latest state that the node has seen of each peer's disk, so that a peer can find out that its
-// disk was replaced by an older copy.
+// latest state that the node has seen of each peer's disk. A peer whose disk was restored from a
+// backup can thus learn that it has lost writes.
 type Label struct {
 	// Serial is a random number that identifies this disk. It is never 0, and it changes when the
 	// disk turns out to have lost data.
@@ -31,8 +34,8 @@ type Label struct {
 	// Incarnations lists the node's most recent boots since the disk got its current serial number.
 	// The current boot is last.
 	Incarnations []Incarnation
-	// Writes is the number of durable writes that the disk held when this record was saved. A log
-	// with fewer writes has been rolled back.
+	// Writes is the number of durable writes that the disk held when this record was saved. If the
+	// disk is later found to hold fewer, its log was restored from a backup.
 	Writes uint64
 	// Observations holds what the node has seen of its peers' disks, ordered by node. Among the
 	// disks of one peer, the most recently seen is first.
@@ -103,10 +106,10 @@ func (l *Label) currentIncarnation() Incarnation {
 	return l.Incarnations[len(l.Incarnations)-1]
 }
 
-// isBehind reports whether this disk must have been replaced by an older copy, given o, a state in
-// which a peer once saw it. That is so if the peer saw a start of this node that the disk does not
-// record, or more writes than the disk records for that start. writeCount is the number of writes
-// that the disk holds now.
+// isBehind reports whether this disk must have been rolled back, for example by restoring a backup.
+// o is a state in which a peer once saw the disk. The disk was rolled back if the peer saw a boot
+// of this node that the disk does not record, or more writes during that boot than the disk
+// records. writeCount is the number of writes that the disk holds now.
 func (l *Label) isBehind(o Observation, writeCount uint64) bool {
 	if o.Serial != l.Serial {
 		return false
@@ -121,8 +124,9 @@ func (l *Label) isBehind(o Observation, writeCount uint64) bool {
 	return o.Writes > writeCount
 }
 
-// observationsOf returns the range l.Observations[start:end] that describes the disks of peer. If
-// there are no such entries, start and end are the index at which they would be inserted.
+// observationsOf finds the entries of l.Observations that record what this node has seen of one
+// peer's disks. They are l.Observations[start:end]. If there are none, start and end are both the
+// index at which they would be inserted.
 func (l *Label) observationsOf(peer protocols.NodeID) (start, end int) {
 	for start < len(l.Observations) && l.Observations[start].Node < peer {
 		start++
@@ -134,8 +138,9 @@ func (l *Label) observationsOf(peer protocols.NodeID) (start, end int) {
 	return start, end
 }
 
-// observeIncarnation records which disk a peer is using and the ID of the peer's latest boot, both
-// given in o. It reports false, and changes nothing, if both are already recorded as the latest.
+// observeIncarnation updates what this node durably remembers about a peer: which disk the peer
+// uses, and the ID of its latest boot. o holds both. The result is false if they were already
+// recorded, so that nothing has changed.
 func (l *Label) observeIncarnation(o Observation) bool {
 	start, end := l.observationsOf(o.Node)
 	if start < end && l.Observations[start].Serial == o.Serial && l.Observations[start].Incarnation == o.Incarnation {
@@ -151,8 +156,9 @@ func (l *Label) observeIncarnation(o Observation) bool {
 	return true
 }
 
-// observeWrites records that a peer's current disk holds at least the given number of writes. It
-// reports whether that is more than was known.
+// observeWrites records that a peer has made at least the given number of durable writes to its
+// current disk. If the peer later has fewer, its disk was rolled back. The result is true if the
+// number is higher than the one recorded before.
 func (l *Label) observeWrites(peer protocols.NodeID, writes uint64) bool {
 	start, end := l.observationsOf(peer)
 	if start == end || l.Observations[start].Writes >= writes {

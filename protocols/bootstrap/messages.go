@@ -2,16 +2,18 @@ package bootstrap
 
 import "quorumlab/protocols"
 
-// Hello describes the sender's disk and what the sender knows about the receiver's disks. It is
-// the first message in each direction of every connection, and it is sent again when its content
-// has changed or the receiver needs a fresh answer.
+// Hello is the handshake message by which nodes form a cluster and detect a disk that was wiped or
+// restored from an outdated backup. It describes the sender's disk and what the sender knows about
+// the receiver's disks. It is the first message in each direction of every connection. It is sent
+// again when its content has changed or the receiver needs a fresh answer.
 type Hello struct {
 	// Round is a version number for the fields Serial and InitialDisks of this message. It is 1
 	// after each start of the sender, and grows whenever either field changes.
 	Round uint64
 	// Echo acknowledges the last Hello that the sender has received on this connection, by
-	// repeating its Round. It is 0 if none has arrived. Before it sends an acknowledgement, the
-	// sender has checked against that Hello that its own disk is not an older copy.
+	// repeating its Round. It is 0 if none has arrived. An acknowledgement also means that the
+	// sender has checked the Observations in that Hello, and that they show no rollback of the
+	// sender's own disk.
 	Echo uint64
 	// Serial is the random number that identifies the sender's disk.
 	Serial uint64
@@ -54,17 +56,17 @@ const (
 	// knows which disks the members had when the cluster first started. The note's value lists
 	// those disks.
 	Bootstrapped protocols.NoteKind = "bootstrapped"
-	// Linked is the kind of note (a node's report about itself) which says that consensus messages
-	// can now pass to and from a peer. Both nodes have then checked that their disks are not older
-	// copies. The note's value is a Link, which names the peer.
+	// Linked is the kind of note which says that consensus messages can now pass to and from a
+	// peer. Both nodes have then checked that neither one's disk has been rolled back to an earlier
+	// state, as by restoring a backup. The note's value is a Link, which names the peer.
 	Linked protocols.NoteKind = "linked"
 	// Observed is the kind of note (a node's report about itself) which says that the node has
 	// durably saved what it has seen of its peers' disks. The note's value is the saved
 	// []Observation.
 	Observed protocols.NoteKind = "observed"
-	// RolledBack is the kind of note (a node's report about itself) which says that the node's disk
-	// has turned out to be an older copy. The note's text, BeforeStart or WhileRunning, says
-	// whether the consensus protocol had already used the disk.
+	// RolledBack is the kind of note which says that the node's disk has turned out to be rolled
+	// back to an earlier state, as by restoring a backup. The note's text, BeforeStart or
+	// WhileRunning, says whether the consensus protocol had already used the disk.
 	RolledBack protocols.NoteKind = "rolled-back"
 	// OtherMembers is the kind of note (a node's report about itself) which says that a peer wants
 	// to start the cluster with different initial members than this node does. The note's value is
@@ -87,12 +89,12 @@ const (
 	WhileRunning = "while the protocol was running"
 )
 
-// Boot describes a node's disk as the node found it at a start. The node reports it for the
-// invariant checks.
+// Boot describes what a node found on its disk when it started. The node reports it to the
+// invariant checkers, which verify that disks that have lost writes are detected.
 type Boot struct {
-	// Entropy is the random number that the node was given at this start (protocols.Disk.Serial).
-	// In the simulator it changes exactly when the node's disk is wiped or rolled back, so the
-	// invariant checks use it to know what really happened.
+	// Entropy is the seed from which the node derives random IDs at this start. The node receives
+	// it in protocols.Disk.Serial. The simulator changes this seed exactly when it wipes or rolls
+	// back the node's disk, so a new value tells the checkers that the disk was replaced.
 	Entropy uint64
 	// Incarnation is the random ID of this start of the node.
 	Incarnation uint64
@@ -100,8 +102,8 @@ type Boot struct {
 	Previous uint64
 	// Writes is the number of writes on the disk.
 	Writes uint64
-	// Complete is true if the disk records that the members have agreed on the cluster's first
-	// start.
+	// Complete is true if the disk records that the cluster has been formed: its initial members
+	// have agreed on which disk each of them started with.
 	Complete bool
 }
 

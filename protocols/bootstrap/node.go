@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// maxStartDelay is the longest time that a starting node waits for silent peers, which might
-	// tell it that its disk is an older copy. It allows for several round trips on a very slow
-	// link.
+	// maxStartDelay is the longest time that a starting node waits for its peers to answer. Their
+	// answers might reveal that the node's disk was restored from an outdated backup. The delay
+	// allows for several round trips on a very slow link.
 	maxStartDelay = 4 * time.Second
 	// minStragglerDelay is the least time that a starting node waits for its remaining peers once
 	// one peer has answered. On slow links it waits twice as long as that answer took.
@@ -20,13 +20,15 @@ const (
 	// retryInterval is the shortest pause before a node that is waiting for a new cluster to form
 	// contacts an unreachable peer again. The longest pause is twice as long.
 	retryInterval = 200 * time.Millisecond
-	// saveDelay is the longest time that a node waits before it saves a peer's reported number of
-	// disk writes to its own disk.
+	// saveDelay is the longest time that a node keeps a peer's count of disk writes only in memory
+	// before saving it. The count serves to detect that the peer's disk was restored from an
+	// outdated backup.
 	saveDelay = 10 * time.Second
 )
 
-// The timers that this package sets: to stop waiting for peers at a start, to contact peers again,
-// and to save what was seen of their disks. All other timers belong to the wrapped consensus node.
+// These are the timers that this package sets. startTimer ends a starting node's wait for its
+// peers. retryTimer makes the node contact its peers again. saveTimer makes it save how many disk
+// writes each peer has reported. All other timers belong to the wrapped consensus node.
 var (
 	startTimer = protocols.Timer{Name: "bootstrap-start"}
 	retryTimer = protocols.Timer{Name: "bootstrap-retry"}
@@ -37,7 +39,8 @@ var (
 // halted.
 type Phase string
 
-// The phases of the wrapped consensus node, in the order in which they occur.
+// These are the phases of a Node, in the order in which they occur. A Node wraps a consensus node,
+// and lets it run only once the cluster is formed and the disk has been checked for lost writes.
 const (
 	// Starting means that the wrapped consensus node has not been started yet.
 	Starting Phase = "starting"
@@ -49,8 +52,8 @@ const (
 )
 
 // Node wraps a consensus node, and starts it once the initial members have agreed to form the
-// cluster. It also protects against a disk that was replaced by an older copy: the wrapped node may
-// talk only to peers that have seen no newer state of its disk.
+// cluster. It also protects against a disk that was restored from a backup and so has lost writes:
+// the wrapped node may talk only to peers that have not seen a newer state of this node's disk.
 type Node struct {
 	// Inner is the wrapped node, which runs the consensus protocol.
 	Inner protocols.Node
@@ -67,8 +70,9 @@ type Node struct {
 	Label Label
 	// Peers holds the state of the connection with each other node.
 	Peers []Peer
-	// Round is the version number that the node sends in its Hello messages. It grows whenever the
-	// disk's serial number or the proposal for the cluster's initial disks changes.
+	// Round is the version number of this node's Hello, the message in which it describes its disk
+	// to peers. It grows whenever the disk's serial number changes, or the node's proposal for
+	// which disks the cluster starts with.
 	Round uint64
 	// Entropy is the random number that the node was given when it booted. The node derives from it
 	// the ID of this boot and any new serial number for its disk.
@@ -79,8 +83,8 @@ type Node struct {
 	Recovered protocols.Disk
 	// BootTime is the clock reading at which the node booted.
 	BootTime time.Duration
-	// StartDelayOver is true if the starting node has stopped waiting for peers that might tell it
-	// that its disk is an older copy.
+	// StartDelayOver is true once the booting node has stopped waiting for its peers. It waits
+	// because a peer might reveal that this node's disk was restored from a backup.
 	StartDelayOver bool
 	// MissingMembers lists the initial members that had not answered at the last attempt to form
 	// the cluster.
@@ -103,20 +107,23 @@ type Node struct {
 
 // PendingPersist describes a request to write to disk that is not durable yet.
 type PendingPersist struct {
-	// IsLabel is true if the request saves this package's own state (Label), and false if it comes
-	// from the wrapped consensus node.
+	// IsLabel is true if the request saves the Label, the record that identifies the node's disk
+	// and cluster. It is false if the request comes from the consensus node that this package
+	// wraps.
 	IsLabel bool
 	// InnerMark is the sequence number that the wrapped consensus node gave the request.
 	InnerMark uint64
 	// Writes is the amount by which the request raises the disk's count of durable writes.
 	Writes uint64
-	// Observations are the records about peers' disks that the request saves.
+	// Observations are the records that the request saves of how far each peer's disk had advanced.
+	// They serve to detect a later rollback of such a disk.
 	Observations []Observation
 }
 
-// New returns a node that forms the cluster and checks for a rolled-back disk before it starts the
-// consensus node inner. inner must not have received any event. New reads only the fields Self,
-// Nodes and Members of config.
+// New wraps the consensus node `inner`, which must not have received any event yet. Before the
+// wrapper starts that node, it forms the cluster with its peers, and checks that the disk has not
+// been rolled back to an earlier state. New reads only config.Self, config.Nodes and
+// config.Members.
 func New(config protocols.Config, inner protocols.Node) *Node {
 	n := &Node{Inner: inner, Self: config.Self, Members: slices.Clone(config.Voters()), Phase: Starting}
 	for _, id := range config.Nodes {
@@ -135,8 +142,9 @@ func (n *Node) Unwrap() protocols.Node {
 	return n.Inner
 }
 
-// IsSavingLabel reports whether a write of the node's Label, which identifies its disk and records
-// the state of its peers' disks, is not durable yet.
+// IsSavingLabel reports whether the node is waiting for a write of its Label to become durable. The
+// Label is a record that identifies the node's disk and holds what the node knows about its peers'
+// disks.
 func (n *Node) IsSavingLabel() bool {
 	return slices.ContainsFunc(n.Pending, func(p PendingPersist) bool { return p.IsLabel })
 }
@@ -172,9 +180,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// onRecovered handles a boot of the node with the given disk: it generates a unique ID for this
-// boot and saves it. The node contacts its peers only once that ID is on disk, because a peer must
-// never see a boot that a crash could erase.
+// onRecovered handles a start of the node, whose disk has the given content. It generates a unique
+// ID for this start and writes the ID to disk. The node contacts its peers only once the write is
+// durable, so that no peer learns an ID that a crash could make the node forget.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	label, _ := disk.Label.(Label)
 	n.Label, n.Entropy, n.Writes, n.BootTime = label.clone(), disk.Serial, disk.Writes, now
@@ -206,16 +214,16 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.saveLabelAndWait(out)
 }
 
-// drawID returns a new ID for a boot or a disk, from 1 to math.MaxInt64. No peer has seen the ID
-// before, even if the node's disk was rolled back.
+// drawID returns a new ID, from 1 to math.MaxInt64, with which to identify this boot of the node or
+// its disk. No peer has seen the ID before, even if the node's disk was restored from a backup.
 func (n *Node) drawID() uint64 {
 	n.Label.Draws++
 	return max(1, (bits.RotateLeft64(n.Entropy, 20)+n.Label.Draws)&math.MaxInt64)
 }
 
-// changeSerial gives the node's disk a new serial number, so that peers treat it as a new disk. A
-// starting node normally waits for its peers to tell it whether its disk was rolled back. That
-// cannot be so for a new disk, so changeSerial also ends the wait.
+// changeSerial gives the node's disk a new serial number, so that peers treat it as a new disk. It
+// also ends the wait at startup in which a node asks its peers whether its disk was rolled back to
+// an earlier state. A new disk has no earlier state.
 func (n *Node) changeSerial() {
 	n.Label.Serial = n.drawID()
 	n.Label.Incarnations = []Incarnation{n.Label.currentIncarnation()}
@@ -239,8 +247,9 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 	return true
 }
 
-// advance does everything that the node's state allows after an event: it takes the next step in
-// forming the cluster, starts the wrapped consensus node, and brings its peers up to date.
+// advance runs after each event and does any work that has become possible. It takes the next step
+// in forming a new cluster, starts the consensus node that n wraps, and tells the peers about
+// changes in this node's state.
 func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	if n.BarrierMark != 0 || n.Phase == Halted {
 		return
@@ -257,9 +266,9 @@ func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// mayStart reports whether the starting node has waited long enough for peers that might tell it
-// that its disk is an older copy. That is so when every peer has answered or was unreachable, or
-// when the wait has timed out.
+// mayStart reports whether a starting node can stop waiting for its peers. The node asks them
+// whether its disk has lost writes, as after a restore from a backup. The wait ends when every peer
+// has answered or was unreachable, or after a timeout.
 func (n *Node) mayStart() bool {
 	return n.StartDelayOver || !slices.ContainsFunc(n.Peers, func(p Peer) bool { return !p.HasAnswered && !p.WasUnreachable })
 }
@@ -281,11 +290,11 @@ func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	n.stepInner(now, protocols.Recovered{Disk: disk}, out)
 }
 
-// stepInner passes event to the wrapped consensus node, if that node is running, and then adjusts
-// its outputs in out. It renumbers the disk writes, because n writes to the same disk. It holds
-// back messages to a peer until the handshake with that peer is complete. Before each message, it
-// tells the peer the disk's count of writes if that has changed, so that the peer can later detect
-// a rollback of the disk.
+// stepInner passes an event to the wrapped consensus node, if that node is running, and then
+// adjusts that node's outputs in out in three ways. Disk writes get new sequence numbers, because
+// the wrapper writes to the same disk. Messages to a peer are held back until the handshake with
+// that peer is complete. And if the disk's count of writes has changed, a message is preceded by
+// the new count, so that the peer can later detect a rollback of the disk.
 func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Phase != Running {
 		return
@@ -317,9 +326,9 @@ func (n *Node) stepInner(now time.Duration, event protocols.Event, out *protocol
 	}
 }
 
-// countWrites returns how much the given writes add to the disk's write counter, by which peers
-// detect that a disk was replaced by an older copy. Each write counts as one, except for snapshots
-// that only compact the log.
+// countWrites returns how much the given writes add to the disk's write counter. Each write counts
+// as one, except that snapshots which only compact the log count as none. Peers remember this
+// counter: if it ever decreases, they know that the disk was restored from a backup.
 func countWrites(writes []protocols.Write) (count uint64) {
 	for _, write := range writes {
 		if snapshot, ok := write.(protocols.SaveSnapshot); !ok || !snapshot.Redundant {
@@ -329,9 +338,9 @@ func countWrites(writes []protocols.Write) (count uint64) {
 	return count
 }
 
-// saveLabel requests a write of the node's Label, which identifies its disk and records the state
-// of its peers' disks. Writes reach the disk in order, so the Label is durable before anything that
-// the wrapped node writes later.
+// saveLabel requests a write of the node's Label, the record that identifies its disk and says what
+// it knows about its peers' disks. Writes reach the disk in order, so the Label is durable before
+// any later write of the consensus protocol that n wraps.
 func (n *Node) saveLabel(out *protocols.Effects) {
 	if n.LabelDirty {
 		out.CancelTimer(saveTimer)
@@ -352,9 +361,10 @@ func (n *Node) saveLabelAndWait(out *protocols.Effects) {
 	n.Round++
 }
 
-// onPersisted is called when all disk writes up to the sequence number mark are durable. It tells
-// the wrapped consensus node which of its writes are among them, and resumes any work that was
-// waiting for n's own writes.
+// onPersisted is called when disk writes have become durable; the parameter mark is the sequence
+// number of the last of them. The wrapper n and the consensus node inside it share the disk.
+// onPersisted tells the consensus node which of its writes are durable, and resumes any work that
+// was waiting for the wrapper's own writes.
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	completed := len(n.Pending) - int(n.LastMark-mark)
 	var innerMark uint64

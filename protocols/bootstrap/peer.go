@@ -12,8 +12,10 @@ import (
 // connection broke.
 const maxHeldMessages = 256
 
-// Peer is the state of a bootstrap node's connection with another node. A broken connection resets
-// everything except ID, HasAnswered and WasUnreachable.
+// Peer is this node's state for its connection with one other node. Before consensus messages may
+// pass, the two nodes exchange Hello messages to check that neither disk has lost writes, as after
+// a restore from a backup. A broken connection resets everything except ID, HasAnswered and
+// WasUnreachable.
 type Peer struct {
 	// ID identifies the other node.
 	ID protocols.NodeID
@@ -28,10 +30,10 @@ type Peer struct {
 	// Hello is the last handshake message from the peer, which describes both nodes' disks. Its
 	// Round is 0 if none has arrived.
 	Hello Hello
-	// SentRound is the version number (Hello.Round) of the last Hello that was sent to the peer, or
-	// 0.
+	// SentRound is the sequence number (Hello.Round) of the last Hello that was sent to the peer,
+	// or 0.
 	SentRound uint64
-	// SentEcho is the version number of the peer's Hello that this node has last acknowledged, or
+	// SentEcho is the sequence number of the peer's Hello that this node has last acknowledged, or
 	// 0.
 	SentEcho uint64
 	// SentRunning is true if the peer was told that this node has started its consensus protocol.
@@ -39,10 +41,9 @@ type Peer struct {
 	// ReportedWrites is the number of this node's durable writes that the peer was last told.
 	ReportedWrites uint64
 	// IsOpen is true if consensus messages may pass in both directions, because both nodes are
-	// running and have checked that their disks are not older copies.
+	// running and have checked their disks for lost writes.
 	IsOpen bool
-	// Held holds the consensus messages for the peer that wait until both nodes have checked that
-	// their disks are not older copies.
+	// Held holds the consensus messages for the peer that wait until IsOpen is true.
 	Held []protocols.Message
 }
 
@@ -83,8 +84,9 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 	}
 }
 
-// onHello handles a peer's description of both nodes' disks. It checks whether this node's disk has
-// been rolled back since the peer last saw it, and records the state of the peer's disk.
+// onHello handles the handshake message m, in which the peer p describes its own disk and what it
+// last knew of this node's disk. From the latter, this node detects whether its disk has been
+// rolled back to an earlier state. It also records the state of the peer's disk.
 func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effects) {
 	p.Hello, p.NeedsContact = m, true
 	if !n.StartDelayOver && !slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.HasAnswered }) {
@@ -114,15 +116,16 @@ func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effec
 	}
 }
 
-// isOtherCluster reports whether this node and the sender of m belong to different clusters, which
-// first started with different disks.
+// isOtherCluster reports whether this node and the sender of m belong to different clusters. A
+// cluster is identified by the disks that its nodes had when it was first formed.
 func (n *Node) isOtherCluster(m Hello) bool {
 	return n.Label.Complete && m.Complete && !slices.Equal(m.InitialDisks, n.Label.InitialDisks)
 }
 
-// onRollback is called when the node's disk turns out to have been replaced by an older copy. It
-// gives the disk a new serial number, so that peers treat it as a new disk. If the wrapped
-// consensus node is already running on the outdated state, it is halted.
+// onRollback is called when this node's disk turns out to have lost its latest writes, as after a
+// restore from a backup. It gives the disk a new serial number, so that peers treat it as a new
+// disk. If the wrapped consensus node is already running on the outdated state, that node is
+// halted.
 func (n *Node) onRollback(out *protocols.Effects) {
 	when := BeforeStart
 	if n.Phase == Running {
@@ -133,8 +136,9 @@ func (n *Node) onRollback(out *protocols.Effects) {
 	n.saveLabelAndWait(out)
 }
 
-// observeWrites records how many writes a peer's disk holds. The number changes with every fsync of
-// the peer, so this node saves it to its own disk only after a delay.
+// observeWrites records the number of disk writes that a peer has reported. A lower number later on
+// reveals that the peer's disk was restored from an outdated backup. The number changes with every
+// fsync of the peer, so this node saves it to its own disk only after a delay.
 func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocols.Effects) {
 	if n.Label.observeWrites(peer, writes) && !n.LabelDirty {
 		n.LabelDirty = true
@@ -142,9 +146,9 @@ func (n *Node) observeWrites(peer protocols.NodeID, writes uint64, out *protocol
 	}
 }
 
-// onDisconnected resets the state of a broken connection. The peer may have stopped to have its
-// disk replaced by an older copy. So that this can be detected, the node saves at once what it has
-// seen of its peers' disks.
+// onDisconnected resets the state of a broken connection to a peer. It also saves to disk, at once,
+// how many writes each peer is known to have made. If the peer returns with a disk restored from a
+// backup, the saved count reveals that the peer has lost writes.
 func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *protocols.Effects) {
 	if e.Peer > protocols.MaxNodeID { // The peer is a client.
 		n.stepInner(now, e, out)
@@ -165,9 +169,10 @@ func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *
 	n.advance(now, out)
 }
 
-// updatePeer advances the handshake with the peer p, in which each side checks that its own disk is
-// not older than the other side remembers. It sends p a Hello if p needs one. Once both sides have
-// passed the check and are running, it lets consensus messages through.
+// updatePeer advances the handshake with the peer p. In the handshake, each node checks that its
+// own disk still has all the writes that the other node remembers it having. updatePeer sends p a
+// Hello, the handshake's message, if one is due. Once both nodes have passed the check and are
+// running, it lets consensus messages through.
 func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	if !p.NeedsContact {
 		return
@@ -200,16 +205,18 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	p.Held = nil
 }
 
-// reportProgress returns the effect that sends p the current number of durable writes on this
-// node's disk. It records that number in p.ReportedWrites.
+// reportProgress returns the action of sending a message to the peer p. The message says how many
+// writes this node's disk has made durable, so that the peer can later notice if the disk is
+// restored from a backup. The number is also recorded in p.ReportedWrites.
 func (n *Node) reportProgress(p *Peer) protocols.Effect {
 	p.ReportedWrites = n.Writes
 	return protocols.Send{To: p.ID, Message: Progress{Writes: n.Writes}}
 }
 
 // connectForHeldMessages starts the handshake with each peer for which consensus messages are
-// waiting. If too many are waiting, it drops them, which looks to the wrapped consensus node like a
-// failed attempt to connect.
+// queued; such messages are held back until the handshake is done. If too many messages are queued
+// for a peer, they are dropped. To the wrapped consensus node, that looks like a failed attempt to
+// connect.
 func (n *Node) connectForHeldMessages(now time.Duration, out *protocols.Effects) {
 	for i := range n.Peers {
 		p := &n.Peers[i]

@@ -120,7 +120,8 @@ func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 }
 
 // Mutants returns all deliberate bugs for mutation testing: those of each protocol, then those of
-// the applications that run on top of ZooKeeper, and then those that apply to any protocol.
+// the example programs that use ZooKeeper, such as a lock client, and then those that apply to any
+// protocol.
 func (c Catalog) Mutants() []protocols.Mutant {
 	var all []protocols.Mutant
 	for i := range c {

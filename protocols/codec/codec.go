@@ -195,8 +195,8 @@ func (e *Encoder) Pieces(v any, size int, emit func(piece []byte) error) error {
 	return e.open().AppendPieces(v, size, emit)
 }
 
-// open returns the Codec that does the Encoder's work, and creates it on first use. That Codec
-// registers types as it meets them.
+// open returns the Encoder's underlying Codec, and creates it on first use. That Codec needs no
+// list of types in advance: it registers each type when it first encodes a value of it.
 func (e *Encoder) open() *Codec {
 	if e.codec == nil {
 		e.codec = newCodec()

@@ -10,9 +10,10 @@ import (
 	"unicode/utf8"
 )
 
-// maxGrowth is the largest factor by which a struct's encoding may grow from one version of the
-// program to another. With it, the decoder can bound how many structs from an older version fit
-// into its input, and reject a list or map that claims to have more.
+// maxGrowth is the largest factor by which a struct's encoding may grow as later versions of the
+// program add fields. An older version's struct thus takes at least the current minimum size
+// divided by maxGrowth. The decoder uses that bound to reject a list or map that claims more
+// structs than its input could hold.
 const maxGrowth = 4
 
 // Decode returns the value that b encodes in the codec's canonical (deterministic) form of CBOR. An

@@ -95,10 +95,10 @@ func (d *differ) walk(before, after reflect.Value, depth int) {
 	}
 }
 
-// within compares before and after, which are the same field or element of two larger values, and
-// records their differences. name returns the step that leads to that part, such as ".Log" or
-// "[3]", which is put in front of each difference's path. It is a function so that it costs nothing
-// for parts that are equal.
+// within compares one field or element of two larger values, and records the differences. Its first
+// two arguments are the old and the new value of that part. The callback name returns the part's
+// piece of the path, such as ".Log" or "[3]", which is put in front of each difference's path. It
+// is a callback so that equal parts cost no string formatting.
 func (d *differ) within(before, after reflect.Value, depth int, name func() string) {
 	known := len(d.changes)
 	if d.walk(before, after, depth); len(d.changes) > known {

@@ -28,8 +28,9 @@ func (c *Codec) AppendJSON(dst []byte, v any) []byte {
 	return c.appendLabelled(dst, reflect.ValueOf(v), 1)
 }
 
-// appendLabelled appends v as JSON for display and traces, together with the name under which its
-// type is registered with the codec. It appends null if v is the zero reflect.Value.
+// appendLabelled appends v to dst as JSON, for display and traces. If the type of v is registered
+// with the codec, the JSON includes the type's name. It appends null if v is the zero
+// reflect.Value. depth is the current level of nesting.
 func (c *Codec) appendLabelled(dst []byte, v reflect.Value, depth int) []byte {
 	if !v.IsValid() {
 		return append(dst, "null"...)

@@ -36,18 +36,17 @@ type shape struct {
 	// pool holds scratch values, which reflection would otherwise allocate for every use.
 	pool sync.Pool
 
-	// The remaining fields are set only for a registered type.
-	//
-	// name is the type's name in protocols.Types, and tag is the CBOR tag that is derived from it.
+	// name is the type's name in protocols.Types, and tag is the CBOR tag derived from that name.
+	// These and the following fields are set only for types that were registered with the codec.
 	name string
 	tag  uint64
 	// bare is true for the built-in types that need no tag, because CBOR's major type identifies
 	// them.
 	bare bool
 	// label is the start of a value's JSON form, which names the type: {"type":"zab.Proposal". It
-	// is nil for a built-in type. inline is true if a struct's fields follow in the same JSON
-	// object.
-	label  []byte
+	// is nil for a built-in type.
+	label []byte
+	// inline is true if a struct's fields follow label in the same JSON object.
 	inline bool
 }
 

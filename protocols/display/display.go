@@ -44,8 +44,8 @@ func Enum(value uint8, names ...string) string {
 	return names[value]
 }
 
-// Timer formats a timer as its name, followed by its key if that is not 0. A key that is a
-// transaction number is formatted as by Slot.
+// Timer formats a node's timer for display: its name, followed by its Key field if that is not 0. A
+// Key that identifies a transaction is formatted by the function Slot.
 func Timer(timer protocols.Timer) string {
 	switch {
 	case timer.Key == 0:

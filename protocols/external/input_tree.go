@@ -35,11 +35,12 @@ type recordedStep struct {
 	log []string
 }
 
-// treePosition identifies the state of an external program's process by the inputs that it has
-// received. The field at is the record of the latest input, which links to all earlier ones.
+// treePosition identifies the state of an external program's process by the sequence of inputs that
+// the process has received.
 type treePosition struct {
 	cluster *Cluster
-	at      *recordedStep
+	// at is the record of the latest input. It links to the records of all earlier inputs.
+	at *recordedStep
 }
 
 // step returns the record of how the external program responds to input. previous is the record of
@@ -63,10 +64,12 @@ func (t *inputTree) step(previous *recordedStep, input Input) *recordedStep {
 	return next
 }
 
-// replay starts a new process of the external program, and brings it into an earlier state by
-// repeating the recorded inputs up to and including target. The process's random seed depends on
-// the time of its first input. nextInput, the input that the caller will send next, is used only
-// for that seed, and only if there is no input to repeat.
+// replay restores an earlier state of the external program. It starts a new process, and feeds it
+// the recorded inputs up to and including the one in `target`.
+//
+// A process's random seed depends on the time of its first input. If there is no recorded input to
+// repeat, the seed comes from nextInput, the input that the caller will send next. nextInput has no
+// other use.
 func (t *inputTree) replay(target *recordedStep, nextInput Input) {
 	t.stop()
 	first := nextInput
@@ -97,7 +100,7 @@ func (t *inputTree) stop() {
 // replaces an external program's process that failed while its earlier inputs were being replayed.
 type failedProcess string
 
-// Step returns the stored failure, whatever the input.
+// Step ignores the input, and returns the error that made the external program's process fail.
 func (f failedProcess) Step(Input) Output { return Output{Failure: string(f)} }
 
 // Stop does nothing, because no process is running.

@@ -25,8 +25,8 @@ type programNode struct {
 	Inputs uint64
 	// Digest is a hash of all those inputs. It stands in for the state of the process.
 	Digest protocols.Nonce
-	// Position identifies the state of the process by the recorded inputs that led to it. It holds
-	// a treePosition.
+	// Position is a treePosition. It points to the recorded sequence of inputs that the process has
+	// received, from which the process's state can be recreated.
 	Position codec.Handle
 	// Clock is the latest reading of the node's clock.
 	Clock time.Duration
@@ -45,7 +45,8 @@ type programNode struct {
 	Loopback []maelstrom.Message
 	// Pending holds each client's unanswered request.
 	Pending map[protocols.ClientID]pendingRequest
-	// Offsets holds the offset at which each client's next poll of each key begins.
+	// Offsets holds, for Maelstrom's kafka workload, the log offset at which each client's next
+	// poll of each key begins.
 	Offsets map[offsetKey]int64
 	// Sent is the number of messages that the program has written.
 	Sent int

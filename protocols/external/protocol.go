@@ -59,8 +59,8 @@ const (
 	MaxOutput = 16 << 20
 	// MaxMemory is the number of bytes of memory that a process may use.
 	MaxMemory = 256 << 20
-	// MaxWork limits Output.Work, both per step and per second of virtual time. A processor needs
-	// up to a few seconds for that much work.
+	// MaxWork limits how much a process may compute, as counted in Output.Work, both per step and
+	// per second of virtual time. A real processor needs up to a few seconds for that much.
 	MaxWork = 100_000_000
 )
 
@@ -73,8 +73,8 @@ const logNote protocols.NoteKind = "log"
 type Cluster struct {
 	// Program is the program that every node runs.
 	Program Program
-	// Names holds the names of the nodes that run the program, in order of ID. The node that hosts
-	// Maelstrom's services has the next ID.
+	// Names holds the names of the nodes that run the program, in order of ID. One more node, with
+	// the next ID, hosts Maelstrom's built-in services, such as the key-value store lin-kv.
 	Names []string
 	// Homes holds the node to which each client sends its requests: client i+1 uses Homes[i].
 	Homes []protocols.NodeID
@@ -152,8 +152,8 @@ func (c *Cluster) Stop() {
 // halted, for example because it crashes, writes malformed output or floods the network.
 const wellBehaved = "well-behaved"
 
-// haltWatcher checks that no external program has to be halted, for example for crashing or for
-// writing malformed output.
+// haltWatcher checks the invariant that a user-supplied node program never misbehaves so that the
+// simulator has to stop it, for example by crashing or by writing malformed output.
 type haltWatcher struct{}
 
 // Observe returns a violation, with the reason, if the reported event says that an external program

@@ -24,7 +24,8 @@ const (
 	GivingWay protocols.NoteKind = "giving-way"
 )
 
-// These are the reasons that a node gives for delaying its candidacy in the next elections.
+// These are the reasons that a node logs when it decides to wait longer than usual before it runs
+// for leader again. In each text, "it" is the node.
 const (
 	FailedRepeatedly   = "it has repeatedly failed as the leader"
 	CannotCommit       = "it hears a quorum but cannot commit"
@@ -50,9 +51,10 @@ type Watchdog struct {
 	Checked time.Duration
 }
 
-// Check records whether the node is waiting now, and reports whether it has waited for longer than
-// timeout. The time between two checks counts for at most half the timeout, so that one pause of
-// the process or jump of its clock does not trigger the watchdog.
+// Check is called repeatedly to detect a stall. The argument `waiting` says whether the node is
+// waiting for the watched activity, such as an fsync, to make progress. Check reports whether that
+// wait has lasted longer than timeout. The time between two calls counts for at most half the
+// timeout, so that one pause of the process or jump of its clock does not trigger the watchdog.
 func (w *Watchdog) Check(now time.Duration, waiting bool, timeout time.Duration) bool {
 	if !waiting {
 		*w = Watchdog{}
@@ -105,9 +107,9 @@ const (
 	// maxDoublings limits how often the delay of a failed leader's next candidacy doubles, because
 	// the node may be the only one that can lead.
 	maxDoublings = 2
-	// backoffsRemembered is how long a node remembers that it failed as a leader, as a multiple of
-	// the initial delay of its next candidacy. If nodes forgot as soon as another node leads, two
-	// faulty nodes could take turns as leader for ever.
+	// backoffsRemembered sets how long a node remembers that it failed as a leader: this many times
+	// the initial backoff, the delay before such a node runs for leader again. If a node forgot as
+	// soon as another one leads, two faulty nodes could take turns as leader forever.
 	backoffsRemembered = 32
 )
 
@@ -120,8 +122,9 @@ type Candidacy struct {
 	Failures uint8
 }
 
-// Fail records that the node has failed as a leader. From the second consecutive failure on, the
-// node delays its candidacy in elections, at first by baseDelay.
+// Fail records that this node had to step down as leader because it made no progress. From the
+// second such failure in a row, the node waits before it stands for election again, at first for
+// baseDelay.
 func (c *Candidacy) Fail(baseDelay time.Duration, out *protocols.Effects) {
 	if c.Failures < failuresTolerated {
 		c.Failures++
@@ -132,7 +135,8 @@ func (c *Candidacy) Fail(baseDelay time.Duration, out *protocols.Effects) {
 
 // GiveWay makes the node delay its candidacy in the next elections, so that another node can become
 // leader. The delay starts at baseDelay, and reason is reported in the trace. A leader calls
-// GiveWay when a failure is certainly its own fault; Fail, in contrast, tolerates one failure.
+// GiveWay when it steps down for a problem that is certainly its own. If the cause is unclear it
+// calls Fail instead, which delays the candidacy only after a repeated failure to lead.
 func (c *Candidacy) GiveWay(reason string, baseDelay time.Duration, out *protocols.Effects) {
 	c.Failures = min(max(c.Failures, failuresTolerated), failuresTolerated+maxDoublings) + 1
 	out.Note(protocols.Note{Kind: GivingWay, Text: reason})
@@ -179,9 +183,9 @@ type Starvation struct {
 	Ticks uint64
 }
 
-// OnTick must be called at each tick of a follower, to measure how long large writes that it
-// forwarded to leader have been waiting to be applied. bytes is the size of the largest forwarded
-// write that is still waiting.
+// OnTick measures how long a follower has waited for the large writes that it forwarded to the
+// leader to be applied. The follower must call it at each clock tick. bytes is the size of the
+// largest forwarded write that is still waiting.
 func (s *Starvation) OnTick(leader protocols.NodeID, bytes int) {
 	if bytes < minLargeWrite {
 		return
@@ -202,9 +206,9 @@ func (s *Starvation) OnApplied(bytes int) {
 	}
 }
 
-// Report returns the size in bytes of the writes that this follower suspects are being lost on
-// their way to leader, so that it can tell the leader. It returns 0 unless large writes have waited
-// for more than timeoutTicks ticks.
+// Report detects that large writes which this follower forwards are not reaching the leader. If
+// such writes have waited for more than timeoutTicks ticks, it returns their size in bytes, which
+// the follower then sends to the leader. Otherwise it returns 0.
 func (s *Starvation) Report(leader protocols.NodeID, timeoutTicks uint64) int {
 	if s.Leader != leader || s.Ticks <= timeoutTicks {
 		return 0
@@ -212,19 +216,19 @@ func (s *Starvation) Report(leader protocols.NodeID, timeoutTicks uint64) int {
 	return s.Bytes
 }
 
-// OnHeartbeat makes the follower forget its suspicion that large writes are being lost, if the
-// leader's heartbeat is padded. The padding shows that the leader has received the follower's
-// report and is testing the link.
+// OnHeartbeat is called when a follower gets a heartbeat. A follower that suspects that its large
+// writes get lost reports this to the leader, which then tests the links by padding its heartbeats.
+// If this heartbeat is padded, the report has arrived, so the follower clears its suspicion.
 func (s *Starvation) OnHeartbeat(padding Padding) {
 	if padding != "" {
 		*s = Starvation{}
 	}
 }
 
-// StarvationReporter is a consensus node that can detect that the large writes which it forwards to
-// the leader get lost, as on a link with a small MTU. ForwardedWrites returns its detector. A node
-// that wraps the consensus node and forwards writes itself, such as a ZooKeeper server, must tell
-// the detector about those writes.
+// StarvationReporter is a consensus node that can detect when the large writes that it forwards to
+// the leader get lost, as on a link with a small MTU. The method ForwardedWrites returns the node's
+// detector of such losses. A node that wraps the consensus node and forwards writes itself, such as
+// a ZooKeeper server, must tell the detector about those writes.
 type StarvationReporter interface {
 	protocols.Replicator
 	ForwardedWrites() *Starvation

@@ -110,8 +110,9 @@ func newArg(name string, value any) Arg {
 // Plain returns a message that is shown as the given text in every language.
 func Plain(text string) Message { return Message{Text: text} }
 
-// Lookup returns a message that is shown as the translation with the key id, or as english if there
-// is none. It is for text that protocols define, including those outside this module.
+// Lookup returns a message that is shown as the translation with the given ID. If there is no such
+// translation, the text in the argument `english` is shown. Lookup is meant for texts that
+// protocols define, including protocols outside this module.
 func Lookup(id, english string) Message { return Message{ID: id, Text: english} }
 
 // First returns the first of messages that is not empty, like cmp.Or.

@@ -36,9 +36,9 @@ func (c Chunk) EncodedSize() int {
 	return len(encoder.Append(nil, c.Part))
 }
 
-// sessionsPart holds some of a snapshot's open and ended client sessions, when the snapshot is
-// split into chunks. Its fields correspond to those of Sessions. Every part repeats the same value
-// of Forgotten, the highest client ID whose ended session has been dropped.
+// sessionsPart is one chunk's share of the client sessions, when a snapshot is split into chunks
+// for transfer. Open and Ended hold some of the snapshot's open and ended sessions. Forgotten is
+// the same in every chunk: the highest client ID whose ended session is no longer stored.
 type sessionsPart struct {
 	Open      []Session
 	Ended     []EndedSession

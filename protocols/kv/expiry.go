@@ -55,10 +55,10 @@ func (t *IdleTracker) markActive(client protocols.ClientID) {
 	t.LastActive[client] = t.Now
 }
 
-// Tick advances the tracker's clock by one tick, and finds the clients in sessions that have been
-// idle for more than maxIdleTicks. If there are any, it returns the command that ends their
-// sessions, and true. It then restarts their idle time, so that they are not returned again while
-// the command is being replicated.
+// Tick advances the tracker's clock by one tick, and looks for client sessions that have been idle
+// for more than maxIdleTicks. If there are any, it returns a command that ends them, and true. It
+// also resets their idle time, so that they are not reported again while the command is being
+// replicated.
 func (t *IdleTracker) Tick(sessions *Sessions, maxIdleTicks uint64) (Expire, bool) {
 	t.Now++
 	var expire Expire

@@ -21,9 +21,9 @@ type Journal struct {
 	Marked MarkedState
 }
 
-// MarkedState is a copy of the key-value store that every replica takes at the same log position,
-// on a Mark command, so that an operator can compare the replicas. It is dropped after many further
-// changes, to limit the memory that it retains.
+// MarkedState is a copy of the key-value store that lets an operator compare the replicas. A
+// replicated command, Mark, makes every replica take such a copy at the same log position. The copy
+// is dropped after many further changes, to limit the memory that it retains.
 type MarkedState struct {
 	// Name is the name given in the command that requested the copy, or "" if there is no copy.
 	Name string
@@ -35,8 +35,9 @@ type MarkedState struct {
 	Bytes int
 }
 
-// These constants limit how long a copy of the store is kept for comparing replicas. It is dropped
-// after this many further changes, or this many bytes of commands.
+// To compare the replicas' data, each replica keeps a copy of its store as of the same point in the
+// log. The copy is dropped after markChanges further changes, or after markBytes bytes of further
+// commands.
 const (
 	markChanges = 1024
 	markBytes   = 32 << 20

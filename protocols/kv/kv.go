@@ -90,8 +90,9 @@ type kvSnapshot struct {
 // NewKV returns an empty KV.
 func NewKV() *KV { return &KV{Values: map[string]string{}} }
 
-// Factory returns a function that creates the state machine for a protocol, with the given initial
-// values. The machine is a KV unless the protocol has a NewMachine of its own.
+// Factory returns a function that creates the state machine that a protocol replicates, filled with
+// the given initial keys and values. The machine is a key-value store (KV), unless
+// protocol.NewMachine provides another.
 func Factory(protocol protocols.Protocol, initial map[string]string) func() protocols.StateMachine {
 	return func() protocols.StateMachine {
 		if protocol.NewMachine != nil {

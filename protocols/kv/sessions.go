@@ -18,8 +18,9 @@ type Sessions struct {
 	Open []Session
 	// Ended holds the ended sessions that are still remembered, sorted by client.
 	Ended []EndedSession
-	// Forgotten is the highest client ID that has been dropped from Ended. Every client up to that
-	// ID that is in neither Open nor Ended counts as expired.
+	// Forgotten is the highest client ID that has been dropped from Ended. A client whose ID is at
+	// most Forgotten, and who is in neither Open nor Ended, is treated as having an expired
+	// session.
 	Forgotten protocols.ClientID
 	// Machine is the wrapped state machine.
 	Machine protocols.StateMachine
@@ -59,8 +60,8 @@ func NewSessions(machine protocols.StateMachine) *Sessions {
 }
 
 // SessionsFromConfig returns the state machine from a node's configuration, wrapped with client
-// sessions so that retried requests are executed only once. r gives access to the configuration. If
-// that has no state machine or its list of members is invalid, an error is recorded in r.
+// sessions so that retried requests are executed only once. r reads the configuration. If the
+// configuration has no state machine or an invalid list of members, an error is recorded in r.
 func SessionsFromConfig(r *protocols.ParameterReader) Sessions {
 	r.Require(protocols.ValidMembers(r.Voters(), r.Nodes), "the members %v are not some of the nodes %v in increasing order", r.Voters(), r.Nodes)
 	if r.Require(r.Machine != nil, "a state machine is needed"); r.Err != nil {
@@ -131,10 +132,11 @@ func (s *Sessions) Remember(client protocols.ClientID, request uint64, result pr
 	}
 }
 
-// CachedResult returns the stored result of the client's request with the given number. Only the
-// result of each client's last executed request is stored, and found is true if this is that
-// request. expired is true if the request is too old to tell: it may have been executed, but its
-// result is gone and it will not be executed again. If both are false, the request is new.
+// CachedResult looks up a client's request by its sequence number, to detect a retry. Only the
+// result of each client's last executed request is stored; if this is that request, CachedResult
+// returns the result and found is true. expired is true if the request is too old: it may have been
+// executed, but its result is gone and it will not be executed again. If both are false, the
+// request is new.
 func (s *Sessions) CachedResult(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, found, expired bool) {
@@ -163,8 +165,8 @@ func (s *Sessions) SessionEnded(client protocols.ClientID, request uint64) bool 
 	return expired && s.find(client) < 0
 }
 
-// Query answers a read-only command without using a session. It reports false for any other
-// command.
+// Query executes a read-only command on the state machine. Reads need no deduplication, so no
+// client session is involved. The second result is false if the command is not read-only.
 func (s *Sessions) Query(command protocols.Command) (protocols.Result, bool) {
 	return s.Machine.Query(command)
 }
@@ -182,9 +184,10 @@ func (s *Sessions) storeResult(client protocols.ClientID, request uint64, result
 	s.Open = append(s.Open, Session{Client: client, Request: request, Result: result})
 }
 
-// end ends the session s.Open[index], and remembers its last request number so that retries are not
-// executed again. If too many ended sessions are then remembered, the one with the lowest client ID
-// is dropped: IDs increase over time, so that client is the least likely to return.
+// end closes the client session s.Open[index], and remembers its last request number so that
+// retries are not executed again. If too many closed sessions are then remembered, the one with the
+// lowest client ID is dropped: IDs increase over time, so that client is the least likely to
+// return.
 func (s *Sessions) end(index int) {
 	session := s.Open[index]
 	s.Open = slices.Delete(s.Open, index, index+1)
@@ -196,8 +199,9 @@ func (s *Sessions) end(index int) {
 	}
 }
 
-// FindEnded searches sessions, which is sorted by client ID, for the ended session of client. It
-// returns the session's index and true, or else the index at which it would be inserted and false.
+// FindEnded looks for a client in a list of client sessions that have ended, which is sorted by
+// client ID. It returns the index of the client's session and true. If the list has no such
+// session, it returns the index at which one would be inserted, and false.
 func FindEnded(sessions []EndedSession, client protocols.ClientID) (at int, found bool) {
 	return slices.BinarySearchFunc(sessions, client, func(e EndedSession, client protocols.ClientID) int {
 		return cmp.Compare(e.Client, client)
@@ -207,8 +211,9 @@ func FindEnded(sessions []EndedSession, client protocols.ClientID) (at int, foun
 // sessionsSnapshot is a snapshot of a replicated state machine together with its client sessions,
 // open and ended.
 type sessionsSnapshot struct {
-	Open      []Session
-	Ended     []EndedSession
+	Open  []Session
+	Ended []EndedSession
+	// Forgotten is the highest client ID that was dropped from Ended to bound its size.
 	Forgotten protocols.ClientID
 	// Machine is the snapshot of the wrapped state machine.
 	Machine protocols.Record

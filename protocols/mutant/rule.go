@@ -21,9 +21,9 @@ type Step struct {
 	Out *protocols.Effects
 }
 
-// Run lets the correct node, which the planted bug wraps, handle s.Event. It returns the node's
-// outputs, such as messages and disk writes. The caller may change them in place to produce the
-// bug.
+// Run passes s.Event to the correct node, around which a deliberate bug is wrapped for mutation
+// testing. It returns the node's outputs, such as messages and disk writes. The bug's code may
+// change these outputs in place.
 func (s Step) Run() protocols.Effects {
 	first := len(*s.Out)
 	s.Inner.Step(s.Now, s.Event, s.Out)
@@ -73,8 +73,9 @@ func After[N protocols.Node](alter func(n N, event protocols.Event, effects *pro
 	})
 }
 
-// IgnoreDiskLoss plants a bug for mutation testing: it resets the disk's serial number at startup,
-// so that the node does not notice that its disk has been replaced.
+// IgnoreDiskLoss is a deliberate bug for mutation testing. A node normally learns at startup, from
+// its disk's serial number, that the disk has been replaced. This bug resets that number, so that
+// the node does not notice.
 var IgnoreDiskLoss = Before(func(_ protocols.Node, event protocols.Event) protocols.Event {
 	if recovered, boots := event.(protocols.Recovered); boots {
 		recovered.Disk.Serial = 0
@@ -88,8 +89,8 @@ func AlterReceived[M any](alter func(message *M)) protocols.MutantRule {
 	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event { return ForgeReceived(event, alter) })
 }
 
-// ForgeReceived returns event with its message modified by alter, if event delivers a message of
-// type M. It returns any other event unchanged.
+// ForgeReceived helps to plant bugs. If the event delivers a message of type M, it returns the
+// event after the function alter has modified that message. It returns any other event unchanged.
 func ForgeReceived[M any](event protocols.Event, alter func(*M)) protocols.Event {
 	if message, ok := ReceivedMessage[M](event); ok {
 		alter(&message)
@@ -110,8 +111,8 @@ func AlterSent[M any](alter func(message *M)) protocols.MutantRule {
 	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, alter) })
 }
 
-// ForgeSent modifies with alter, in place, every outgoing message of type M in effects, a node's
-// outputs.
+// ForgeSent helps to plant bugs. It finds every outgoing message of type M in a node's outputs
+// (effects), and calls the function alter to modify it in place.
 func ForgeSent[M any](effects protocols.Effects, alter func(*M)) {
 	for i := range effects {
 		send, _ := effects[i].(protocols.Send)
@@ -133,8 +134,9 @@ func RewriteWrites(effects protocols.Effects, alter func([]protocols.Write) []pr
 	}
 }
 
-// RewriteMeta modifies with alter every metadata record, such as a term and vote, that a node's
-// outputs (effects) write to disk. It panics if such a record is not of type M.
+// RewriteMeta helps to plant bugs. It finds every metadata record, such as a term and vote, among
+// the disk writes in a node's outputs (effects), and calls the function alter to modify it. It
+// panics if such a record is not of type M.
 func RewriteMeta[M any](effects protocols.Effects, alter func(*M)) {
 	RewriteWrites(effects, func(writes []protocols.Write) []protocols.Write {
 		for i := range writes {
@@ -164,9 +166,9 @@ func OmitWrites[W protocols.Write](writes []protocols.Write) []protocols.Write {
 }
 
 // IgnoreFsyncErrors plants the bug that a node of type N continues after a failed fsync, as
-// PostgreSQL did before 2019. To simulate the lost data, every seventh batch of disk writes has its
-// log records replaced by the record garbage. If filter is not nil, a batch counts only if filter
-// returns true for one of its writes.
+// PostgreSQL did before 2019. To simulate the lost data, the log records in every seventh batch of
+// disk writes are replaced by the given garbage record. If the function `filter` is not nil, only
+// batches in which it accepts some write are counted.
 func IgnoreFsyncErrors[N protocols.Node](garbage protocols.Record, filter func(protocols.Write) bool) protocols.MutantRule {
 	const every = 7
 	return Around(func(_ N, s Step) {
@@ -185,9 +187,10 @@ func IgnoreFsyncErrors[N protocols.Node](garbage protocols.Record, filter func(p
 	})
 }
 
-// SkipFsync plants the bug that a node does not wait for an fsync. If shouldSkip returns true for a
-// batch of disk writes, the node is told at once that the batch is durable. This does not happen
-// while the node is still waiting for the fsync of an earlier batch.
+// SkipFsync returns a rule that plants a bug for mutation testing: the node does not wait for an
+// fsync. If shouldSkip returns true for a batch of disk writes, the node is told at once that the
+// batch is durable. Batches are not skipped while the node is still waiting for the fsync of an
+// earlier one.
 func SkipFsync(shouldSkip func(m *protocols.MutantNode, writes []protocols.Write) bool) protocols.MutantRule {
 	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		switch e := event.(type) {

@@ -16,8 +16,8 @@ type List interface {
 	Mutants() []protocols.Mutant
 }
 
-// Of returns the deliberate bugs that L provides, ready for use: each has its Wrap function set,
-// which plants the bug in a node.
+// Of returns the deliberate bugs, for mutation testing, that the type L lists in its method
+// Mutants. It sets the field Wrap of each to a function that plants the bug in a node.
 func Of[L List]() []protocols.Mutant {
 	var list L
 	all := slices.Clone(list.Mutants())
@@ -28,8 +28,9 @@ func Of[L List]() []protocols.Mutant {
 	return all
 }
 
-// wrapper is a node that wraps a correct node and gives it one of the deliberate bugs that L
-// provides.
+// wrapper is a node with a deliberately planted bug, for mutation testing. It wraps a correct node.
+// The type parameter L supplies the list of the protocol's bugs, from which the planted one is
+// taken.
 type wrapper[L List] protocols.MutantNode
 
 // Step looks up the planted bug by its name, and lets the bug's code handle the event in place of

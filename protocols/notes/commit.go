@@ -2,9 +2,10 @@ package notes
 
 import "quorumlab/protocols"
 
-// These are the kinds of note, a milestone that a node reports to the checkers, for atomic commit.
-// In each, the note's Slot is the number of the transaction, which is also the Key of the
-// transaction's timers.
+// These are the kinds of note that the nodes of atomic commit protocols emit. A note is a report of
+// an important event to the invariant checkers, with fields such as Slot, Text and Value. In these
+// notes, Slot is the number of the transaction. The transaction's timers carry the same number in
+// Timer.Key.
 const (
 	// TxnStarted reports that a coordinator asks for votes for the first time. Value is a TxnInfo.
 	TxnStarted protocols.NoteKind = "begun"

@@ -29,8 +29,9 @@ const (
 	JobDone protocols.NoteKind = "performed"
 )
 
-// These are the kinds of note, a milestone that a node reports to the checkers, for a published
-// configuration that subscribers follow. The note's Slot is the version of the configuration.
+// These are the kinds of event (Note) that simulated applications report to the checkers when they
+// share a configuration. One application publishes numbered versions of the configuration, and the
+// others subscribe to them. The field Note.Slot holds the version number.
 const (
 	// ConfigPublished reports that a new version of a shared configuration is now the current one.
 	// The note's Slot holds the version.

@@ -2,9 +2,9 @@ package notes
 
 import "quorumlab/protocols"
 
-// These are the kinds of note, a milestone that a node reports to the checkers, for Paxos. The
-// note's Term is the ballot, its Slot is the log slot or instance, counted from 1, and its Value is
-// the proposed value.
+// These are the kinds of note that Paxos nodes emit. A note is a report of an important event to
+// the invariant checkers. In these notes, the field Term is the ballot, Slot is the log slot or
+// instance, counted from 1, and Value is the proposed value.
 const (
 	// Proposed reports that the leader of the ballot asks the acceptors to accept Value (phase 2a).
 	Proposed protocols.NoteKind = "proposed"

@@ -108,9 +108,9 @@ func (proposer *Proposer) proposalReason(value protocols.Record) string {
 	return ""
 }
 
-// sendAccept proposes values, for the leader's next free slots, to the acceptors of configuration
-// c. The leader also writes the values to its own log, which counts as a vote only if the leader is
-// an acceptor of those slots.
+// sendAccept proposes the given values for the leader's next free slots, by sending them to the
+// acceptors of configuration c. The leader also writes the values to its own log. That write counts
+// as a vote only if the leader is itself an acceptor for those slots.
 func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *protocols.Effects) {
 	proposer := &n.Proposer
 	first := proposer.Next
@@ -193,9 +193,9 @@ func (n *Node) raisePromise(ballot Ballot) {
 // is higher.
 func (n *Node) observeBallot(ballot Ballot) { n.HighestSeen = max(n.HighestSeen, ballot) }
 
-// sendWhenDurable sends message, a promise or an Accepted, to n.Nodes[to] as soon as all writes
-// queued so far are on disk. For an Accepted, values holds the accepted values, which are reported
-// in the trace.
+// sendWhenDurable sends a Promise or Accepted message to the node n.Nodes[to] as soon as all writes
+// queued so far are on disk. For an Accepted, the parameter values holds the accepted values, which
+// are reported in the trace.
 func (n *Node) sendWhenDurable(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	if n.Storage.Durable < n.Storage.Queued {
 		n.deferMessage(to, message, values)
@@ -205,9 +205,9 @@ func (n *Node) sendWhenDurable(to int, message protocols.Message, values []proto
 	out.Send(n.Nodes[to], message)
 }
 
-// noteDurable reports to the trace and the checkers that what message claims has reached the disk.
-// message is a Promise, PromisePart or Accepted that is about to be sent. For an Accepted, values
-// holds the accepted values.
+// noteDurable reports to the trace and the checkers that an acceptor's promise or vote has reached
+// its disk. The argument `message` is the Promise, PromisePart or Accepted that is about to
+// announce it. For an Accepted, the argument `values` holds the accepted values.
 func (n *Node) noteDurable(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	switch m := message.(type) {
 	case PromisePart:
@@ -248,9 +248,10 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 }
 
 // coalesceAccepted merges acknowledgements, so that one fsync leads to one Accepted message instead
-// of many. held is a message that was waiting for a disk write that has now completed. If it is an
-// Accepted, the result also covers the following slots whose Accepted messages are ready for the
-// same node, and those messages leave the queue. Any other message is returned unchanged.
+// of many. The argument `held` is an outgoing message whose disk write has just completed. If it is
+// an Accepted, coalesceAccepted removes from the queue the Accepted messages for the following
+// slots that are ready for the same node, and returns one message for all these slots. Any other
+// message is returned unchanged.
 func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
 	accepted, ok := held.Message.(Accepted)
 	if !ok {
@@ -378,8 +379,9 @@ func (n *Node) resendAccepts(out *protocols.Effects) {
 	}
 }
 
-// needsResend reports whether it is time to resend the proposal for slot to the acceptor
-// n.Nodes[position]. proposal holds that proposal's votes and age.
+// needsResend reports whether it is time to send the leader's Accept for the given slot again to
+// the acceptor n.Nodes[position]. The parameter proposal holds the slot's votes so far, and how
+// long the leader has waited for them.
 func (n *Node) needsResend(position int, proposal *OpenSlot, slot uint64) bool {
 	return proposal.Age > 1 && !proposal.Chosen && proposal.Votes&bit(position) == 0 && n.configurationAt(slot).Voters&bit(position) != 0 &&
 		proposal.Age%resendInterval(sizeOf(n.Log.entryAt(slot).Value)) == 0
@@ -438,9 +440,12 @@ func (n *Node) stageTimeout() uint64 {
 	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }
 
-// onValueApplied subtracts the size of value from the leader's count of proposed but unapplied
-// bytes. A new leader has limited time to finish the slots that earlier leaders left undecided.
-// Applying a large value restarts that timeout, because such values are slow to replicate.
+// onValueApplied updates the leader's bookkeeping after a value has been applied. It subtracts the
+// value's size from the count of bytes that are proposed but not yet applied.
+//
+// If the value is large, it also restarts the timeout within which a new leader must finish the
+// slots that earlier leaders left undecided. Large values are slow to replicate, and must not make
+// a working leader time out.
 func (n *Node) onValueApplied(value protocols.Record) {
 	proposer := &n.Proposer
 	bytes := sizeOf(value)

@@ -28,9 +28,9 @@ type PendingWrite struct {
 	Submitted bool
 	// Age counts the half ticks (heartbeat intervals) since the client last sent the request.
 	Age uint64
-	// ForwardedTo is the leader to which the command was last forwarded, so that it can be resent
-	// at once to a new leader. It is set only for commands of at least maxBatchBytes, which are
-	// otherwise resent rarely.
+	// ForwardedTo is the leader to which the command was last forwarded. It is set only for large
+	// commands (at least maxBatchBytes). Those are resent only rarely, and this field lets the node
+	// resend them at once when the leader changes.
 	ForwardedTo protocols.NodeID
 	// ReplyAfter is the slot that must be chosen before the client gets its reply. It is set only
 	// for an applied membership change, to the first slot of the new configuration; otherwise it is
@@ -203,8 +203,9 @@ func (n *Node) serveWaitingClients(now time.Duration, out *protocols.Effects) {
 	n.requestReadIndex(now, out)
 }
 
-// replyToWrite sends result to the client of the applied command c, if the client waits at this
-// node. fresh is false if c was a duplicate.
+// replyToWrite sends the result of the applied command c to its client, if that client is waiting
+// for this node's reply. The reply to a membership change is held back until the change takes
+// effect. fresh is false if c is a duplicate of a command that was applied before.
 func (n *Node) replyToWrite(c *Command, result protocols.Result, fresh bool, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == c.Client && w.Request == c.Request })
 	if at < 0 {

@@ -26,9 +26,10 @@ func (n *Node) lineageAt(slot uint64) protocols.Nonce {
 	return 0
 }
 
-// detectDivergence reports whether this node's log up to slot differs from that of the peer
-// n.Nodes[from], whose checksum of those slots is peerChecksum. The logs can differ only after a
-// disk was restored from an older copy. If they do, the node requests the peer's snapshot.
+// detectDivergence reports whether this node's log and that of the peer n.Nodes[from] differ
+// anywhere up to the given slot. peerChecksum is the peer's checksum of those slots. The logs can
+// differ only if some node lost writes unnoticed, as when its disk is restored from a backup. If
+// they differ, this node requests the peer's snapshot.
 func (n *Node) detectDivergence(from int, slot uint64, peerChecksum protocols.Nonce, out *protocols.Effects) bool {
 	if own := n.lineageAt(slot); own == peerChecksum || own == 0 || peerChecksum == 0 {
 		return false
@@ -65,10 +66,10 @@ func (n *Node) divergedOnTick(out *protocols.Effects) {
 	}
 }
 
-// rejoin returns a node to normal operation after its log was found to conflict with a peer's, and
-// the peer's snapshot has been installed. The node keeps its votes for the slots after the
-// snapshot, but writes them to disk anew: their old records may wrongly mark some of those slots as
-// chosen.
+// rejoin returns this node to normal operation after a conflict between its log and a peer's has
+// been resolved by installing the peer's snapshot. The node keeps its votes (accepted values) for
+// the slots after the snapshot. It writes them to disk anew, because their old records may wrongly
+// mark some of those slots as chosen.
 func (n *Node) rejoin() {
 	first, entries := n.Log.First, n.Log.Entries
 	if first > n.Chosen+1 {

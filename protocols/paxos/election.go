@@ -19,10 +19,10 @@ import (
 // random election delay after its ballots are rejected.
 const maxBackoffDoublings = 6
 
-// attemptTimeout returns the number of half ticks (heartbeat intervals) that the next attempt to
-// lead may wait for a quorum. It doubles after several failures, because a round trip may be longer
-// than the election timeout (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial
-// synchrony", JACM 1988).
+// attemptTimeout returns how long the node's next attempt to become leader may wait for a quorum,
+// in heartbeat intervals. After the first three failed attempts, each further failure doubles the
+// timeout, up to a limit. The reason is that a round trip may be longer than the election timeout
+// (Dwork, Lynch and Stockmeyer, "Consensus in the presence of partial synchrony", JACM 1988).
 func (n *Node) attemptTimeout() uint64 {
 	const enough = 3
 	return n.Options.ElectionTimeout << (max(min(n.FailedAttempts, maxBackoffDoublings), enough) - enough)
@@ -89,10 +89,10 @@ func (n *Node) transferLeadership(e protocols.Requested, successor protocols.Nod
 	}
 }
 
-// handOver asks the member successor to take over as the leader. If successor is 0, the member
-// heard from most recently is chosen. handOver returns false if no such member is responsive. The
-// successor runs phase 1 like any candidate. If the message is lost, the other nodes hold an
-// election.
+// handOver asks another member to take over as the leader. The parameter successor names that
+// member; if it is 0, the member heard from most recently is chosen. handOver returns false if no
+// such member is responsive. The successor runs phase 1 like any candidate. If the message is lost,
+// the other nodes hold an election.
 func (n *Node) handOver(successor protocols.NodeID, out *protocols.Effects) bool {
 	proposer, best := &n.Proposer, -1
 	for p, id := range n.Nodes {
@@ -169,8 +169,8 @@ func (n *Node) electionOnTick(out *protocols.Effects) {
 }
 
 // requestChosenFromAll asks all other nodes for the chosen values that this node lacks. It is used
-// while there is no leader. The node may have missed a change that made it a member, and an
-// election may be impossible until it learns of that change.
+// while there is no leader. The node may have missed the membership change that added it to the
+// cluster, and an election may be impossible until the node learns of that change.
 func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 	for p := range n.Nodes {
 		if p != n.Position {

@@ -28,7 +28,8 @@ func (o *Options) electionTimeout() time.Duration {
 }
 
 // commitTimeout returns how long a leader waits for the next slot to be chosen before it steps
-// down. It allows for a vote to wait for an earlier fsync, and for a retransmission.
+// down. The timeout leaves room for one retransmission, and for an acceptor to finish an earlier
+// fsync before it writes its vote.
 func (o *Options) commitTimeout() time.Duration {
 	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
 }
@@ -86,10 +87,11 @@ func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	n.stepDown(reason, out)
 }
 
-// ignoresPromise reports whether this candidate should disregard the promise of n.Nodes[from]. The
-// promise says that the log is chosen up to lastChosen, and the candidate must fetch any of those
-// slots that it lacks before it can lead. The promise is disregarded if slots are lacking and
-// n.Nodes[from] failed to deliver them in an earlier attempt.
+// ignoresPromise reports whether this candidate should disregard a promise from the acceptor
+// n.Nodes[from]. The promise says that all slots up to lastChosen are chosen, and a candidate that
+// uses it must fetch those slots before it can lead. The promise is disregarded if the candidate
+// lacks some of the slots, and fetching from that acceptor has already failed in an earlier attempt
+// to lead.
 func (n *Node) ignoresPromise(from int, lastChosen uint64) bool {
 	return n.IgnoredPromisers&bit(from) != 0 && lastChosen > n.Chosen
 }
@@ -114,8 +116,8 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Leader, largest)
 }
 
-// starvedBytes returns a size in bytes such that writes at least that large, forwarded by this
-// follower to the leader, seem to get lost. It returns 0 if none are lost.
+// starvedBytes reports whether the network seems to lose the large writes that this follower
+// forwards to the leader. It returns the size in bytes from which writes get lost, or 0 if none do.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout)
 }

@@ -55,15 +55,18 @@ func (c *Configuration) nodeIDs() []protocols.NodeID {
 	return ids
 }
 
-// hasAcceptor reports whether node id is a member of c and disk is the serial number of the disk
-// with which c lets it vote.
+// hasAcceptor reports whether the node with the given ID may vote in this configuration while it
+// uses the disk with the given serial number. The node must be a member, and the configuration must
+// list that disk for it. A member whose disk was replaced has forgotten its promises, and so must
+// not vote.
 func (c *Configuration) hasAcceptor(id protocols.NodeID, disk uint64) bool {
 	return slices.Contains(c.Members, Member{id, disk})
 }
 
-// configurationsFrom returns the configuration that votes on slot, followed by the later ones. A
-// membership change takes effect Options.Alpha slots after the slot in which it is chosen. The
-// result is therefore certain only up to slot n.Chosen+Alpha.
+// configurationsFrom returns the set of acceptors that votes on the given slot, followed by the
+// sets for later slots. A membership change takes effect Options.Alpha slots after the slot in
+// which it is chosen. The node knows the chosen values up to slot n.Chosen, so the result is
+// certain only up to slot n.Chosen+Alpha.
 func (n *Node) configurationsFrom(slot uint64) []Configuration {
 	i := len(n.Configurations) - 1
 	for i > 0 && n.Configurations[i].From > slot {
@@ -112,8 +115,9 @@ func (n *Node) isAcceptor(slot uint64) bool {
 	return n.configurationAt(slot).hasAcceptor(n.Self, n.Incarnation.Disk)
 }
 
-// Repaired reports whether the node has fully recovered from any loss of or damage to its disk: no
-// lost vote concerns an undecided slot, and the cluster has accepted its current disk.
+// Repaired reports whether the node has fully recovered from any loss of or damage to its disk.
+// That takes two things: every slot in which the node may have forgotten a vote is decided, and the
+// cluster has accepted the node, with its current disk, as a voter.
 func (n *Node) Repaired() bool {
 	return n.openLostVotes() == VoteBound{} && n.Disks[n.Position] == n.Incarnation.Disk && (n.isAcceptor(n.Chosen+1) || !n.isMember(n.Position, n.Chosen+1))
 }
@@ -213,8 +217,9 @@ func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 	}
 }
 
-// proposeReadmissions makes the leader propose to give the vote back to each node whose heartbeat
-// replies show that its disk was replaced.
+// proposeReadmissions restores the voting rights of nodes whose disks were replaced. Such a node
+// may not vote, because it has forgotten its promises. When its heartbeat replies reveal the new
+// disk, the leader proposes a log entry that lets the node vote again.
 func (n *Node) proposeReadmissions(out *protocols.Effects) {
 	proposer := &n.Proposer
 	if !n.isLeader() {

@@ -17,8 +17,9 @@ type Vote struct {
 	Slot uint64
 	// Ballot is the ballot in which the value was accepted.
 	Ballot Ballot
-	// Value is a Command, a Noop or a Readmission. It is an interface so that the log, the disk and
-	// the messages to all peers share one copy.
+	// Value is a client's Command, a Noop, or a Readmission, which restores the right to vote of a
+	// node that lost its disk. Value is an interface so that the log, the disk and the messages to
+	// all peers share one copy.
 	Value protocols.Record
 	// Chosen is the last slot of the prefix of the log that the acceptor knew to be chosen when it
 	// wrote this vote. In a promise it is 0 if Promise.Chosen already covers that prefix.
@@ -127,8 +128,9 @@ type Accept struct {
 	Values []protocols.Record
 	// Chosen is the slot up to which the leader knows all slots to be chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen. Nodes compare it to detect logs
-	// that conflict because a disk was restored from an older copy; see divergence.go.
+	// Lineage is the checksum of the leader's log up to Chosen. The receiver compares it with its
+	// own to detect conflicting logs, which can arise after a disk was restored from a backup; see
+	// divergence.go.
 	Lineage protocols.Nonce
 }
 
@@ -152,8 +154,9 @@ type Commit struct {
 	Ballot Ballot
 	// Chosen is the slot up to which all slots are chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen. Nodes compare it to detect logs
-	// that conflict because a disk was restored from an older copy; see divergence.go.
+	// Lineage is a checksum of the leader's log up to Chosen. A follower compares it with its own
+	// to detect that their logs conflict, which can happen after a disk was restored from a backup;
+	// see divergence.go.
 	Lineage protocols.Nonce
 }
 
@@ -165,8 +168,9 @@ type Heartbeat struct {
 	Round uint64
 	// Chosen is the slot up to which all slots are chosen.
 	Chosen uint64
-	// Lineage is the checksum of the leader's log up to Chosen. Nodes compare it to detect logs
-	// that conflict because a disk was restored from an older copy; see divergence.go.
+	// Lineage is the checksum of the leader's log up to the slot Chosen. Nodes compare it with
+	// their own to detect conflicting logs, which can arise if a disk was restored from an outdated
+	// backup (divergence.go).
 	Lineage protocols.Nonce
 	// Padding is filler that makes the heartbeat large, so that the leader can test whether large
 	// messages get through (gray_failure.go). It is usually empty.
@@ -186,8 +190,9 @@ type HeartbeatReply struct {
 	// Disk is the serial number of the sender's disk, which identifies the acceptor: a node whose
 	// disk was replaced counts as a different acceptor.
 	Disk uint64
-	// StarvedBytes tells the leader that client writes forwarded by the sender are getting lost if
-	// they are at least this many bytes long. It is 0 if none are lost.
+	// StarvedBytes reports a gray failure to the leader: large client writes that the sender
+	// forwards are getting lost. It is the size in bytes at and above which writes are lost, or 0
+	// if none are.
 	StarvedBytes int
 	// Padding echoes the filler in the Heartbeat, with which the leader tests whether large
 	// messages get through. It is usually empty.
@@ -225,8 +230,9 @@ type LearnRequest struct {
 type Learn struct {
 	// First is the slot of Values[0].
 	First uint64
-	// Lineage is the checksum of the sender's log before First. Nodes compare it to detect logs
-	// that conflict because a disk was restored from an older copy; see divergence.go.
+	// Lineage is the checksum of the sender's log before First. The receiver compares it with its
+	// own to detect conflicting logs, which can arise after a disk was restored from a backup; see
+	// divergence.go.
 	Lineage protocols.Nonce
 	// Ballots holds, for each element of Values, the ballot in which the sender accepted or learned
 	// it.
@@ -249,8 +255,8 @@ type SnapshotRequest struct {
 type SnapshotPart struct {
 	// Slot is the last slot that the snapshot covers.
 	Slot uint64
-	// Lineage is the checksum of the log up to Slot. Nodes compare it to detect logs that conflict
-	// because a disk was restored from an older copy; see divergence.go.
+	// Lineage is a checksum of the log up to Slot. Nodes compare it to detect that their logs
+	// conflict, which can happen after a disk was restored from a backup; see divergence.go.
 	Lineage protocols.Nonce
 	// Chunk is a piece of the encoded state machine and sessions.
 	Chunk kv.Chunk
@@ -361,8 +367,9 @@ func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkPromiseDurable returns an error text if the promised ballot stored in durable is below
-// ballot, and an empty text otherwise.
+// checkPromiseDurable verifies that the fsynced part of an acceptor's disk, the argument `durable`,
+// holds a promise for at least the given ballot. It returns a description of the problem, or an
+// empty text.
 func checkPromiseDurable(durable protocols.Disk, ballot Ballot) i18n.Message {
 	if meta, _ := durable.Meta.(Meta); meta.Promised < ballot {
 		return i18n.New("paxos.not-durable.promise", "Ballot", ballot.String())
@@ -370,8 +377,8 @@ func checkPromiseDurable(durable protocols.Disk, ballot Ballot) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkVotesDurable returns a description of the first of votes that is missing from the disk
-// contents durable, or an empty text if none is missing.
+// checkVotesDurable verifies that all the given votes are in `durable`, the fsynced part of a disk.
+// It returns a description of the first missing vote, or an empty text if none is missing.
 func checkVotesDurable(durable protocols.Disk, votes []Vote) i18n.Message {
 	for _, v := range votes {
 		if missing := checkVoteDurable(durable, v.Slot, v.Ballot); !missing.IsZero() {

@@ -341,8 +341,8 @@ func reuseIndex(n *Node, event protocols.Event) protocols.Event {
 	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.LastRead })
 }
 
-// endSession is a planted bug in which the leader ends the oldest session on every tick, without
-// going through the log.
+// endSession is a planted bug in which the leader drops the oldest client session on every tick,
+// locally instead of through the log, so that the replicas diverge.
 func endSession(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if e, _ := event.(protocols.TimerFired); e.Timer.Name == timerTick && n.isLeader() && len(n.Sessions.Open) > 0 {
 		n.Sessions.Open = n.Sessions.Open[1:]

@@ -71,8 +71,9 @@ type message interface {
 	handle(n *Node, now time.Duration, from int, out *protocols.Effects)
 }
 
-// onTick runs once per heartbeat interval (half a tick). It drives the node's periodic work:
-// catching up, retrying client requests, sending heartbeats and timing out the leader.
+// onTick runs once per heartbeat interval, which is half of Config.Tick, the unit of the protocol's
+// timeouts. It drives the node's periodic work: catching up, retrying client requests, sending
+// heartbeats and detecting a failed leader.
 func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	n.setTickTimer(out)
 	if n.DivergedFrom != 0 {

@@ -76,8 +76,9 @@ func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 	}
 }
 
-// tryPromise promises ballot to the candidate n.Nodes[from], unless a lease or a higher promise
-// forbids that. It reports whether it promised.
+// tryPromise promises the given ballot to the candidate n.Nodes[from], and reports whether it did.
+// It refuses if this node has promised a higher ballot, or is still bound by a lease that it has
+// granted.
 func (n *Node) tryPromise(now time.Duration, from int, ballot Ballot, out *protocols.Effects) bool {
 	if n.leaseForbids(now, n.Nodes[from]) || n.rejectIfStale(from, ballot, out) {
 		return false
@@ -99,8 +100,8 @@ func (n *Node) newPromise(m Prepare) Promise {
 	return p
 }
 
-// handle processes an acceptor's promise at the candidate. It keeps the highest-ballot vote
-// reported for each slot, and counts the promise toward a quorum.
+// handle processes an acceptor's promise at the candidate n. It keeps the highest-ballot vote
+// reported for each slot, and counts the promise toward a quorum. The sender is n.Nodes[from].
 func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
@@ -131,10 +132,11 @@ func (n *Node) openLostVotes() VoteBound {
 	return n.LostVotes
 }
 
-// dismissLostVotes lets the candidate count the promises of acceptors that lost votes to disk
-// damage, where that is safe. Such a promise normally does not count, because a lost vote may have
-// chosen a value. It is safe if, for every slot that the acceptor may have lost, the candidate
-// knows a vote whose ballot is at least as high as the lost one's.
+// dismissLostVotes decides which phase 1 promises from acceptors with damaged disks may count
+// toward this candidate's quorum. Normally none does, because a vote (accepted value) that the
+// acceptor lost may have helped to choose a value. The promise does count if, for every slot that
+// the acceptor may have lost, the candidate knows a vote with a ballot at least as high as that of
+// the lost vote.
 func (n *Node) dismissLostVotes() {
 	proposer := &n.Proposer
 	for p, lostVotes := range proposer.LostVotes {
@@ -150,10 +152,11 @@ func (n *Node) dismissLostVotes() {
 	}
 }
 
-// stepDownIfBehind makes a leader step down if a late promise shows that it lacks chosen slots, and
-// reports whether it did. lastChosen is the last chosen slot according to that promise. This can
-// happen only if a disk in the leader's quorum was restored, unnoticed, from an older copy. A
-// leader would wait forever for the missing slots, whereas a follower fetches them.
+// stepDownIfBehind makes a leader step down if a promise that arrives after its election shows that
+// it lacks chosen slots, and reports whether it did. lastChosen is the last chosen slot according
+// to that promise. Such slots can exist only if a node that elected the leader had lost votes
+// unnoticed, because its disk was restored from a backup. A leader would wait forever for the
+// missing slots, whereas a follower fetches them.
 func (n *Node) stepDownIfBehind(lastChosen uint64, out *protocols.Effects) bool {
 	if n.Proposer.Stage != Established || lastChosen <= n.Chosen {
 		return false
@@ -162,10 +165,10 @@ func (n *Node) stepDownIfBehind(lastChosen uint64, out *protocols.Effects) bool 
 	return true
 }
 
-// mergeVotes processes the votes in the promise of n.Nodes[from]. For each slot the candidate keeps
-// the vote with the highest ballot, whose value it must propose again. lastChosen is the slot up to
-// which the sender knows the log to be chosen; the candidate requests any of those slots that it
-// lacks.
+// mergeVotes processes the accepted values (votes) that the acceptor n.Nodes[from] has reported in
+// its phase 1 promise. For each slot, this node keeps the vote with the highest ballot, because it
+// must propose that value again. The acceptor knows all slots up to lastChosen to be chosen, and
+// this node requests any of those that it lacks.
 func (n *Node) mergeVotes(from int, lastChosen uint64, votes []Vote, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if lastChosen > max(proposer.MaxPromiseChosen, n.Chosen) {
@@ -222,8 +225,9 @@ func (n *Node) countResponders(c *Configuration) (count int, lost []protocols.No
 	return count, lost
 }
 
-// reportQuorumLoss reports in the trace, once, if so many members have lost their disks or votes
-// that no quorum is possible.
+// reportQuorumLoss checks whether so many members have lost their disks, or the votes recorded
+// there, that the rest cannot form a quorum. The first time that is so, it adds an event to the
+// trace.
 func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	c := n.configurationAt(n.Chosen + 1)
 	if _, lost := n.countResponders(c); !n.QuorumLossReported && len(c.Members)-len(lost) < max(n.phase1Quorum(c), n.phase2Quorum(c)) {
@@ -302,9 +306,9 @@ func fitsInMessage(votes []Vote) bool {
 	return bytes < maxBatchBytes
 }
 
-// newPromisePart returns one message of a promise that is too large to send whole: the part with
-// the votes from the slot m.From on. It omits votes in the promised ballot, because the candidate
-// itself proposed those.
+// newPromisePart returns the next part of a phase 1 promise that is too large for one message. The
+// part holds this acceptor's votes (accepted values), starting at the slot m.From. Votes in the
+// promised ballot are omitted, because the candidate itself proposed those values.
 func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
 	p := PromisePart{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes(), First: m.From}
 	p.Accepted, p.Next = n.votesFrom(m.From, maxBatchBytes, m.Ballot)
@@ -332,9 +336,9 @@ func (n *Node) votesFrom(firstSlot uint64, maxBytes int, skipBallot Ballot) (vot
 	return votes, 0
 }
 
-// handle replies with the requested part of a promise that is too large for one message. It sends a
-// PromisePart even if the remaining votes would fit in a Promise, because only a part states its
-// first slot.
+// handle answers a candidate that asks for the next part of a promise whose votes did not fit in
+// one message. The reply is always a PromisePart, even if the remaining votes would fit in a
+// Promise, because only a PromisePart says at which slot its votes begin.
 func (m ContinuePrepare) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.tryPromise(now, from, m.Ballot, out) {
 		n.sendWhenDurable(from, n.newPromisePart(m), nil, out)

@@ -76,10 +76,10 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones returns the events that a batch of simulations with random faults should reach at
-// least once, as a measure of coverage: the phases of a ballot, the ways to catch up and recover,
-// and the reasons to step down. It omits stepping down for a value chosen in a higher ballot, which
-// no simulation has reached yet.
+// milestones lists the events that a batch of simulations with random faults should cover at least
+// once. They are the phases of a ballot, the ways to catch up and recover, and the reasons for a
+// leader to step down. One reason is left out because no simulation has produced it yet: the leader
+// learns that a value was chosen in a higher ballot.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(notes.Promised), protocols.Role.Milestones("leading", "following"), notes.Proposed.Milestones(textReproposed, textNoop),

@@ -74,8 +74,9 @@ func (n *Node) onRead(now time.Duration, e protocols.Requested, out *protocols.E
 	}
 }
 
-// requestReadIndex asks the leader, which may be this node, for one read index for all pending
-// reads that have none.
+// requestReadIndex asks the leader, which may be this node, for a read index: the slot up to which
+// the log must be applied before a read is answered. One request covers all pending reads that lack
+// a read index.
 func (n *Node) requestReadIndex(now time.Duration, out *protocols.Effects) {
 	n.RequestedRead = 0
 	if len(n.Reads) == 0 || n.Reads[len(n.Reads)-1].HasIndex {
@@ -350,8 +351,8 @@ func (n *Node) grantOwnLease(now time.Duration) {
 	proposer.GrantExpiry[n.Position] = now + n.Options.HolderLease
 }
 
-// recordGrant makes the leader record that n.Nodes[from] has renewed the leader's read lease by
-// answering the heartbeat of round.
+// recordGrant records at the leader that the node n.Nodes[from] has answered a heartbeat, and has
+// thereby renewed the leader's read lease. The argument `round` is the heartbeat's sequence number.
 func (n *Node) recordGrant(from int, round uint64) {
 	proposer := &n.Proposer
 	if n.Options.Reads == ReadLease && round+maxTrackedRounds > proposer.Round {
@@ -384,8 +385,8 @@ func (n *Node) holdsLease(now time.Duration) bool {
 	return n.Options.Reads == ReadLease && n.Proposer.LeaseExpiry != 0 && now < n.Proposer.LeaseExpiry && now < n.quorumLeaseExpiry()
 }
 
-// renewLease extends the leader's lease, and reports that in the trace, if enough members have
-// renewed their grants.
+// renewLease extends the leader's read lease if enough acceptors have renewed their commitment not
+// to promise a ballot to another node. It reports the extension in the trace.
 func (n *Node) renewLease(out *protocols.Effects) {
 	proposer := &n.Proposer
 	if n.Options.Reads != ReadLease || !n.isLeader() {

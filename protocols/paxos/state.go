@@ -234,9 +234,9 @@ type Proposer struct {
 	Stage Stage
 	// Ballot is the ballot in which this node leads or tries to lead.
 	Ballot Ballot
-	// Nonce is the clock reading at the start of the ballot. Each new command carries it, so that
-	// logs that differ after a disk was restored from an older copy can be told apart; see
-	// divergence.go.
+	// Nonce is the clock reading at the start of the ballot. Each new command carries it. A node
+	// whose disk was restored from a backup may reuse a ballot number, and the nonce tells the two
+	// uses apart; see divergence.go.
 	Nonce protocols.Nonce
 	// Age counts the heartbeat intervals that the candidate has spent in the current Stage. It
 	// stops counting once the leader is established.
@@ -254,12 +254,12 @@ type Proposer struct {
 	// LostVotes holds, for each node, an upper bound on the slots and ballots of the votes that it
 	// may have lost to disk damage, as reported in its promise.
 	LostVotes []VoteBound
-	// FillUpTo is the slot up to which the leader proposes no-ops if it has no commands. Some
-	// acceptor lost votes for those slots to disk damage, and counts in quorums again once they are
-	// decided.
+	// FillUpTo is the slot up to which the leader proposes no-ops if it has no commands. It is set
+	// if an acceptor has lost its votes for those slots to disk damage, because that acceptor
+	// cannot count in quorums again until the slots are decided.
 	FillUpTo uint64
-	// MaxVoteChosen is the highest Vote.Chosen among the votes that promises have reported. All
-	// slots up to it are already chosen, so the leader must not fill a hole there with a no-op.
+	// MaxVoteChosen is the highest slot up to which a vote reported in phase 1 says that the log
+	// was chosen (see Vote.Chosen). The leader must not fill a hole up to that slot with a no-op.
 	MaxVoteChosen uint64
 	// PartialPromises tracks, for each node, how much has arrived of a promise that is too large
 	// for one message. It is nil if no such promise has begun to arrive.
@@ -267,9 +267,9 @@ type Proposer struct {
 	// MaxPromiseChosen is the highest slot up to which any promise says that the log is chosen. The
 	// candidate must learn the slots up to it before it proposes.
 	MaxPromiseChosen uint64
-	// Ahead is the node from which this candidate fetches the chosen slots that it lacks: the one
-	// whose promise reported the most. It is stored as a bit set in which bit i stands for
-	// Node.Nodes[i], and is 0 if the candidate lacks nothing.
+	// Ahead identifies the node from which this candidate fetches the chosen slots that it lacks:
+	// the node whose promise reported the most chosen slots. It is a bit set in which bit i stands
+	// for Node.Nodes[i], and is 0 if the candidate lacks nothing.
 	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
 	Progress grayfailure.Watchdog

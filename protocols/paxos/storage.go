@@ -30,7 +30,8 @@ type Log struct {
 type Entry struct {
 	// Ballot is the ballot of the value, or 0 if the slot is empty.
 	Ballot Ballot
-	// Value is a Command, a Noop or a Readmission.
+	// Value is a client's Command, a Noop, or a Readmission, which restores the right to vote of a
+	// node whose disk was replaced.
 	Value protocols.Record
 	// Index is the number of the record, in the log on disk, that holds this entry.
 	Index uint64
@@ -100,8 +101,9 @@ func (n *Node) writeMeta() {
 	}})
 }
 
-// appendVote stores an accepted or learned value in the log, and queues its Vote for the disk. The
-// caller ensures that the slot is neither compacted nor too far ahead.
+// appendVote stores a value that the node has accepted, or has learned to be chosen, in the
+// in-memory log. It also queues a Vote record with that value for the disk. The caller ensures that
+// the slot has not been compacted and is not too far beyond the end of the log.
 func (n *Node) appendVote(slot uint64, ballot Ballot, value protocols.Record) {
 	n.Log.put(slot, Entry{Ballot: ballot, Value: value, Index: n.Storage.Next})
 	n.Storage.Queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, EarlierVotes: n.VoteLimit}})
@@ -109,8 +111,9 @@ func (n *Node) appendVote(slot uint64, ballot Ballot, value protocols.Record) {
 	n.VoteLimit = n.VoteLimit.union(VoteBound{slot, ballot})
 }
 
-// deferMessage holds back message to n.Nodes[to] until all writes queued so far are on disk. If
-// message is an Accepted, values holds the accepted values, for the trace.
+// deferMessage delays sending a message to the node n.Nodes[to] until all writes queued so far are
+// on disk. For a message of type Accepted, the parameter values holds the accepted values, which
+// are reported in the trace.
 func (n *Node) deferMessage(to int, message protocols.Message, values []protocols.Record) {
 	n.Storage.Deferred = append(n.Storage.Deferred, DeferredMessage{Write: n.Storage.Queued, To: to, Message: message, Values: values})
 }
@@ -137,14 +140,15 @@ func (n *Node) flush(out *protocols.Effects) {
 type Snapshot struct {
 	// Slot is the last slot that the snapshot covers.
 	Slot uint64
-	// Lineage is the checksum of the log up to Slot. Nodes compare it to detect logs that conflict
-	// because a disk was restored from an older copy; see divergence.go.
+	// Lineage is a checksum of the log up to Slot. Nodes compare it to detect that their logs
+	// conflict, which can happen after a disk is restored from a backup; see divergence.go.
 	Lineage protocols.Nonce
 	// Sessions is the snapshot of the state machine and the client sessions.
 	Sessions protocols.Record
 	// Configurations lists the sets of acceptors known at the snapshot's slot, in slot order.
 	Configurations []Configuration
-	// Disks lists the nodes that were readmitted after a disk replacement, each with its new disk.
+	// Disks lists the nodes that were allowed to vote again after their disk was replaced, each
+	// with the ID of its new disk.
 	Disks []Member
 }
 
@@ -174,9 +178,9 @@ type IncomingSnapshot struct {
 	Age uint64
 }
 
-// compact takes a snapshot if one is due. One is also due when the node has recovered from disk
-// damage: the snapshot replaces the damaged records, which would otherwise be found again at the
-// next start.
+// compact takes a snapshot if the log has grown enough, or if the node has just recovered from disk
+// damage. In the second case the snapshot replaces the damaged records, which would otherwise be
+// found again at the next start.
 func (n *Node) compact() {
 	if n.DiskDamaged && n.openLostVotes() == (VoteBound{}) {
 		n.saveSnapshot(n.takeSnapshot(), n.Chosen+1, false)
@@ -263,7 +267,8 @@ func (n *Node) offerSnapshot(peer int, firstMissing uint64, out *protocols.Effec
 	}
 }
 
-// sendPart sends chunk number part, counted from 0, of the snapshot n.Outgoing to n.Nodes[peer].
+// sendPart sends one chunk of the snapshot n.Outgoing to the node n.Nodes[peer]. The argument
+// `part` is the index of the chunk, starting at 0.
 func (n *Node) sendPart(peer int, part uint32, out *protocols.Effects) {
 	v := &n.Outgoing
 	if v.Slot == 0 || int(part) >= len(v.Chunks) {

@@ -82,9 +82,9 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	}
 }
 
-// serveOrDefer reports whether this node can serve m, a write or read that the backup sender has
-// passed on, right now. Only the primary can. A new primary that is still applying the entries of
-// earlier terms queues m for later, and returns false.
+// serveOrDefer reports whether this node can serve m now. m is a client's write or read that a
+// backup, the node sender, has forwarded. Only the primary can serve it. A new primary that is
+// still applying the entries of earlier terms queues m for later, and returns false.
 func (n *Node) serveOrDefer(sender protocols.NodeID, m message) bool {
 	if n.Role == RoleRecovering {
 		n.Deferred = append(n.Deferred, protocols.Received{From: sender, Message: m})
@@ -144,9 +144,9 @@ func (n *Node) propose(client protocols.ClientID, request uint64, command protoc
 	n.shipEntries(out)
 }
 
-// replyToWrite sends result to the client of the applied entry, if that client waits at this node.
-// fresh is false if entry repeats a request that was executed before. Such a duplicate is answered
-// only if its original result is still cached.
+// replyToWrite answers the client whose write is in entry, a log entry that was just applied, if
+// that client is waiting at this node. fresh is false if the entry repeats a request that was
+// executed before. Such a duplicate is answered only if its original result is still cached.
 func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
 	write, open := n.Writes[entry.Client]
 	if !open || write.Request > entry.Request {

@@ -176,10 +176,11 @@ func (n *Node) termEnds() []EntryID {
 	return ends
 }
 
-// lastCommonEntry returns the last entry that this primary's log shares with a backup's. request
-// lists the last entry of each term in the backup's log. The result lies in the highest term that
-// both logs contain, at the index where the first of them ends that term. It returns false if there
-// is no common entry, or if either node has replaced it with a snapshot.
+// lastCommonEntry returns the last entry that this primary's log shares with a backup's. The
+// backup's request lists the last entry of each term in its log. The result lies in the highest
+// term that both logs contain, at the lower of the two logs' last indices for that term. The
+// boolean is false if there is no common entry, or if either node has replaced that entry with a
+// snapshot.
 func (n *Node) lastCommonEntry(request Follow) (EntryID, bool) {
 	own := n.termEnds()
 	for i := len(own) - 1; i >= 0; i-- {

@@ -177,8 +177,8 @@ func (m ReadIndexReply) CheckDurable(durable protocols.Disk) i18n.Message {
 	return checkCommitDurable(durable, m.Term, m.Index)
 }
 
-// checkTermDurable returns an error text if the term stored on disk is below term, and an empty
-// text otherwise.
+// checkTermDurable verifies that the disk holds at least the given term. It returns a description
+// of the problem, or an empty text.
 func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
 	if durable := metaOf(disk).Term; durable < term {
 		return i18n.New("primarybackup.not-durable.term", "Term", term, "Durable", durable)
@@ -186,8 +186,8 @@ func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkCommitDurable verifies that disk holds term, or a higher one, and the log up to index
-// commit. It returns a description of what is missing, or an empty text.
+// checkCommitDurable verifies that the disk holds at least the given term, and all log entries up
+// to the index `commit`. It returns a description of what is missing, or an empty text.
 func checkCommitDurable(disk protocols.Disk, term, commit uint64) i18n.Message {
 	last := snapshotOf(disk).Last.Index
 	if len(disk.Log) > 0 {

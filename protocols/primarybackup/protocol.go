@@ -95,10 +95,10 @@ func milestones() []protocols.Milestone {
 	)
 }
 
-// latencies returns the minimum of the parameter takeover_after, as a multiple of the commit
-// latency (a round trip plus two fsyncs). With a shorter timeout, even a healthy cluster may lose
-// its primary, which must write its term to disk before it contacts the backups. The result is nil
-// if replication is off.
+// latencies returns the lowest safe value of the timeout parameter "takeover_after", in a map keyed
+// by that name. The unit is the time for one network round trip plus two fsyncs. With a shorter
+// timeout, even a healthy cluster may lose its primary, because a primary must write its term to
+// disk before it contacts the backups. The result is nil if replication is off.
 func latencies(parameters map[string]string) map[string]int {
 	if parameters["replication"] == replicationNone {
 		return nil
@@ -150,9 +150,9 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 	return parameters["takeover"] == takeoverTimeout || slices.Contains(healthy, members[0])
 }
 
-// canRepair reports whether nodes that have lost their logs are expected to get them back, given
-// which members are up and which are healthy. That is so if some node can be the primary and send
-// them its log.
+// canRepair reports whether nodes that have lost their logs can be expected to get them back. That
+// is so if some node can become the primary and send them its log. up lists the members that are
+// running and connected, and healthy lists those that have lost no data.
 func canRepair(parameters map[string]string, members, up, healthy []protocols.NodeID) bool {
 	switch {
 	case parameters["replication"] == replicationNone:

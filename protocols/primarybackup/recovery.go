@@ -125,8 +125,9 @@ func (n *Node) finishRepair(out *protocols.Effects) {
 // tell how long that log was.
 const unknownIndex = math.MaxUint64
 
-// skippedTerms is how far a node jumps ahead in the terms when it next becomes the primary after
-// losing its disk. It has forgotten which terms it has led, and must not lead one of them again.
+// skippedTerms is the amount that a node adds to the term number when it first becomes the primary
+// after losing its disk. The node has forgotten which terms it has led, and must not lead one of
+// them again.
 const skippedTerms = 10_000
 
 // nextUnusedTerm returns a term higher than term that is assigned to this node and that it has
@@ -138,8 +139,8 @@ func (n *Node) nextUnusedTerm(term uint64) uint64 {
 	return n.Settings.nextOwnTerm(term)
 }
 
-// pollIncompleteLogs tells all other nodes that this node's log is incomplete, and asks whether
-// theirs are too.
+// pollIncompleteLogs tells all other nodes that this node has lost log entries to a disk fault, and
+// asks whether they have too.
 func (n *Node) pollIncompleteLogs(out *protocols.Effects) {
 	n.IncompletePeers = map[protocols.NodeID]EntryID{}
 	out.SendOthers(n.Settings.Self, n.Settings.Nodes, IncompleteLog{Term: n.Term, Last: n.lastEntry(), WantsReply: true})

@@ -58,7 +58,7 @@ func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effec
 // The backup's side.
 
 // follow asks the primary of the current term to start replicating its log to this backup. The
-// request needs no retransmission, because the primary will reply unless the link breaks or a
+// request needs no retransmission timer: the primary will reply unless the connection breaks or a
 // higher term begins.
 func (n *Node) follow(out *protocols.Effects) {
 	n.AwaitingSync, n.Following, n.Incoming = false, false, kv.Assembly{}
@@ -70,9 +70,9 @@ func (n *Node) follow(out *protocols.Effects) {
 	n.AwaitingSync = true
 }
 
-// handle adds a part to the backup's incoming snapshot. Once the snapshot is complete, it replaces
-// the backup's log. The stream keeps the parts in order; if it breaks, the backup asks the primary
-// to start again.
+// handle adds this part to the snapshot that the backup n is receiving from the primary. The
+// complete snapshot replaces the backup's log. The parts arrive in order over a TCP-like
+// connection; if the connection breaks, the backup asks the primary to start again.
 func (part SnapshotPart) handle(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
@@ -156,8 +156,8 @@ func (n *Node) learnCommit(primaryCommit uint64, out *protocols.Effects) {
 	n.applyCommitted(out)
 }
 
-// handle advances the backup's commit index. If the primary is not shipping its log to this backup,
-// the backup asks it to.
+// handle advances the commit index of the backup n. If the backup is not currently receiving the
+// primary's log, it asks the primary to start sending it.
 func (m Heartbeat) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return

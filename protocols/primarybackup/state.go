@@ -22,7 +22,7 @@ type Node struct {
 	// TermsLost is true if the node no longer knows in which terms it has been the primary, because
 	// it lost its disk.
 	TermsLost bool
-	// Disk is the serial number of the disk (protocols.Disk.Serial).
+	// Disk is the serial number of the node's disk, which changes when the disk is replaced.
 	Disk uint64
 	// IncompletePeers holds the last log entry of each peer that has reported losing part of its
 	// log. It is used only while this node's log is incomplete too, to pick a primary if no log is
@@ -70,9 +70,9 @@ type Node struct {
 	LastInherited uint64
 	// Backups is the primary's record of each backup, in increasing order of node ID.
 	Backups []Backup
-	// Deferred holds messages from backups that reached a new primary too early: requests to follow
-	// before its term was on disk, and writes and reads before it had applied the entries of
-	// earlier terms.
+	// Deferred holds the messages from backups that this new primary cannot handle yet. A backup's
+	// request for the log waits until the primary's term is on disk. Forwarded writes and reads
+	// wait until the primary has applied the entries of earlier terms.
 	Deferred []protocols.Received
 
 	// Writes holds the unanswered write of each client of this node.
@@ -184,7 +184,7 @@ type Meta struct {
 	// it lost an earlier disk.
 	TermsLost bool
 	// Disk is the serial number that the disk had when this record was written. If the disk now has
-	// a different one, it was restored from an older copy.
+	// a different one, its contents were restored from a backup.
 	Disk uint64
 }
 
@@ -290,7 +290,8 @@ func (s Settings) primaryOf(term uint64) protocols.NodeID {
 	return s.Nodes[(term-1)%uint64(len(s.Nodes))]
 }
 
-// nextOwnTerm returns the lowest term above term that this node may lead.
+// nextOwnTerm returns the first term after the given one in which this node may be the primary.
+// Terms are assigned to the nodes round-robin.
 func (s Settings) nextOwnTerm(term uint64) uint64 {
 	for term++; s.primaryOf(term) != s.Self; {
 		term++
@@ -298,8 +299,8 @@ func (s Settings) nextOwnTerm(term uint64) uint64 {
 	return term
 }
 
-// note reports an event of the given kind in the trace, with the node's current term and the
-// description text. index is the log index that the event concerns, or 0.
+// note reports an event of the given kind in the trace, together with the node's current term. The
+// argument `index` is the log index that the event concerns, or 0, and `text` describes the event.
 func (n *Node) note(out *protocols.Effects, kind protocols.NoteKind, index uint64, text string) {
 	out.Note(protocols.Note{Kind: kind, Term: n.Term, Slot: index, Text: text})
 }

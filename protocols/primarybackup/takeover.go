@@ -13,8 +13,9 @@ import (
 // other mode takes the risk.
 
 // watchPrimary restarts the timeout after which this backup takes over from a silent primary. Terms
-// rotate through the nodes, and the further a backup is from its turn, the longer it waits. So
-// normally the next in line takes over and the others follow it.
+// are assigned to the nodes round-robin, and the further away a backup's next term is, the longer
+// that backup waits. Normally, therefore, the owner of the next term takes over and the other
+// backups follow it.
 func (n *Node) watchPrimary(out *protocols.Effects) {
 	n.scheduleTakeover(n.Settings.nextOwnTerm(n.Term)-n.Term, out)
 }
@@ -98,8 +99,8 @@ func (n *Node) sendHeartbeats(out *protocols.Effects) {
 	}
 }
 
-// waitsForAlive reports whether replication is semi-synchronous, so that the primary stops waiting
-// for silent backups.
+// waitsForAlive reports whether replication is semi-synchronous: the primary waits for
+// acknowledgements only from backups that have not timed out.
 func (s Settings) waitsForAlive() bool {
 	return s.Replication == replicationSync && s.Wait == waitAlive
 }
@@ -112,8 +113,9 @@ func (n *Node) watchBackup(node protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// markAlive records that a message from backup has arrived, so that the primary waits for its
-// acknowledgements again if it had timed out.
+// markAlive records at the primary that a message from the given backup has arrived. If the primary
+// had given up on that backup after a timeout, writes wait for the backup's acknowledgement again
+// from now on.
 func (n *Node) markAlive(backup protocols.NodeID, out *protocols.Effects) {
 	n.backup(backup).Silent = false
 	n.watchBackup(backup, out)

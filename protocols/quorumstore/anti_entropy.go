@@ -55,8 +55,9 @@ func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
 	return &t
 }
 
-// isSharedWith reports whether anti-entropy should compare key with peer. It should if peer also
-// replicates key and cell, this node's copy of key, is not an expired tombstone.
+// isSharedWith reports whether anti-entropy with the given peer should include the given key. The
+// argument `cell` is this node's copy of the key. The key is included if the peer is one of its
+// replicas too, and the copy is not an expired tombstone.
 func (n *Node) isSharedWith(now time.Duration, peer protocols.NodeID, key string, cell Cell) bool {
 	return n.Settings.owns(peer, key) && !isExpired(cell.Versions, now, n.Settings.TombstoneAge)
 }
@@ -102,9 +103,9 @@ func (n *Node) scheduleAntiEntropy(out *protocols.Effects) {
 	}
 }
 
-// onAntiEntropyTimer starts a comparison of Merkle trees with the next peer in rotation. A node
-// that is recovering lost data instead compares with all peers at once. It skips those whose disk
-// is intact and whose tree has already matched its own.
+// onAntiEntropyTimer starts a comparison of Merkle trees with one peer, taking the peers in turn. A
+// node that is recovering lost data instead compares with all peers at once. It skips a peer if
+// that peer has lost no data itself and an earlier comparison found their two trees equal.
 func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 	n.scheduleAntiEntropy(out)
 	var peers []protocols.NodeID
@@ -262,11 +263,14 @@ func (m TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeID, ou
 	n.advanceRepair(out)
 }
 
-// advanceRepair moves on the recovery of a node that has lost data from its disk. The node gets the
-// data back by comparing Merkle trees with its peers, in two passes. The first pass ends when all
-// peers have matched, and so know of the loss. The second picks up the writes that completed
-// meanwhile, and ends when enough replicas of every key have matched. After that the node answers
-// reads again.
+// advanceRepair takes the next step in the recovery of a node that has lost data from its disk. The
+// node gets the data back by anti-entropy: it exchanges keys with a peer until their Merkle trees
+// are equal.
+//
+// There are two passes. The first ends when the node has done so with every peer, so that all of
+// them know of the loss. The second picks up the writes that completed meanwhile. It ends when, for
+// every key, the node has done so with N-W+1 intact replicas or with all other replicas. After that
+// the node answers reads again.
 func (n *Node) advanceRepair(out *protocols.Effects) {
 	if !n.DamageAnnounced {
 		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {

@@ -65,7 +65,7 @@ type Operation struct {
 	// (hinted handoff).
 	Hinted []HintLocation
 	// DamagedNodes lists the nodes that reported disk loss during the operation. Their
-	// acknowledgements do not count towards W.
+	// acknowledgements do not count towards the write quorum.
 	DamagedNodes []protocols.NodeID
 }
 
@@ -217,8 +217,9 @@ func (n *Node) replyRead(o *Operation, out *protocols.Effects) {
 	n.readRepair(o, out)
 }
 
-// startWrite creates the new version for the put or delete o, and sends it to the key's replicas.
-// The new version supersedes merged, the versions that were read from R replicas.
+// startWrite begins the write phase of o, a put or a delete: it creates the key's new version and
+// sends it to the key's replicas. merged holds the versions that the preceding read phase got from
+// a read quorum, and the new version supersedes them.
 func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out *protocols.Effects) {
 	o.Phase = PhaseStore
 	version := Version{
@@ -278,9 +279,9 @@ func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 	}
 }
 
-// sendStore asks node, which may be this one, to store versions of key for the operation with the
-// given number. hintFor is normally 0. For hinted handoff it is the unreachable replica to which
-// node must later deliver the versions.
+// sendStore asks the given node, which may be this one, to store the given versions of a key.
+// number identifies the client operation at this coordinator. hintFor is normally 0. For hinted
+// handoff, it is the unreachable replica to which the receiver must later deliver the versions.
 func (n *Node) sendStore(
 	node protocols.NodeID, number uint64, key string, versions []Version, hintFor protocols.NodeID, out *protocols.Effects,
 ) {
@@ -292,9 +293,10 @@ func (n *Node) sendStore(
 	}
 }
 
-// onStoreReply records that sender has stored the versions of the operation with the given number,
-// and replies to the client once W nodes have. hintFor is normally 0. For hinted handoff it is the
-// unreachable replica on whose behalf sender stored the versions.
+// onStoreReply records that a node has stored the write of a client operation that this node
+// coordinates, and replies to the client once a write quorum of W nodes has. The parameter number
+// identifies the operation. hintFor is normally 0. For hinted handoff it is the unreachable replica
+// on whose behalf the sender stored the write.
 func (n *Node) onStoreReply(sender protocols.NodeID, number uint64, hintFor protocols.NodeID, out *protocols.Effects) {
 	o := n.operation(number)
 	if o == nil || o.Phase == PhaseFetch {

@@ -76,9 +76,10 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// latencies returns the minimum of the parameter "timeout", as a multiple of the commit latency (a
-// round trip plus two fsyncs). With a shorter timeout, requests may fail even in a healthy cluster.
-// An operation has two phases, and the coordinator may write to its own disk between them.
+// latencies returns the lowest safe value of the protocol's parameter "timeout", in a map keyed by
+// that name. The unit is the time for one network round trip plus two fsyncs. An operation needs
+// several such units: it has two phases, and the coordinator may write to its own disk between
+// them. With a shorter timeout, requests may fail even in a healthy cluster.
 func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 3} }
 
 // parameters returns the parameters of the quorum store with their defaults and help texts.

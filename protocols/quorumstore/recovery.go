@@ -51,8 +51,9 @@ func (n *Node) recoverSnapshot(disk protocols.Disk) {
 	}
 }
 
-// recoverRecord replays the log record with the given index into the node's keys and hints. It
-// skips a damaged record.
+// recoverRecord replays one log record after a restart. It updates the node's own keys, or the
+// writes that it keeps for unreachable replicas (hinted handoff). index is the record's position in
+// the log. A damaged record is skipped.
 func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 	switch r := record.(type) {
 	case KeyRecord:
@@ -73,9 +74,9 @@ func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 // disk damage or replacement.
 func (n *Node) Repaired() bool { return !n.Damaged }
 
-// startServing starts the background timers and the client requests that have been waiting since
-// startup. It is called once the node's restart count is on disk, which makes its operation numbers
-// unique.
+// startServing starts the node's background timers, and handles the client requests that have
+// waited since startup. It is called once the node's restart count is on disk. Operation IDs
+// include that count, so no ID can be reused after a crash.
 func (n *Node) startServing(now time.Duration, out *protocols.Effects) {
 	n.Ready = true
 	n.resumeHandoff(out)

@@ -37,7 +37,7 @@ func (m Store) handle(n *Node, _ time.Duration, from protocols.NodeID, out *prot
 }
 
 // onStore handles a request to store versions of a key. It writes them to disk, unless they are
-// there already, and acknowledges them to the node from once they are durable.
+// there already. Once they are durable, it acknowledges them to the sender.
 func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effects) {
 	if store.HintFor == 0 && !n.OwnsKey(store.Key) || store.HintFor == n.Settings.Self {
 		return // The sender has a different ring.
@@ -76,8 +76,8 @@ func (n *Node) storedVersions(hintFor protocols.NodeID, key string) ([]Version, 
 	return nil, 0
 }
 
-// dropHint removes from memory the write of key that this node was keeping for the replica owner
-// (hinted handoff).
+// dropHint removes a hint from memory. A hint is a write that this node keeps on behalf of an
+// unreachable replica (hinted handoff). owner is that replica, and key is the written key.
 func (n *Node) dropHint(owner protocols.NodeID, key string) {
 	n.Hints = slices.DeleteFunc(n.Hints, func(h Hint) bool { return h.Owner == owner && h.Key == key })
 }
@@ -95,8 +95,9 @@ func (n *Node) writeVersions(w DiskWrite, out *protocols.Effects) {
 	n.persist(w, out, protocols.Append{Record: KeyRecord{Key: w.Key, HintFor: w.HintFor, Versions: w.Versions}})
 }
 
-// persist starts writes as one batch. onDone describes the versions of a key to make visible and
-// acknowledge once the batch is durable. It is zero if the batch stores no versions.
+// persist sends the given writes to the disk as one batch. onDone says what to do once the batch is
+// durable: which versions of a key to make visible, and whom to acknowledge. onDone is zero if the
+// batch stores no versions.
 func (n *Node) persist(onDone DiskWrite, out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
 	onDone.Mark = n.Mark
@@ -173,7 +174,8 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	n.saveSnapshot(out, nil)
 }
 
-// saveSnapshot writes a snapshot of the node's keys and hints. precedingWrites, if any, go before
+// saveSnapshot writes to disk a snapshot of the node's keys, and of the writes that it holds for
+// other replicas (hinted handoff). precedingWrites holds other disk writes, if any, that go before
 // the snapshot in the same batch.
 func (n *Node) saveSnapshot(out *protocols.Effects, precedingWrites []protocols.Write) {
 	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints)}
@@ -232,9 +234,9 @@ func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	}
 }
 
-// addHint records that this node has durably stored versions of key on behalf of the unreachable
-// replica owner, and schedules their delivery (hinted handoff). recordIndex is the index of the log
-// record that holds them.
+// addHint schedules a hinted handoff. This node has durably stored the given versions of a key on
+// behalf of an unreachable replica, `owner`, and will deliver them to it later. recordIndex is the
+// index of the record in this node's log that holds the versions.
 func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, recordIndex uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: HintStored, Slot: uint64(owner), Text: "a write is stored for an unreachable owner"})
 	n.dropHint(owner, key) // An acknowledgement of the older hint no longer counts.

@@ -182,7 +182,8 @@ type HintDeletion struct {
 // Meta is the metadata record on a node's disk.
 type Meta struct {
 	// Disk is the serial number that the disk had when this record was written. If the disk now has
-	// a different one, it was restored from an older copy.
+	// a different serial number, its contents were restored from a backup and may lack recent
+	// writes.
 	Disk uint64
 	// Incarnation is the number of times that the node has started with this disk.
 	Incarnation uint64

@@ -29,10 +29,11 @@ type Version struct {
 	Context []VectorEntry
 }
 
-// Stamp identifies a version by the write that created it; two different writes never have the same
-// stamp. A key's initial version has the zero Stamp. If conflicts are resolved by timestamps,
-// versions are ordered by Stamp, field by field, and only the highest is kept. If concurrent
-// versions are all kept, Time and Node are 0.
+// Stamp identifies one version of a key's value by the write that created it; two different writes
+// never have the same stamp. A key's initial version has the zero Stamp.
+//
+// If the store resolves conflicts by timestamps, it compares stamps field by field and keeps only
+// the highest version. If it instead keeps all concurrent versions, the fields Time and Node are 0.
 type Stamp struct {
 	// Time is the timestamp that orders writes to a key. With logical timestamps, it is one more
 	// than the highest that the coordinator read for the key. With last-writer-wins, it is the
@@ -46,9 +47,9 @@ type Stamp struct {
 	Request uint64
 }
 
-// VectorEntry is one entry of a key's version vector. It covers all writes of Client to the key
-// whose sequence number is at most Request. A client writes sequentially, so each of its writes
-// supersedes its earlier ones.
+// VectorEntry is one entry of a key's version vector. It stands for all of one client's writes to
+// the key, up to the sequence number in the field Request. A client writes sequentially, so each of
+// its writes supersedes its earlier ones.
 type VectorEntry struct {
 	// Client is the client whose writes the entry covers.
 	Client protocols.ClientID
@@ -57,7 +58,8 @@ type VectorEntry struct {
 	Request uint64
 }
 
-// compare orders two stamps field by field, and returns -1, 0 or +1 like cmp.Compare.
+// compare orders the stamps that identify two writes, field by field, and returns -1, 0 or +1 like
+// cmp.Compare.
 func (s Stamp) compare(other Stamp) int {
 	return cmp.Or(
 		cmp.Compare(s.Time, other.Time), cmp.Compare(s.Node, other.Node),
@@ -88,9 +90,10 @@ func (v *Version) supersedes(other *Version) bool {
 	return vectorCovers(v.Context, other.Stamp)
 }
 
-// covers reports whether held, a replica's versions of a key, would stay unchanged if version were
-// merged into it. For that, held must contain version or one that supersedes it. Every such version
-// in held must also have a version vector that includes version.Context.
+// covers reports whether merging the given version into held, a replica's versions of the same key,
+// would change nothing. Two things must be true for that. First, held contains that version or one
+// that supersedes it. Second, each such element of held has a version vector that includes the
+// given version's vector (its field Context).
 func covers(held []Version, version *Version) bool {
 	covered := false
 	for i := range held {
@@ -110,7 +113,8 @@ func vectorIncludes(a, b []VectorEntry) bool {
 	return !slices.ContainsFunc(b, func(s VectorEntry) bool { return !vectorCovers(a, Stamp{Client: s.Client, Request: s.Request}) })
 }
 
-// coversAll reports whether merging the versions in others into held would change nothing.
+// coversAll reports whether held, a replica's versions of a key, would stay unchanged if all the
+// versions in the second argument were merged into it.
 func coversAll(held, others []Version) bool {
 	return !slices.ContainsFunc(others, func(v Version) bool { return !covers(held, &v) })
 }

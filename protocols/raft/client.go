@@ -75,10 +75,10 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	}
 }
 
-// answerFromSession reports whether the write w must not be proposed, according to its client's
-// session. That is so if w was already executed, a later request has replaced it, or the session
-// has ended. The client gets the cached result if there is one. If the session has ended and w was
-// never proposed or forwarded, the client gets a refusal.
+// answerFromSession filters out duplicate and outdated writes by looking at the client's session.
+// It returns true if w must not be proposed: w was already executed, the client has since made a
+// later request, or the session has ended. The client gets the cached result if there is one. If
+// the session has ended and w was never proposed or forwarded, the client gets a refusal.
 func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 	client, request := w.Command.Origin()
 	result, answered, superseded := n.Sessions.CachedResult(client, request)

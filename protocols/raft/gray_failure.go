@@ -74,8 +74,9 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Leader, largest)
 }
 
-// starvedBytes returns a size in bytes such that writes at least that large, forwarded by this
-// follower to the leader, seem to get lost. It returns 0 if none are lost.
+// starvedBytes detects that large writes which this follower forwards are not reaching the leader.
+// It returns the size in bytes of a write that seems to get lost, or 0 if there is no such
+// suspicion.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks)
 }

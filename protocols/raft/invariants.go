@@ -120,10 +120,10 @@ type LeaderCompleteness struct {
 	Committed map[uint64]Position
 }
 
-// Observe records an election or a commit, and returns a violation if a leader lacks an entry
-// committed in an earlier term. Either event can reveal that, because a deposed leader may still
-// commit after a later one was elected. tested is true if there was a leader and an earlier commit
-// to compare.
+// Observe records an election or a commit, and returns a violation if a leader lacks an entry that
+// was committed in an earlier term. The check runs on commits too, because a deposed leader may
+// still commit after its successor was elected. The result `tested` is true if there was a leader
+// and an earlier commit to compare.
 func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	leaders, commits := []uint64{event.Term}, []uint64{event.Term}
 	if event.Kind == Elected {

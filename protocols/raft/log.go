@@ -108,10 +108,11 @@ func (l *Log) matches(p Position) bool { return p.Index < l.Base.Index || l.posi
 // entriesAfter returns the entries after index, which must be at least Base.Index.
 func (l *Log) entriesAfter(index uint64) []Entry { return l.Entries[index-l.Base.Index:] }
 
-// findConflictByTerm returns the last entry at which this log can match another log that contains
-// the entry p. That is the last entry whose index and term are both at most those of p. It lets a
-// leader skip whole terms after a rejected AppendEntries. The second result is false if that entry
-// has been replaced by a snapshot.
+// findConflictByTerm helps a leader and a follower to find where their logs agree after a rejected
+// AppendEntries, skipping whole terms at a time. p is the index and term of an entry in the other
+// node's log. The result is the last entry of this log whose index and term are both at most those
+// of p; no later entry can match. The boolean is false if that entry has been replaced by a
+// snapshot.
 func (l *Log) findConflictByTerm(p Position) (Position, bool) {
 	count := sort.Search(len(l.Entries), func(i int) bool {
 		return l.Entries[i].At.Index > p.Index || l.Entries[i].At.Term > p.Term

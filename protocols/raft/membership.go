@@ -80,8 +80,8 @@ func (c Configuration) serverOf(id protocols.NodeID) Server {
 // configuration returns the configuration in effect, which is the last one in the log.
 func (n *Node) configuration() *Configuration { return &n.Configurations[len(n.Configurations)-1] }
 
-// hasQuorum reports whether holds is true for a quorum of the voters of c. A node does not count if
-// its disk has been replaced since c admitted it.
+// hasQuorum reports whether a quorum of the voters in configuration c satisfies the predicate
+// `holds`. A voter does not count if its disk has been replaced since it became a member.
 func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 	majority := func(voters []Server) bool {
 		count := 0
@@ -186,8 +186,9 @@ func (n *Node) hasReplacement(voter Server) bool {
 	return p != nil && p.Server != voter && n.isCaughtUp(p)
 }
 
-// applyConfiguration applies the committed configuration c, whose log entry has the term and index
-// in position. Unless c is joint, this completes the client's request to change the members.
+// applyConfiguration applies the committed membership configuration c. The first argument holds the
+// term and index of its log entry. Unless c is the intermediate configuration of joint consensus,
+// this completes the client's request to change the members.
 func (n *Node) applyConfiguration(position Position, c Configuration, out *protocols.Effects) {
 	n.Configurations = slices.Delete(n.Configurations, 0, 1)
 	if c.isJoint() {
@@ -203,8 +204,8 @@ func (n *Node) applyConfiguration(position Position, c Configuration, out *proto
 	}
 }
 
-// noteMembers reports in the trace that voters are the cluster's members from the log entry at
-// index on. It halts the node if it does not know the address of one of them.
+// noteMembers reports in the trace that the given voters are the cluster's members, starting at the
+// given log index. It halts the node if the node has no address for one of them.
 func (n *Node) noteMembers(index uint64, voters []Server, out *protocols.Effects) {
 	command := reconfigureCommand(voters)
 	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: index, Value: command})

@@ -45,9 +45,9 @@ type RequestVote struct {
 	Transfer bool
 }
 
-// Vote is the reply to RequestVote, normally sent only to grant the vote. A node whose disk was
-// replaced also answers the candidates that it rejects, so that they learn that the node's original
-// disk, and with it its vote, is gone.
+// Vote is the reply to RequestVote. Normally a node sends it only to grant its vote. A node whose
+// disk was replaced also sends it to the candidates that it rejects. That tells them that the
+// node's original disk is gone, and with it the vote that the node had in the cluster.
 type Vote struct {
 	// Term is the term of the election.
 	Term uint64
@@ -105,8 +105,8 @@ type AppendReply struct {
 	Round uint64
 	// Lease echoes the end of the read lease that the leader requested, and so grants that lease.
 	Lease time.Duration
-	// StarvedBytes tells the leader that client writes forwarded by the sender are getting lost if
-	// they are at least this many bytes long. It is 0 if none are lost.
+	// StarvedBytes reports a link that loses large messages. It is the size from which on the
+	// client writes that the sender forwards to the leader seem to get lost, or 0 if none are lost.
 	StarvedBytes int
 	// Padding echoes the filler in the request, with which the leader tests whether large messages
 	// get through. It is usually empty.

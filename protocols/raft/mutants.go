@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantList gives package mutant access to the known bugs that can be planted in Raft.
+// mutantList supplies the list of known Raft bugs to package mutant, which plants them in nodes to
+// test that the checkers detect them.
 type mutantList struct{}
 
 // Mutants returns the known bugs that can be planted in Raft to test that the checkers find them.

@@ -15,8 +15,8 @@ var (
 	heartbeatTimer = protocols.Timer{Name: "heartbeat"}
 	// retryTimer fires every tick while clients wait.
 	retryTimer = protocols.Timer{Name: "retry"}
-	// forgetTimer makes the node forget its past failures as a leader, which lengthen its election
-	// timeout.
+	// forgetTimer resets the backoff that lengthens the election timeout of a node that has
+	// repeatedly failed as a leader.
 	forgetTimer = protocols.Timer{Name: grayfailure.ForgetFailuresTimer}
 )
 

@@ -104,12 +104,13 @@ func (n *Node) discardDamage(out *protocols.Effects) {
 }
 
 // repairLog rebuilds a log that has damaged records on disk, without the help of a leader. It walks
-// backwards from the log's former last entry, using the intact entries in n.Storage.Salvaged. At
-// the first entry that is missing, it asks all other nodes for a copy and returns. Once the walk
-// reaches the undamaged part of the log, it appends the entries.
+// backwards from the log's former last entry, using the intact entries in n.Storage.Salvaged. If an
+// entry is missing, it asks all other nodes for a copy and returns. Once the walk reaches the
+// undamaged part of the log, the collected entries are appended to that part.
 //
-// A crash during the rewrite may lose those entries again. That is safe, because the node remembers
-// where its log ended and votes accordingly.
+// A crash during this rewrite may lose those entries again. That is safe, because the node
+// remembers where its log used to end, and refuses its vote to candidates whose logs are less up to
+// date than that.
 func (n *Node) repairLog(out *protocols.Effects) {
 	if !n.isDamaged() {
 		return
@@ -141,8 +142,9 @@ func (n *Node) onRepairRequest(from protocols.NodeID, position Position, out *pr
 	}
 }
 
-// onRepairReply keeps a peer's copy of a damaged log entry, and continues the repair of the log. If
-// a leader is known, the repair is left to replication.
+// onRepairReply handles e, a peer's intact copy of an entry that is damaged in this node's log. It
+// stores the copy and continues to repair the log. If a leader is known, the repair is left to the
+// leader's normal replication.
 func (n *Node) onRepairReply(e Entry, out *protocols.Effects) {
 	if _, known := n.Storage.Salvaged[e.At]; !known && n.isDamaged() && n.Leader == 0 {
 		n.Storage.salvage(e)
@@ -151,10 +153,10 @@ func (n *Node) onRepairReply(e Entry, out *protocols.Effects) {
 }
 
 // checkDiskAccepted ends this node's recovery from a disk replacement, once the cluster no longer
-// counts on its old disk. That is so if the committed configuration lists the node with its new
-// disk, or does not list it at all. The node then records the new disk's serial number in n.Meta.
-// It checks only after it has applied an entry of the current term, so that it does not rely on an
-// outdated configuration.
+// counts on the old disk. That is so if the committed configuration lists the node with its new
+// disk, or does not list the node at all. The new disk's serial number is then recorded in n.Meta.
+// To avoid relying on an outdated configuration, the check is made only after the node has applied
+// an entry of the current term.
 func (n *Node) checkDiskAccepted(out *protocols.Effects) {
 	if n.Meta.Disk == n.Self.Disk || len(n.Configurations) > 1 || n.Log.positionAt(n.CommitIndex).Term != n.Meta.Term {
 		return

@@ -39,8 +39,9 @@ func (n *Node) takeSnapshot() Snapshot {
 	return Snapshot{Last: n.Log.positionAt(n.CommitIndex), Configuration: n.Configurations[0], Sessions: n.Sessions.Snapshot()}
 }
 
-// saveSnapshot writes s to disk and drops the log records whose number on disk is below firstKept.
-// redundant is true if the log on disk already holds the entries that s covers, so that s may be
+// saveSnapshot writes the snapshot s to disk, and drops the log records before firstKept. firstKept
+// is a record's position on disk, which can differ from its Raft log index. The argument
+// `redundant` is true if the log on disk already holds the entries that s covers, so that s may be
 // written in the background.
 func (n *Node) saveSnapshot(s Snapshot, firstKept uint64, redundant bool, out *protocols.Effects) {
 	n.Meta.LastSnapshot = maxPosition(n.Meta.LastSnapshot, s.Last)
@@ -72,9 +73,9 @@ func (n *Node) compactLog(out *protocols.Effects) {
 	}
 }
 
-// skipCompacted moves the follower p's next index past the entries that the leader has discarded
-// from its log. The leader then checks whether the follower's log matches there, and sends a
-// snapshot if it does not.
+// skipCompacted advances the next index of the follower p past the entries that the leader has
+// discarded from its log. The leader's next AppendEntries then probes the follower's log at the new
+// index. Only if that probe fails does the leader send a snapshot.
 func (n *Node) skipCompacted(p *Progress) {
 	if p.Next <= n.Log.Base.Index {
 		p.Next, p.InFlight, p.Probing = n.Log.Base.Index+1, nil, true
@@ -106,8 +107,8 @@ func (n *Node) onSnapshotReply(from protocols.NodeID, m SnapshotReply, out *prot
 	}
 }
 
-// onInstallSnapshot collects a chunk and requests the next, or installs the snapshot once it is
-// complete.
+// onInstallSnapshot handles one chunk of the leader's snapshot at a follower. The follower requests
+// the next chunk or, if this was the last, installs the snapshot.
 func (n *Node) onInstallSnapshot(m InstallSnapshot, out *protocols.Effects) {
 	if !n.Log.matches(m.Last) { // A matching log must stay: later entries may have been acknowledged.
 		if complete, _ := n.IncomingSnapshot.Add(m.Chunk); !complete {

@@ -88,8 +88,8 @@ type Meta struct {
 	VotedFor Server
 	// Incarnation counts how often the node has started with this disk.
 	Incarnation uint64
-	// Disk is the serial number of this node's latest disk that the cluster is known to have
-	// accepted as a voter. If the node's current disk has a different number, the node is still
+	// Disk is the serial number of the last disk with which the cluster is known to have accepted
+	// this node as a voter. If the node's current disk has a different number, the node is still
 	// recovering from a disk replacement.
 	Disk uint64
 	// LogTerm is the highest term of any log entry written to this disk. If an entry is later
@@ -98,8 +98,9 @@ type Meta struct {
 	// LastSnapshot is the term and index of the last entry in the latest snapshot written. If that
 	// snapshot is later damaged, the node still knows how much of the log it covered.
 	LastSnapshot Position
-	// LastBeforeDamage is the highest term and index that the log may have reached before it was
-	// damaged. Until the log is that long again, the node votes as if it still had those entries.
+	// LastBeforeDamage is the highest term and index that the log may have reached before disk
+	// damage destroyed some entries. Until the log has caught up to that position, the node votes
+	// as if it still had the lost entries.
 	LastBeforeDamage Position
 	// AppliedConfig is the term and index of the last membership change that was applied.
 	AppliedConfig Position
@@ -128,7 +129,8 @@ func (r Role) String() string {
 // Progress is what a candidate or leader knows about one server, like the type of that name in
 // etcd's Raft library.
 type Progress struct {
-	// Server identifies the node and the disk with which it last replied.
+	// Server holds the server's node ID, and the serial number of the disk that it had when it last
+	// replied.
 	Server Server
 	// VoteGranted is true if the server has granted its vote or pre-vote in this election.
 	VoteGranted bool

@@ -24,8 +24,8 @@ type Storage struct {
 	Offset int64
 	// Damaged is true if the disk has damaged records, which lie beyond the log in memory.
 	Damaged bool
-	// Salvaged holds the intact entries beyond the first damaged record, and the entries fetched
-	// from peers (recovery.go).
+	// Salvaged holds entries with which a damaged log can be rebuilt: the intact ones beyond the
+	// first damaged record, and those fetched from peers (recovery.go).
 	Salvaged map[Position]Entry
 }
 

@@ -5,8 +5,8 @@ import "quorumlab/protocols"
 // In a leadership transfer (section 3.10) the leader stops accepting commands, waits until its
 // successor has the whole log, and tells it to start an election at once.
 
-// onTransferRequested handles and answers an operator's request e to transfer leadership to
-// successor. If successor is 0, this node chooses one.
+// onTransferRequested handles and answers e, an operator's request to transfer leadership to the
+// node `successor`. If that is 0, this node chooses the new leader.
 func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != Leader:

@@ -63,8 +63,9 @@ func (a *Auditor) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 	}
 }
 
-// compare looks for transfers of which only the debit or only the credit has been applied. If the
-// other half was also missing in the previous audit, it asks the responsible bank to apply it.
+// compare matches the banks' debits against their credits to find money transfers of which only one
+// half has been applied. If the same half was already missing in the previous audit, the auditor
+// asks the responsible bank to apply that half.
 func (a *Auditor) compare(out *protocols.Effects) {
 	var missing []Posting
 	for _, bank := range a.Banks {

@@ -122,9 +122,11 @@ type PostingResponse struct {
 	Transfer TransferID
 	// Account is the account that the request debits or credits.
 	Account string
-	// State is the state that was requested.
+	// State is the state, such as reserved or cancelled, into which the request asked to put the
+	// debit or credit.
 	State PostingState
-	// Refused is true if the funds are insufficient or the posting is already cancelled.
+	// Refused is true if the account has insufficient funds, or if the debit or credit was already
+	// cancelled.
 	Refused bool
 }
 
@@ -187,9 +189,9 @@ func (b *Bank) apply(p Posting) {
 	b.Postings[at] = p
 }
 
-// find returns the index in b.Postings of the debit or credit that transfer makes to account, or -1
-// if there is none. If isCounterparty is true, it looks instead for the entry that has account at
-// the other end of the transfer.
+// find returns the index in b.Postings of the debit or credit that the given transfer makes to the
+// given account, or -1 if there is none. If isCounterparty is true, the account is instead matched
+// against the other side of each entry: the payee of a debit or the payer of a credit.
 func (b *Bank) find(transfer TransferID, account string, isCounterparty bool) int {
 	return slices.IndexFunc(b.Postings, func(p Posting) bool {
 		return p.Transfer == transfer && (p.Account == account && !isCounterparty || p.OtherAccount == account && isCounterparty)
@@ -310,8 +312,9 @@ func (b *Bank) respond(refused bool, out *protocols.Effects) {
 	}
 }
 
-// sendOutbox sends the other half of each transfer in the bank's transactional outbox to the bank
-// that must apply it, unless it has been acknowledged. It sets a timer to send them again.
+// sendOutbox sends the unacknowledged messages in this bank's transactional outbox, and sets a
+// timer to send them again. Each message belongs to a money transfer of which this bank has applied
+// its own side, and asks the other bank to apply the other side.
 func (b *Bank) sendOutbox(out *protocols.Effects) {
 	for _, p := range b.Postings {
 		if !p.Outbox || p.State != Booked {
@@ -373,8 +376,8 @@ func (env *Environment) accounts() (banks map[string]protocols.NodeID, balances 
 	return banks, balances
 }
 
-// bankRecipe returns the definition of the application "bank", which stores accounts and applies
-// the debits and credits of transfers.
+// bankRecipe returns the definition of the example program "bank", which scenarios can run on
+// simulated nodes. A bank stores accounts, and applies the debits and credits of money transfers.
 func bankRecipe() Recipe {
 	return Recipe{
 		Name: "bank", Standalone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names",

@@ -79,8 +79,8 @@ func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// sendPosting sends request, which asks for a debit or credit, to bank through the message broker
-// with the ID broker. If broker is 0, it sends the request directly.
+// sendPosting sends a request for a debit or credit to the given bank. The request goes through the
+// message broker at the node `broker`, or directly if that is 0.
 func sendPosting(broker, bank protocols.NodeID, request PostingRequest, out *protocols.Effects) {
 	if broker == 0 {
 		out.Send(bank, request)
@@ -89,8 +89,9 @@ func sendPosting(broker, bank protocols.NodeID, request PostingRequest, out *pro
 	out.Send(broker, Publish{To: bank, Request: request})
 }
 
-// brokerRecipe returns the definition of the application "broker", a message queue that delivers
-// the credit of a transfer at least once.
+// brokerRecipe returns the definition of the simulated application "broker", a message queue for
+// money transfers between banks. It delivers the request to credit the receiving account at least
+// once.
 func brokerRecipe() Recipe {
 	return Recipe{
 		Name: "broker", Standalone: true, Summary: "is a message queue that delivers the credit of a transfer at least once",

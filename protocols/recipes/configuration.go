@@ -31,10 +31,10 @@ type ConfigSource interface {
 	Request(isPublish bool, now time.Duration, out *protocols.Effects)
 }
 
-// KeySource reads and publishes a shared configuration through a key, either in a replicated
-// key-value store or in a caching server in front of it.
+// KeySource lets an application node read and publish shared settings that are stored under a key.
+// It talks either to a replicated key-value store or to a caching server in front of the store.
 type KeySource struct {
-	// Client sends the commands.
+	// Client sends the reads and writes to the store or cache.
 	Client ServiceClient
 	// KeepsEveryVersion is true if each version has its own key, like etcd's revisions, so that a
 	// reader misses none.
@@ -42,17 +42,19 @@ type KeySource struct {
 	// LongPollRetry is the delay before a long poll is repeated after its connection breaks. If it
 	// is 0, reads are not long polls.
 	LongPollRetry time.Duration
-	// Version is the latest known version. It is used only with KeepsEveryVersion or long polls.
+	// Version is the latest version of the settings that this node has seen. It is used only with
+	// KeepsEveryVersion or long polls.
 	Version uint64
 }
 
-// configKey is the key under which the version of the applications' shared configuration is kept in
-// a key-value store.
+// configKey is the key that the example of distributing a configuration uses in the key-value
+// store. Its value is the configuration's version.
 const configKey = "setting"
 
-// Step handles an event of the application's node. If the event is the response to a read or a
-// write of the configuration, it returns the version that was read or written, and true. With long
-// polling it then starts the next read.
+// Step handles an event at a node that reads or publishes a shared configuration through a
+// key-value store. If the event is the store's response to such a read or write, Step returns the
+// configuration's version number and true. If long polling is enabled, Step also starts the next
+// read.
 func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool) {
 	result, _ := k.Client.Step(now, event, out)
 	r, hasVersion := result.(kv.Result)
@@ -81,8 +83,9 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 	return version, hasVersion
 }
 
-// Request sends the key-value command that reads the shared configuration or, if isPublish is true,
-// creates its next version. It does nothing while an earlier command is in flight.
+// Request asks the key-value store for the current version of the configuration that is distributed
+// to subscribers. If isPublish is true, it stores the next version instead. It does nothing while
+// an earlier request is in flight.
 func (k *KeySource) Request(isPublish bool, _ time.Duration, out *protocols.Effects) {
 	next := fmt.Sprint(configKey, " ", k.Version+1)
 	switch {
@@ -103,7 +106,7 @@ func (k *KeySource) Request(isPublish bool, _ time.Duration, out *protocols.Effe
 // ZnodeSource reads and publishes a shared configuration through a ZooKeeper znode. A reader sets a
 // one-time watch and reads again when it fires, so it may skip versions.
 type ZnodeSource struct {
-	// Session is the application's session with the coordination service.
+	// Session is the ZooKeeper session through which the znode is read and written.
 	Session zookeeper.Session
 	// Xid identifies the request in flight, and is 0 if there is none.
 	Xid int32
@@ -115,9 +118,9 @@ type ZnodeSource struct {
 // ZooKeeper.
 const configPath = "/setting"
 
-// Step handles an event of the application's node. If the event is the response to a read or a
-// write of the configuration's znode, it returns the configuration's version and true. It reads the
-// znode again when the watch fires.
+// Step handles one event at a ZooKeeper client that keeps a shared configuration in a znode. If the
+// event is the response to a read or a write of that znode, Step returns the configuration's
+// version and true. When the watch on the znode fires, Step reads the znode again.
 func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, hasVersion bool) {
 	what, _ := z.Session.Step(now, event, out)
 	for _, w := range what {
@@ -151,8 +154,10 @@ func (z *ZnodeSource) Step(now time.Duration, event protocols.Event, out *protoc
 	return version, hasVersion
 }
 
-// Request reads the shared configuration's znode and sets a watch on it or, if isPublish is true,
-// writes its next version. It does nothing while a request is in flight or a watch is set.
+// Request sends the next ZooKeeper request about the znode that holds an application's shared
+// configuration. If isPublish is true, the request writes the next version of the configuration.
+// Otherwise it reads the znode and sets a watch on it. Nothing is sent while a request is in flight
+// or a watch is set.
 func (z *ZnodeSource) Request(isPublish bool, now time.Duration, out *protocols.Effects) {
 	switch {
 	case z.Xid != 0 || z.HasWatch:
@@ -222,8 +227,9 @@ type ConfigCache struct {
 	Waiting []protocols.Requested
 }
 
-// timerLongPoll names the timers after which a ConfigCache answers a long poll although the
-// configuration has not changed. Each timer's Key is the waiting client's ID.
+// timerLongPoll names the timers that end a long poll: a client's request that waits for the shared
+// configuration to change. When one fires, the caching server (ConfigCache) answers although
+// nothing has changed. The timer's Key is the waiting client's ID.
 const timerLongPoll = "long poll"
 
 // Step handles one event. The cache refreshes its copy of the configuration periodically, and
@@ -351,8 +357,9 @@ func latestVersionInvariant() protocols.Invariant {
 	}
 }
 
-// VersionWatcher checks the order, completeness or age of the configuration versions that
-// subscribers use.
+// VersionWatcher checks an invariant of a simulated application in which subscribers follow the
+// numbered versions of a published configuration. Depending on the invariant, subscribers must use
+// the versions in order, miss none, or not lag too far behind.
 type VersionWatcher struct {
 	// Invariant is the name of the invariant to check, such as "versions-monotone".
 	Invariant string
@@ -362,9 +369,10 @@ type VersionWatcher struct {
 	PublishedAt map[uint64]time.Duration
 }
 
-// Observe records that a version of the configuration was published, or checks a version that a
-// subscriber has learned against the subscriber's previous version. exercised is true if there was
-// something to check. violation is empty unless the check failed.
+// Observe handles an event that a node reports about the shared configuration. If a version was
+// published, Observe records it. If a subscriber has learned a version, Observe compares it with
+// the one that this subscriber had before. exercised is true if there was something to check.
+// violation is empty unless the check failed.
 func (v *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == notes.ConfigPublished {
 		if v.Invariant == versionsFresh {
@@ -404,8 +412,9 @@ type LatestVersionWatcher struct {
 	InUse map[string]uint64
 }
 
-// Observe records that a version of the configuration was published or that a subscriber learned
-// one. It never finds a violation itself; Pending later reports subscribers that lag behind.
+// Observe records that a node has published a new version of a shared configuration, or that a
+// subscriber has learned a version. It never returns a violation. Subscribers that lag behind are
+// reported by the method Pending instead.
 func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == notes.ConfigPublished {
 		if note.Slot > l.Version {
@@ -417,8 +426,9 @@ func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool
 	return false, i18n.Message{}
 }
 
-// Pending describes a subscriber that has not learned the latest version of the configuration, and
-// returns when that version was published. The description is empty if all are up to date.
+// Pending checks whether every node that subscribes to the shared configuration has learned its
+// latest version. If one has not, Pending returns a text that describes that node, and the time at
+// which the version was published. Otherwise the text is empty.
 func (l *LatestVersionWatcher) Pending() (missing i18n.Message, since time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(l.InUse)) {
 		if l.InUse[name] < l.Version {

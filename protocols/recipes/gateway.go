@@ -31,8 +31,9 @@ type Gateway struct {
 // Unwrap returns the node that the gateway wraps.
 func (g *Gateway) Unwrap() protocols.Node { return g.Service }
 
-// Step passes an event to the wrapped node. It turns an application's request message into a client
-// request, and the node's reply into a message to that application.
+// Step passes an event to the wrapped server node, and lets other simulated nodes act as that
+// server's clients. It turns a request message from such a node into a client request, and the
+// server's reply into a message back to that node.
 func (g *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
@@ -54,8 +55,9 @@ func (g *Gateway) Step(now time.Duration, event protocols.Event, out *protocols.
 	}
 }
 
-// ServiceClient sends an application's commands to the replicated store, one at a time. It tries
-// the store's servers in turn until one responds.
+// ServiceClient is the client library through which a simulated application, such as a job worker,
+// sends commands to the replicated key-value store. It sends one command at a time, and tries the
+// store's servers in turn until one responds.
 type ServiceClient struct {
 	// Self is the application's node ID.
 	Self protocols.NodeID
@@ -78,10 +80,11 @@ type ServiceClient struct {
 	// ServerIndex is the index in Servers of the node that was tried last.
 	ServerIndex int
 
-	// ZooKeeper is the ZooKeeper client that executes the commands on znodes, or nil if the servers
-	// run another protocol. It uses a session instead of Incarnation.
+	// ZooKeeper is the client to which commands are delegated if the servers speak ZooKeeper's
+	// protocol, and is nil otherwise. That client is identified by its ZooKeeper session, so it
+	// does not need Incarnation.
 	ZooKeeper protocols.Node
-	// Now is the time of the last event that was passed to ZooKeeper.
+	// Now is the time of the last event that was passed to the client in the field ZooKeeper.
 	Now time.Duration
 }
 
@@ -92,12 +95,13 @@ type IncarnationRecord struct {
 	Count uint32
 }
 
-// timerRetry fires when a ServiceClient must send its command again.
+// timerRetry fires when a client of the key-value store (a ServiceClient) must send its command
+// again.
 var timerRetry = protocols.Timer{Name: "retry"}
 
-// Step handles an event of the application's node. ready is true if the event has made the client
-// ready to send a command to the replicated store. result is then the result of the previous
-// command, or nil if the node has just started.
+// Step handles an event at a node that acts as a client of the replicated store. The second result
+// is true if the node may now send its next command: it has just started, or its previous command
+// has completed. The first result is then the outcome of that command, or nil after a start.
 func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	if fired, ok := event.(protocols.TimerFired); ok && fired.Timer == timerRetry && c.InFlight {
 		c.send(out)
@@ -126,9 +130,10 @@ func (c *ServiceClient) Step(now time.Duration, event protocols.Event, out *prot
 	return nil, ready
 }
 
-// stepZooKeeper handles an event when the servers run ZooKeeper, by passing it to the embedded
-// ZooKeeper client. ready is true if the event has made it possible to submit a new command. result
-// is then the result of the previous command, or nil if the node has just started.
+// stepZooKeeper is the variant of Step for a replicated store that is ZooKeeper. It passes the
+// event to the embedded ZooKeeper client. The boolean is true if the event has made it possible to
+// submit a new command. The first return value is then the previous command's result, or nil if the
+// node has just started.
 func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	c.Now = now
 	ready, c.Ready = !c.Ready, true
@@ -150,10 +155,10 @@ func (c *ServiceClient) stepZooKeeper(now time.Duration, event protocols.Event, 
 	return nil, ready
 }
 
-// boot increments the count of the application's starts and writes it to disk. The count is part of
-// the application's client ID, which must never be reused. If the count was lost with a replaced
-// disk, boot therefore continues from a much higher number, derived from the new disk's serial
-// number.
+// boot increments a counter of how often this client node has started, and writes the counter to
+// disk. The counter is part of the client ID under which the node uses the replicated store, and
+// such an ID must never be reused. If the counter was lost with a replaced disk, boot therefore
+// continues from a much higher number, derived from the new disk's serial number.
 func (c *ServiceClient) boot(disk *protocols.Disk, out *protocols.Effects) {
 	record, known := disk.Meta.(IncarnationRecord)
 	if !known {

@@ -107,8 +107,9 @@ type Shard struct {
 	Stale bool
 }
 
-// Row is the record through which workers coordinate one shard of a scheduled job: who runs it, for
-// which due time, and how recent runs ended. The replicated store holds it as JSON.
+// Row is the record through which workers coordinate a cron-like job. A job may be divided into
+// shards that run independently, and each shard has one Row. It says who runs the shard, for which
+// scheduled time, and how recent runs ended. The replicated store holds it as JSON.
 type Row struct {
 	// Instant is the latest due time of the job that a worker has claimed.
 	Instant time.Duration `json:"instant"`
@@ -149,16 +150,17 @@ func ParseRow(text string) (r Row, err error) {
 	return r, err
 }
 
-// Text returns the state of the job's shard as JSON, the form in which it is stored.
+// Text returns r, the state of one shard (an independent part) of a scheduled job, as the JSON that
+// is kept in the replicated store.
 func (r *Row) Text() string {
 	text, _ := json.Marshal(r) // Numbers and strings always encode.
 	return string(text)
 }
 
-// ApplyCommand applies an operator's command to r, the stored state of one shard of a scheduled
+// ApplyCommand applies an operator's command to r, the stored state of one shard of a cron-like
 // job, and reports whether the command is known. "pause" and "resume" switch the schedule off and
-// on. "trigger" requests a repeat of the latest execution that is still marked as failed or, if
-// there is none, of the latest execution.
+// on. "trigger" asks to repeat a past execution of the job: the latest one that is still marked as
+// failed or, if there is none, the latest of all.
 func (r *Row) ApplyCommand(command string) (known bool) {
 	switch command {
 	case "pause", "resume":
@@ -184,12 +186,12 @@ func (r *Row) endRun(now time.Duration, failure string) {
 	r.Runs, r.Worker = r.Runs[max(len(r.Runs)-maxRuns, 0):], ""
 }
 
-// RunRequest is the message by which a Worker makes the external system execute one shard of a
-// scheduled job.
+// RunRequest is the message by which a worker of a distributed job scheduler executes one shard (an
+// independent part) of a job. It goes to the node that simulates the system on which the job acts.
 type RunRequest struct {
 	// Shard is the index of the shard.
 	Shard int
-	// Instant is when the run was due.
+	// Instant is the time for which this execution of the job was scheduled.
 	Instant time.Duration
 }
 
@@ -202,6 +204,8 @@ type RunResult struct {
 	Failure string
 }
 
+// These are the kinds of event that the workers of a cron-like job report in the trace. A job may
+// be divided into shards, which run independently.
 const (
 	// Alerted is the kind of event by which a worker reports a late or failed run. Its Term field
 	// holds the shard's number, starting at 1, Slot the due time in milliseconds, and Text what is
@@ -261,10 +265,10 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// advance sends the worker's next request to the replicated store, unless one is in flight.
-// Depending on the worker's state, the request records that an execution of the job has ended,
-// writes a heartbeat, applies an operator's command, claims a part (shard) of the job, or reads a
-// shard's state.
+// advance sends the next request of this job worker to the replicated key-value store, unless a
+// request is in flight. Depending on the worker's state, the request records the end of an
+// execution of the scheduled job, writes a heartbeat, applies an operator's command, claims a shard
+// (part) of the job, or reads a shard's state.
 func (w *Worker) advance(now time.Duration, out *protocols.Effects) {
 	if w.Running != 0 && w.AlertAfter != 0 && now-w.Running > w.AlertAfter && !w.Alerted {
 		w.Alerted = true
@@ -321,9 +325,10 @@ func (w *Worker) dueInstant(lastClaimed, now time.Duration) (due time.Duration) 
 	return due
 }
 
-// startCommand takes the oldest queued command from an operator, and writes its effect to the
-// stored state of one shard of the job. A valid command is a key-value Put of "pause", "resume" or
-// "trigger" to the shard's key; anything else is refused.
+// startCommand begins to execute the oldest queued command with which an operator controls a
+// scheduled job. A valid command is a key-value Put of "pause", "resume" or "trigger" to the key of
+// one of the job's shards; anything else is refused. The worker executes it by updating the shard's
+// record in the replicated store.
 func (w *Worker) startCommand(out *protocols.Effects) {
 	o := w.Commands[0]
 	command, _ := o.Command.(kv.Command)
@@ -339,9 +344,10 @@ func (w *Worker) startCommand(out *protocols.Effects) {
 	out.Refuse(o.Client, o.Request, protocols.Unsupported)
 }
 
-// replaceRow writes row, by compare-and-swap, as the new stored state of the job's shard that the
-// worker is handling. The write also renews the worker's lease on that shard, so replaceRow
-// restarts the lease timer. The timer fires before other workers may take the shard over.
+// replaceRow updates the stored record of the worker's current shard (one part of a scheduled job)
+// to the given row, by compare-and-swap. The write also renews the worker's lease on that shard, so
+// replaceRow restarts the lease timer. The timer fires before other workers may take the shard
+// over.
 func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.LeaseExpired = false
 	out.SetTimer(timerLeaseExpiry, w.TTL/2, w.TTL/2)
@@ -349,9 +355,10 @@ func (w *Worker) replaceRow(row Row, out *protocols.Effects) {
 	w.Client.Submit(kv.Command{Op: kv.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
 }
 
-// onResult handles the replicated store's response to a read or a compare-and-swap of the state of
-// a job's shard. The worker starts executing the shard if it has just claimed it. It stops if the
-// stored state no longer names it as the owner.
+// onResult handles the key-value store's response to this worker's read or compare-and-swap. The
+// key holds the state of one shard (part) of a scheduled job, including which worker owns it. If
+// this worker has just claimed the shard, it starts to execute it. If this worker is no longer the
+// owner, it stops.
 func (w *Worker) onResult(r kv.Result, out *protocols.Effects) {
 	s, asked, text := &w.Shards[w.Shard], w.Client.Command.(kv.Command), r.Value
 	if r.Swapped {
@@ -391,8 +398,8 @@ func (r *Row) describeRuns() string {
 	return strings.Join(runs, ", ")
 }
 
-// start begins to execute the current shard of the scheduled job. dueTime is when this execution
-// was due.
+// start makes the worker begin its current part (shard) of a periodic, cron-like job. dueTime is
+// the time for which this run of the job was scheduled.
 func (w *Worker) start(dueTime time.Duration, out *protocols.Effects) {
 	w.Running, w.Alerted = dueTime, false
 	out.SetTimer(timerRun, w.RunTime, w.RunTime)
@@ -414,9 +421,9 @@ func (w *Worker) alert(problem string, out *protocols.Effects) {
 }
 
 // JobTarget is a node that models the external system on which scheduled jobs take effect. It tells
-// the invariant checkers when a job is due and when it takes effect, so that they can detect missed
-// and repeated executions. It remembers earlier executions only in memory. If it depends on them,
-// for example to ignore duplicates, it halts after a crash.
+// the invariant checkers when a job is due and when the job takes effect, so that they can detect
+// missed and repeated executions. The node remembers earlier executions only in memory. If it is
+// configured to need that memory, for example to ignore duplicates, it halts after a crash.
 type JobTarget struct {
 	// Interval is the job's schedule.
 	Interval FixedInterval
@@ -434,12 +441,13 @@ type JobTarget struct {
 	Halted bool
 }
 
-// timerDue fires whenever a scheduled job is due, at the node that models the external system on
-// which the job takes effect.
+// timerDue fires each time that a cron-like job is scheduled to run. It belongs to the node that
+// stands for the external system on which the job acts.
 var timerDue = protocols.Timer{Name: "due"}
 
-// Step handles one event. The simulated external system reports each time at which the job becomes
-// due, and executes and answers the workers' requests to run it, failing some if configured to.
+// Step handles one event at the node that simulates the system on which a scheduled job acts. The
+// node tells the checkers whenever the job becomes due. It also executes and answers the workers'
+// requests to run the job, and can be configured to fail some of them.
 func (t *JobTarget) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, boots := event.(protocols.Recovered); boots && (t.Idempotent || t.FailEvery != 0) {
 		if t.Halted = !e.Disk.IsEmpty(); t.Halted {
@@ -485,8 +493,8 @@ var scheduleParameters = []protocols.Parameter{
 	{Name: "shards", Default: "1", Help: "parts of the job, which different workers can run"},
 }
 
-// jobRecipe returns the definition of the application "job", whose nodes are workers that run a
-// scheduled job, alone or in turn with others.
+// jobRecipe defines the kind of simulated node that scenarios call "job". Such a node is a worker
+// that runs a scheduled job, alone or in turn with other workers.
 func jobRecipe() Recipe {
 	parameters := append(slices.Clone(scheduleParameters), []protocols.Parameter{
 		{Name: "schedule", Default: "shared", Choices: []string{"shared", "alone"}, Help: "whether a row in the service decides who runs the job, or each worker runs it on its own, as with crontab"},

@@ -24,19 +24,20 @@ import (
 // another holder is already at work. Only the protected Resource can reject it, using a fencing
 // token that increases with each grant (Kleppmann, "How to do distributed locking", 2016).
 
-// Lock is one application's handle to a distributed lock.
+// Lock is one client's handle to a distributed lock.
 type Lock interface {
-	// Step handles an event of the application's node. It must be called for every event.
+	// Step lets the lock handle an event, such as a message or a timer. The node that owns the Lock
+	// must call it for every event that it gets.
 	Step(now time.Duration, event protocols.Event, out *protocols.Effects)
 	// SetWanted starts acquiring the lock if wanted is true, and releases it otherwise.
 	SetWanted(wanted bool, now time.Duration, out *protocols.Effects)
-	// Status reports whether the application believes that it holds the lock, and returns its
-	// fencing token, which is 0 if the lock has no tokens.
+	// Status reports whether the client believes that it holds the lock. It also returns the
+	// fencing token, which is 0 if this kind of lock has no tokens.
 	Status() (token uint64, held bool)
 }
 
-// LockClient is an application that repeatedly acquires a lock, writes to resources while it holds
-// the lock, releases it and waits.
+// LockClient is a simulated user of a distributed lock. It repeatedly acquires the lock, writes to
+// the nodes that the lock protects (resources), releases the lock and waits.
 type LockClient struct {
 	// Lock is the lock that the client acquires.
 	Lock Lock
@@ -112,13 +113,13 @@ func (c *LockClient) writeResources(out *protocols.Effects) {
 	out.SetTimer(timerWork, c.Tick, c.Tick)
 }
 
-// Lease is a distributed lock that is stored in one key of a replicated store. The value holds the
-// owner, its fencing token, and a heartbeat counter that the owner increments. A client that has
-// seen no change for TTL takes the lock over, and an owner that cannot renew it gives up before
-// then. Kubernetes' leader election (client-go) works like this; locks in Redis and in databases
-// take fewer precautions.
+// Lease is a distributed lock that is stored in one key of a replicated key-value store. The value
+// holds the owner, its fencing token, and a heartbeat counter that the owner increments. A client
+// that has seen the value unchanged for the time TTL takes the lock over. An owner that cannot
+// renew the lease gives it up before that happens. Kubernetes' leader election (client-go) works
+// like this; locks in Redis and in databases take fewer precautions.
 type Lease struct {
-	// Client sends the commands to the service.
+	// Client sends this node's commands to the key-value store.
 	Client ServiceClient
 	// TTL is how long the lease lasts without a heartbeat. If it is 0, the lease never expires.
 	TTL time.Duration
@@ -129,7 +130,7 @@ type Lease struct {
 	// SkipOwnerCheck is true if the lease is released without checking who owns it by then.
 	SkipOwnerCheck bool
 
-	// Wanted is true while the application wants the lock.
+	// Wanted is true while the code that uses this Lease wants to acquire or keep the lock.
 	Wanted bool
 	// HasValue is true once the key has been read.
 	HasValue bool
@@ -141,26 +142,30 @@ type Lease struct {
 	Token uint64
 	// Heartbeat counts the renewals that the client has sent.
 	Heartbeat uint64
-	// RequestExpired is true if the write in flight is so old that its success grants no lease.
+	// RequestExpired is true if the write that acquires or renews the lease was sent more than two
+	// thirds of TTL ago. A success then comes too late to be safe, and does not grant the lease.
 	RequestExpired bool
 }
 
 var (
-	// timerPoll fires when an application must read or renew its key in the replicated store.
+	// timerPoll fires when a node that uses a lease or runs a scheduled job must read or renew its
+	// key in the replicated store.
 	timerPoll = protocols.Timer{Name: "poll"}
 	// timerStale fires when a lease, or the stored state of a job's shard, has not changed for its
 	// TTL, so that another node may take it over.
 	timerStale = protocols.Timer{Name: "stale"}
-	// timerLeaseExpiry fires when an owner must assume that it has lost its lock or job. It runs
-	// from the sending of a renewal, so it fires before timerStale does at other nodes.
+	// timerLeaseExpiry fires when the owner of a lock or job must assume that it has lost it. The
+	// timer starts when the owner sends a renewal, so it fires before timerStale does at other
+	// nodes.
 	timerLeaseExpiry = protocols.Timer{Name: "lease expiry"}
 )
 
 // leaseKey is the key under which the lease-based lock is kept in the replicated store.
 const leaseKey = "lock"
 
-// Step handles an event of the application's node. It reads or renews the lease at every tick,
-// processes the store's responses, and gives the lease up if a renewal is not confirmed in time.
+// Step handles one event at a node that competes for a lease kept in a replicated key-value store.
+// At every tick it reads the lease or, as the holder, renews it. It also processes the store's
+// responses, and gives the lease up if a renewal is not confirmed in time.
 func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if result, ready := l.Client.Step(now, event, out); ready {
 		if result != nil {
@@ -182,18 +187,20 @@ func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Ef
 	}
 }
 
-// SetWanted starts acquiring the lease if wanted is true, and releases it otherwise.
+// SetWanted starts acquiring the lease if the argument wanted is true, and releases the lease
+// otherwise.
 func (l *Lease) SetWanted(wanted bool, _ time.Duration, out *protocols.Effects) {
 	l.Wanted = wanted
 	l.poll(out)
 }
 
-// Status returns the fencing token, and reports whether the application believes that it holds the
+// Status returns the fencing token, and reports whether this client believes that it holds the
 // lease.
 func (l *Lease) Status() (token uint64, held bool) { return l.Token, l.Token != 0 && l.Wanted }
 
-// poll sends the next command for the lease, unless one is in flight: it renews, releases, reads or
-// acquires the lease.
+// poll sends this lock client's next request to the store that holds the lease, unless a request is
+// in flight. Depending on the client's state, the request renews, releases, reads or acquires the
+// lease.
 func (l *Lease) poll(out *protocols.Effects) {
 	if !l.Client.IsIdle() || !l.Wanted && l.Token == 0 {
 		return
@@ -259,7 +266,8 @@ func parseLease(value string) (owner protocols.NodeID, token uint64) {
 
 // Mutex is a Lock in the memory of one process. It does not exclude other processes.
 type Mutex struct {
-	// Locked is true while the application wants, and therefore holds, the lock.
+	// Locked is true while the process holds the lock. A request for the lock always succeeds at
+	// once.
 	Locked bool
 }
 
@@ -287,7 +295,7 @@ type ZnodeLock struct {
 	// its LeaderLatch.
 	Kind string
 
-	// Wanted is true while the application wants the lock.
+	// Wanted is true while the code that uses this ZnodeLock wants to acquire or keep the lock.
 	Wanted bool
 	// HasLock is true if the client believes that it holds the lock.
 	HasLock bool
@@ -302,9 +310,9 @@ type ZnodeLock struct {
 	Xid int32
 }
 
-// Step handles an event of the application's node: a response, a watch event, or the loss of the
-// ZooKeeper connection or session. It updates whether the lock is held, and sends the next request
-// to acquire or release it.
+// Step handles one event at the ZooKeeper client that uses this lock, such as a response, a watch
+// event, or the loss of the connection or session. It updates whether the lock is held, and sends
+// the next request to acquire or release it.
 func (l *ZnodeLock) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	safeUntil := l.Session.LastHeard + time.Duration(l.Session.Timeout)*time.Millisecond*2/3
 	events, _ := l.Session.Step(now, event, out)
@@ -343,9 +351,9 @@ func (l *ZnodeLock) SetWanted(wanted bool, now time.Duration, out *protocols.Eff
 // whether the client believes that it holds the lock.
 func (l *ZnodeLock) Status() (token uint64, held bool) { return l.Token, l.HasLock }
 
-// advance sends the next ZooKeeper request, unless the client is waiting for a response or a watch.
-// If the application wants the lock, the request lists the znodes with which clients queue for it.
-// Otherwise it deletes this client's znode.
+// advance sends the next ZooKeeper request to acquire or release the lock, unless the client is
+// waiting for a response or a watch. If l.Wanted is true, the request lists the znodes with which
+// clients queue for the lock. Otherwise it deletes this client's znode, if there is one.
 func (l *ZnodeLock) advance(now time.Duration, out *protocols.Effects) {
 	switch {
 	case l.Xid != 0 || l.WatchedPath != "" && l.Wanted:
@@ -420,8 +428,8 @@ func queuePosition(name string) uint64 {
 	return number + 1
 }
 
-// lockRecipe returns the definition of the application "lock", whose nodes compete for a
-// distributed lock and write to resources while they hold it.
+// lockRecipe defines the kind of simulated node that scenarios call "lock". Such nodes compete for
+// a distributed lock, and the holder writes to the shared resources that the lock protects.
 func lockRecipe() Recipe {
 	parameters := []protocols.Parameter{
 		{Name: "lock", Default: "renewed", Choices: []string{"renewed", "once", "blind", "mutex"}, Help: "kind of lock: a lease that its holder renews (renewed), a lease that is never renewed (once), the same but released without checking its owner (blind), or a variable in the holder's memory (mutex)"},

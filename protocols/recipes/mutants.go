@@ -14,7 +14,8 @@ import (
 // applications.
 type mutantSet struct{}
 
-// Mutants returns the deliberate bugs that mutation testing plants in this package's applications.
+// Mutants returns the deliberate bugs that can be planted in this package's example programs, to
+// test that the checkers find them.
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // Mutants returns the deliberate bugs that mutation testing plants in this package's simulated

@@ -130,14 +130,16 @@ type Throttle struct {
 // an empty result instead of queueing it.
 const Degraded protocols.NoteKind = "degraded"
 
-// timerServed fires when a Throttle has spent ServiceTime on the first request in its queue.
+// timerServed fires when a simulated server of limited capacity (a Throttle) has finished working
+// on the first request in its queue, which takes Throttle.ServiceTime.
 var timerServed = protocols.Timer{Name: "served"}
 
 // Unwrap returns the node that the throttle wraps.
 func (t *Throttle) Unwrap() protocols.Node { return t.Service }
 
-// Step queues a client's request, or answers a read with an empty result if the queue is full. It
-// passes queued requests to the wrapped node at a fixed rate, and all other events at once.
+// Step rate-limits the client requests to the wrapped node: it queues them, and passes them on at a
+// fixed rate. If the queue is full, a read is answered at once with an empty result. All other
+// events reach the wrapped node without delay.
 func (t *Throttle) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:

@@ -26,22 +26,25 @@ type Recipe struct {
 	Invariants []protocols.Invariant
 	// Notes lists the kinds of event that the application reports to the checkers.
 	Notes []protocols.NoteKind
-	// SummaryFields names the fields that are shown first, as in protocols.Lab.SummaryFields.
+	// SummaryFields names the fields of an application node's state that a short display of the
+	// node shows first.
 	SummaryFields []string
-	// New creates a node. It reports an invalid configuration in the Environment's Err.
+	// New creates a node of the application. If the configuration is invalid, New sets the Err
+	// field of its argument.
 	New func(*Environment) protocols.Node
 	// Standalone is true if the application can run without a replicated store.
 	Standalone bool
 }
 
-// Environment holds what is needed to create an application's node: its parameters, and the IDs of
-// the servers and of the other applications.
+// Environment holds what is needed to create an application: a simulated node that uses the
+// replicated store as a service, for example to take a lock.
 type Environment struct {
 	// ParameterReader reads the parameters and collects the first error.
 	protocols.ParameterReader
 	// Servers are the nodes of the replicated store that the applications use.
 	Servers []protocols.NodeID
-	// Applications holds all other nodes by the name of their recipe.
+	// Applications lists the nodes that are not servers, by the name of the application that they
+	// run, such as "lock".
 	Applications map[string][]protocols.NodeID
 	// IsZooKeeper is true if the servers run the ZooKeeper-compatible service.
 	IsZooKeeper bool
@@ -63,10 +66,10 @@ func Names() (names []string) {
 	return names
 }
 
-// WithApplications returns a protocol in which some nodes are servers that run service, and the
-// others are applications that use those servers, such as lock clients. counts gives the number of
-// nodes for each kind of application. The servers have the lowest node IDs, and the applications
-// follow in alphabetical order of their kinds.
+// WithApplications combines a server protocol (service) with example programs that use the servers,
+// such as lock clients, into one protocol that the simulator can run. counts maps the name of each
+// program to the number of nodes that run it. The servers have the lowest node IDs, and the
+// programs follow in alphabetical order.
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
@@ -101,10 +104,11 @@ func isZooKeeper(service protocols.Protocol) bool {
 	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
-// newNode creates the node with the ID config.Self in a simulation that has both servers and
-// applications. The servers have the lowest IDs, and run the protocol that service defines. The
-// remaining nodes run applications: counts gives their number for each kind of application, and
-// total is the sum of counts.
+// newNode creates the node with the ID config.Self, in a simulation in which example applications,
+// such as users of a lock, are clients of a replicated store. The nodes with the lowest IDs are the
+// store's servers, and the parameter service is their protocol. The remaining nodes run
+// applications: counts gives their number for each kind of application, and total is the sum of
+// counts.
 func newNode(service protocols.Protocol, counts map[string]int, total int, config protocols.Config) (protocols.Node, error) {
 	env := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-total]),
@@ -134,10 +138,11 @@ func newNode(service protocols.Protocol, counts map[string]int, total int, confi
 	return node, env.Err
 }
 
-// newServiceNode creates a node of the replicated store that the simulated applications use.
-// service is the store's protocol, and servers lists the store's nodes. The node is wrapped in a
-// Gateway so that applications can be its clients, unless isZooKeeper is true: a ZooKeeper server
-// accepts them itself.
+// newServiceNode creates a node of the replicated store that the simulated applications use. The
+// parameter service is the store's protocol, and servers lists the store's nodes. Applications are
+// simulated nodes too, so the new node is wrapped in a Gateway, which turns their messages into
+// client requests. If isZooKeeper is true there is no wrapper, because a ZooKeeper server
+// understands those messages itself.
 func newServiceNode(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, isZooKeeper bool) (protocols.Node, error) {
 	config.Nodes = servers
 	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })
@@ -169,8 +174,8 @@ func Types() protocols.Types {
 	return types
 }
 
-// newClient returns the client through which an application sends key-value commands to the
-// replicated store.
+// newClient returns the client through which a node of an example program, such as a user of a
+// lock, sends key-value commands to the replicated store.
 func (env *Environment) newClient() ServiceClient {
 	c := ServiceClient{Self: env.Self, Servers: env.Servers, Timeout: 3 * env.Tick}
 	if env.IsZooKeeper {
@@ -189,8 +194,8 @@ func (env *Environment) newSession(timeout time.Duration) zookeeper.Session {
 	return zookeeper.Session{Self: env.Self, Servers: env.Servers, Timeout: int32(timeout.Milliseconds())}
 }
 
-// firstNode returns the ID of the first node that runs the named kind of application, or 0 if there
-// is none.
+// firstNode returns the lowest ID among the nodes that run the named example program (recipe), such
+// as "lock". It returns 0 if no node runs it.
 func (env *Environment) firstNode(recipe string) protocols.NodeID {
 	return cmp.Or(env.Applications[recipe]...)
 }

@@ -42,13 +42,14 @@ type Fence struct {
 // write with an outdated fencing token. The event's Term field holds the token.
 const TokenRejected protocols.NoteKind = "token-rejected"
 
-// resourceName is the name under which a lock-protected resource reports accepted and rejected
-// writes to the checkers.
+// resourceName identifies the resource that a distributed lock protects, in the events that tell
+// the invariant checkers which writes the resource accepted or rejected.
 const resourceName = "resource"
 
-// Step handles one event. The resource accepts writes from lock holders. If it checks fencing
-// tokens, it rejects an outdated token, and syncs a new highest token to disk before it accepts the
-// write.
+// Step handles one event at the simulated resource, such as a storage server, that a distributed
+// lock protects. The resource accepts writes from lock holders. If it is configured to check
+// fencing tokens, it rejects a write with an outdated token, and fsyncs a new highest token before
+// it accepts the write.
 func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -80,14 +81,15 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// accept reports to the checkers that the resource has accepted a write with the given fencing
-// token.
+// accept reports to the invariant checkers that this lock-protected resource has accepted a write
+// with the given fencing token.
 func (r *Resource) accept(token uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: notes.TokenAccepted, Text: resourceName, Term: token})
 }
 
-// resourceRecipe returns the definition of the application "resource", whose nodes are protected by
-// a distributed lock and may check fencing tokens.
+// resourceRecipe defines the kind of simulated node that scenarios call "resource". Such a node
+// stands for a shared service that only the holder of a distributed lock should use. It may check
+// fencing tokens to reject former holders.
 func resourceRecipe() Recipe {
 	return Recipe{
 		Name: "resource", Standalone: true, Summary: "is what a lock protects, outside the service",

@@ -39,9 +39,10 @@ type BookedOnceWatcher struct {
 	Cancelled map[string]bool
 }
 
-// Observe checks a debit or credit that a bank has reported: it must change the account by exactly
-// its amount or not at all, and must not follow its cancellation. It reports whether the check
-// applied, and describes any violation.
+// Observe checks a debit or credit that a bank has reported. The debit or credit must change the
+// balance by exactly its amount or not at all, and must not be applied after it was cancelled. The
+// result exercised is true if the event was one that this check examines, and violation is empty
+// unless the check failed.
 func (b *BookedOnceWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	p, ok := note.Value.(Posting)
 	if !ok {
@@ -81,8 +82,9 @@ type TimedPosting struct {
 	Since time.Duration
 }
 
-// Observe records the latest state of a debit or credit that a bank has reported. It never finds a
-// violation itself; Pending later reports unfinished transfers.
+// Observe records a bank's report on the state of a debit or credit, which is one side of a money
+// transfer. Observe never returns a violation, because the invariant is about liveness: the method
+// Pending later reports transfers that did not finish.
 func (s *SettlementWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	p, ok := note.Value.(Posting)
 	if ok {

@@ -18,10 +18,10 @@ type Teller struct {
 	// Banks maps each account to the bank that stores it.
 	Banks map[string]protocols.NodeID
 	// Timeout is how long the teller waits for the banks before it cancels or retries. It applies
-	// only if Strategy.Durable is true.
+	// only if the teller saves its transfers on disk (Strategy.Durable).
 	Timeout time.Duration
-	// Broker is the message broker through which the teller sends credits (a dual write), or 0 to
-	// send them directly. It is not used if Strategy.Durable is true.
+	// Broker is the message broker through which the teller sends the credit of each transfer, or 0
+	// to send it straight to the bank. It is not used if Strategy.Durable is true.
 	Broker protocols.NodeID
 
 	// Transfers holds the transfers in progress.
@@ -30,8 +30,9 @@ type Teller struct {
 	Mark uint64
 }
 
-// Strategy describes how a Teller coordinates a money transfer between two banks. With the zero
-// value, it requests the debit and then the credit, and records neither on disk.
+// Strategy describes how a Teller, the coordinator of money transfers between two banks, carries
+// out a transfer. With the zero value, the Teller requests the debit and then the credit, and
+// records neither on disk.
 type Strategy struct {
 	// Reserves is true if the debit and the credit are both reserved before either is applied
 	// (try-confirm-cancel).
@@ -39,14 +40,15 @@ type Strategy struct {
 	// Durable is true if the teller logs its transfers and decisions, retries unanswered requests,
 	// and compensates transfers that cannot finish (TCC and sagas).
 	Durable bool
-	// Outbox is true if the first bank applies its half of the transfer, and sends the other half
-	// to the second bank through a transactional outbox.
+	// Outbox is true if the first bank applies its side of the transfer (the debit or the credit),
+	// and itself asks the second bank for the other side, through a transactional outbox.
 	Outbox bool
 	// CreditFirst is true if the amount is credited before it is debited.
 	CreditFirst bool
 }
 
-// Transfer is a Teller's state for one transfer in progress.
+// Transfer is the state of one money transfer in progress, as kept by the Teller, the node that
+// coordinates transfers between two banks.
 type Transfer struct {
 	// ID identifies the transfer.
 	ID TransferID
@@ -56,7 +58,8 @@ type Transfer struct {
 	Request uint64
 	// Legs are the debit and the credit, in the order of execution.
 	Legs [2]Leg
-	// Outcome is Booked or Cancelled once the teller has decided, and Unknown before.
+	// Outcome is Booked once the teller has decided to complete the transfer, Cancelled once it has
+	// decided to abort it, and Unknown before.
 	Outcome PostingState
 	// Mark is the sequence number of the disk write that the transfer waits for, or 0 if there is
 	// none.
@@ -69,7 +72,8 @@ type Leg struct {
 	Bank protocols.NodeID
 	// Posting is the change to the account.
 	Posting Posting
-	// Done is true if the bank has responded to the latest PostingRequest.
+	// Done is true if the bank has answered the latest request to reserve, apply or cancel this
+	// debit or credit.
 	Done bool
 }
 
@@ -84,9 +88,10 @@ type TellerRecord struct {
 // requests of a money transfer. Each timer's key is the ID of its transfer.
 const timerTransfer = "transfer"
 
-// Step handles one event. The teller starts the transfers that clients request, and advances each
-// when a bank responds, a disk write completes or a timeout fires. After a restart it resumes the
-// transfers on its disk.
+// Step handles one event at the teller, the application that coordinates money transfers between
+// banks. The teller starts a transfer when a client requests one. It continues the transfer when a
+// bank responds, a disk write completes or a timeout fires. After a restart it resumes the
+// transfers that are recorded on its disk.
 func (t *Teller) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -146,8 +151,9 @@ func (t *Teller) find(id TransferID) int {
 	return slices.IndexFunc(t.Transfers, func(x Transfer) bool { return x.ID == id })
 }
 
-// persist writes the transfers in progress to disk. The transfer with the given id proceeds after
-// the fsync, or at once if the teller's strategy keeps nothing on disk.
+// persist writes the money transfers that this node coordinates to disk, so that they survive a
+// crash. The transfer with the given ID continues after the fsync. It continues at once if the node
+// is configured to keep nothing on disk.
 func (t *Teller) persist(id TransferID, out *protocols.Effects) {
 	if !t.Strategy.Durable {
 		t.proceed(id, out)
@@ -158,8 +164,9 @@ func (t *Teller) persist(id TransferID, out *protocols.Effects) {
 	out.Persist(t.Mark, protocols.SetMeta{Meta: TellerRecord{slices.Clone(t.Transfers)}})
 }
 
-// decide records whether a transfer commits or is cancelled. It marks both the debit and the credit
-// as unanswered, so that the banks can be told of the decision.
+// decide records the outcome of the money transfer x: it commits or is cancelled. Both banks must
+// now be told, so decide also resets the record of their replies for the transfer's debit and
+// credit.
 func (t *Teller) decide(x *Transfer, outcome PostingState, out *protocols.Effects) {
 	x.Outcome, x.Legs[0].Done, x.Legs[1].Done = outcome, false, false
 	t.persist(x.ID, out)
@@ -190,9 +197,10 @@ func (t *Teller) proceed(id TransferID, out *protocols.Effects) {
 	t.sendRequests(x, out)
 }
 
-// targetState returns the state (reserved, applied or cancelled) into which the banks must next
-// move the debit and the credit of transfer x. assumed is the state that the teller assumes both to
-// have now.
+// targetState decides the next step of the money transfer x, which consists of a debit and a
+// credit. The first result is the state (reserved, applied or cancelled) into which the banks must
+// move both. The second is the state that the teller, which coordinates the transfer, believes both
+// to have now.
 func (t *Teller) targetState(x *Transfer) (target, assumed PostingState) {
 	switch {
 	case x.Outcome != Unknown && t.Strategy.Reserves:
@@ -240,8 +248,9 @@ func (t *Teller) retry(id TransferID, out *protocols.Effects) {
 	}
 }
 
-// onResponse handles a bank's response: it decides the transfer, sends the next request, or
-// finishes the transfer.
+// onResponse handles a bank's answer to a request to reserve, apply or cancel one half of a money
+// transfer. Depending on the transfer's progress, the teller then decides whether the transfer
+// commits, sends the next request, or finishes the transfer.
 func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 	at := t.find(m.Transfer)
 	if at < 0 || t.Transfers[at].Mark != 0 {

@@ -33,8 +33,9 @@ const Copied protocols.NoteKind = "copied"
 // compare it with those of its peers.
 func (w *WebServer) StateMachine() protocols.StateMachine { return w.Sessions }
 
-// Step executes a user's read or write on the in-memory web sessions and replies at once. It sends
-// each write to the server's peers, and applies the writes that they send.
+// Step handles one event at a simulated web server, which keeps its users' sessions in memory. The
+// server executes a user's read or write and replies at once. It also sends each write to its peer
+// servers, and applies the writes that it receives from them.
 func (w *WebServer) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:
@@ -54,8 +55,8 @@ func (w *WebServer) Step(_ time.Duration, event protocols.Event, out *protocols.
 	}
 }
 
-// webRecipe returns the definition of the application "web", whose nodes are web servers that keep
-// their users' sessions in memory or in a replicated store.
+// webRecipe defines the kind of simulated node that scenarios call "web". Such a node is a web
+// server that keeps its users' sessions in memory or in a replicated store.
 func webRecipe() Recipe {
 	parameters := []protocols.Parameter{
 		{

@@ -75,7 +75,8 @@ func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine
 // leader returns the ID of the fixed leader, which is the first node.
 func (n *Node) leader() protocols.NodeID { return n.Nodes[0] }
 
-// onRecovered handles the first boot and every restart alike.
+// onRecovered initializes the node from the contents of its disk. It is called at the first boot
+// and at every restart.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	if disk.Serial != 0 || disk.DescribeDamage() != "" { // The node has lost entries that it acknowledged.
 		n.Halted = true
@@ -102,8 +103,8 @@ func (n *Node) onEntry(entry Entry, out *protocols.Effects) {
 	}
 }
 
-// append adds entry to the log and starts to write it to disk. The entry is durable only when a
-// Persisted event arrives whose Mark is at least the entry's index.
+// append adds entry to the log and starts to write it to disk. The entry is durable only once the
+// disk confirms it, with a Persisted event whose field Mark is at least the entry's index.
 func (n *Node) append(entry Entry, out *protocols.Effects) {
 	n.Log = append(n.Log, entry)
 	out.Persist(uint64(len(n.Log)), protocols.Append{Record: entry})

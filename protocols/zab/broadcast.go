@@ -10,9 +10,10 @@ import (
 // and it must deliver committed transactions in that order everywhere. Links are FIFO and
 // ACKs cumulative, so a learner's last ACK is enough.
 
-// broadcast makes the leader log command as the next transaction of its epoch and propose it to the
-// followers. request is the client's sequence number for command. broadcast does nothing and
-// returns false if the leader has stopped proposing in order to hand over to a successor.
+// broadcast makes the leader log a client's command as the next transaction of its epoch, and
+// propose it to the followers. The parameter request is the sequence number that the client gave to
+// the command. The method does nothing and returns false if the leader has stopped proposing in
+// order to hand over to a successor.
 func (n *Node) broadcast(
 	client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects,
 ) bool {

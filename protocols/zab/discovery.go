@@ -70,9 +70,9 @@ func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// admitLearner makes the leader record that the follower or observer n.Nodes[position] has
-// connected by sending m. This replaces any earlier connection of that node, which the node itself
-// has given up.
+// admitLearner records, at the leader, that the follower or observer n.Nodes[position] has
+// connected. m is the first message of its handshake. The leader discards its state for any earlier
+// connection of that node, because the node has evidently abandoned that connection.
 func (n *Node) admitLearner(position int, m FollowerInfo) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -177,9 +177,10 @@ func (n *Node) sendAckEpoch(out *protocols.Effects) {
 	})
 }
 
-// handleAtLeader counts the sender's acceptance of the new epoch toward a quorum, unless the
-// sender's history is more recent than the leader's. If discovery has already ended, it
-// synchronizes the sender's log at once.
+// handleAtLeader handles ACKEPOCH, by which the follower n.Nodes[position] accepts the new epoch.
+// The follower counts toward the quorum that ends Zab's discovery phase, unless its history is more
+// recent than the leader's. If that phase has already ended, the leader synchronizes the follower's
+// log at once.
 func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage != LeaderInfoSent {

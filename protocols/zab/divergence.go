@@ -16,10 +16,10 @@ import "quorumlab/protocols"
 // was certain before the two met. (ZooKeeper has compared the replicas' digests since
 // version 3.6, and leaves the remedy to operators.)
 
-// checkCommonPrefix reports whether this follower's log agrees with the leader's up to kept.Zxid,
-// the point up to which the leader's DIFF or TRUNC tells it to keep its log. The follower must have
-// the leader's transaction at that zxid, and must not have applied any later one. If the check
-// fails, the node starts an election, and asks for a snapshot when it next joins a leader.
+// checkCommonPrefix reports whether this follower's log agrees with the leader's. The leader's DIFF
+// or TRUNC message has told the follower to keep its log up to kept.Zxid. The logs agree if the
+// follower has the leader's transaction at that zxid, and has not applied any later one. Otherwise
+// the follower starts an election, and asks for a snapshot when it next joins a leader.
 func (n *Node) checkCommonPrefix(kept Diff, out *protocols.Effects) bool {
 	nonce, found := n.History.findNonce(kept.Zxid)
 	same := nonce == kept.Nonce || nonce == 0 || kept.Nonce == 0 // The nonce of a damaged record is unknown (0).

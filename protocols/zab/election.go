@@ -33,8 +33,9 @@ type Election struct {
 	Finalizing bool
 }
 
-// maxNotificationTicks is the limit, in ticks, up to which the notification timeout doubles.
-// ZooKeeper's limit of 60 s would leave an ensemble idle for that long after a partition heals.
+// maxNotificationTicks caps the time, in ticks, that a node in leader election waits before it
+// resends its vote. The wait doubles after each attempt. ZooKeeper's cap of 60 s would leave the
+// cluster without a leader for that long after a partition heals.
 const maxNotificationTicks = 8
 
 // isBetterThan reports whether vote v beats vote w. Votes are ordered by epoch, then by zxid, then
@@ -75,9 +76,10 @@ func (n *Node) startElectionRound(out *protocols.Effects) {
 	n.requestRepair(out)
 }
 
-// initialVote returns the vote with which this node begins an election, normally for itself. A node
-// that may not lead, for example because its log is damaged, returns a vote that names no leader.
-// The zxid and epoch in that vote are the least that a candidate needs for this node's support.
+// initialVote returns the vote with which this node begins an election. Normally the node votes for
+// itself. A node that may not lead, for example because its log is damaged, instead casts a vote
+// that names no leader. Such a vote carries the minimum epoch and zxid that a candidate must have
+// for this node to support it.
 func (n *Node) initialVote() Vote {
 	vote := Vote{Zxid: n.LastZxidBeforeDamage, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
 	switch {
@@ -89,8 +91,9 @@ func (n *Node) initialVote() Vote {
 	return vote
 }
 
-// canSupport reports whether this node, which is not a candidate itself, may adopt vote. The vote
-// must name another node that has every transaction this node may have acknowledged.
+// canSupport reports whether this node may adopt the given vote in a leader election in which the
+// node is not itself a candidate. The vote must propose another node, and that node must have every
+// transaction that this one may have acknowledged.
 func (n *Node) canSupport(vote Vote) bool {
 	required := n.initialVote()
 	if n.isEligible() {
@@ -198,12 +201,12 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// onLookingVote handles the vote m of n.Nodes[position], which like this node is looking for a
-// leader. This node adopts the vote if it is better than its own.
+// onLookingVote handles the vote m from the peer n.Nodes[position] while both nodes are in leader
+// election (LOOKING). This node adopts the peer's vote if that is better than its own.
 //
-// This node takes part even if it believes that it has no vote, because other nodes' logs may list
-// it as a voter. In that case it replies only when its own vote changes, so that two such nodes do
-// not answer each other forever.
+// A node takes part even if it believes that it is not a voter, because other nodes' logs may list
+// it as one. Such a node replies only when it changes its vote, so that two of them do not answer
+// each other forever.
 func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	switch {
@@ -234,8 +237,9 @@ func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effect
 	n.tallyVotes(out)
 }
 
-// sendVoteToNonMember sends this node's vote to n.Nodes[position] unless that node is a voting
-// member. Members need no separate reply, because every change of the vote is sent to all of them.
+// sendVoteToNonMember answers an election message from n.Nodes[position] with this node's vote, but
+// only if the sender is not a voting member. Members need no answer, because they are sent every
+// change of the vote.
 func (n *Node) sendVoteToNonMember(position int, out *protocols.Effects) {
 	if !n.isMember(position) {
 		n.sendVote(position, out)
@@ -319,8 +323,8 @@ func (n *Node) voteHasQuorum() bool {
 	return n.hasQuorum(votesLike(n.Election.Votes, n.Election.Votes[n.Position]))
 }
 
-// finishElection ends the election, which vote has won. This node starts to lead if it is
-// vote.Leader, and otherwise follows vote.Leader.
+// finishElection ends the leader election; the argument is the winning vote. This node starts to
+// lead if it is vote.Leader, and otherwise follows vote.Leader.
 func (n *Node) finishElection(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round

@@ -27,8 +27,9 @@ import (
 func (o *Options) syncTimeout() time.Duration { return time.Duration(o.SyncLimit) * o.Tick }
 
 // commitTimeout returns how long an established leader with uncommitted proposals may go without a
-// commit before it steps down. It is long enough for a follower that the quorum needs to join the
-// leader first, or to finish an earlier fsync.
+// commit before it steps down. The timeout allows for a slow follower whose acknowledgement is
+// needed for a quorum: that follower may first have to synchronize with the leader, or finish an
+// earlier fsync.
 func (o *Options) commitTimeout() time.Duration {
 	return max(time.Duration(o.InitLimit)*o.Tick, grayfailure.StallTimeout(o.syncTimeout())+o.syncTimeout())
 }
@@ -81,7 +82,8 @@ func (n *Node) receiveWhileStalled(from protocols.NodeID, message protocols.Mess
 	}
 }
 
-// isCandidate reports whether the node votes for itself in elections.
+// isCandidate reports whether this node is currently willing to become the leader, and so votes for
+// itself in elections.
 func (n *Node) isCandidate() bool { return n.isEligible() && !n.BackingOff }
 
 // stepDownWithoutQuorum makes a leader that has no quorum start an election, and records reason in
@@ -118,8 +120,10 @@ func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 
 // checkLeadership runs periodically on a leader, and reports whether the node still leads
 // afterwards. tick is the number of ticks since its election. The leader steps down if it has sent
-// large pings to test its links and no quorum has answered in time. A leader that has lasted long
-// enough has its earlier failures forgiven, so that they no longer delay it in elections.
+// large pings to test its links and no quorum has answered in time.
+//
+// A node that has failed as a leader normally waits before it stands for election again.
+// checkLeadership resets that backoff once the node has led for long enough.
 func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	leading := &n.Leading
 	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSnapshot() {
@@ -150,9 +154,10 @@ func (n *Node) watchForwardedWrites() {
 	n.Starvation.OnTick(n.Following.Leader, largest)
 }
 
-// starvedBytes returns the size in bytes at or above which the writes that this node forwards to
-// the leader seem to get lost, or 0 if none were lost. A write counts as lost after SyncLimit/2
-// ticks without an answer, which is before the blocked connection times out.
+// starvedBytes detects a link to the leader that loses large messages. It returns the size from
+// which on the writes that this node forwards seem to get lost, or 0 if none were lost. A write
+// counts as lost after SyncLimit/2 ticks without an answer, so that the loss is noticed before the
+// connection itself times out.
 func (n *Node) starvedBytes() int {
 	return n.Starvation.Report(n.Following.Leader, n.Options.SyncLimit/2)
 }
@@ -169,9 +174,8 @@ type Probe struct {
 	Deadline uint64
 }
 
-// startProbe makes the leader test whether large messages reach a quorum, by adding filler of the
-// given number of bytes to its pings. It does nothing if such a test is already running or bytes is
-// 0.
+// startProbe makes the leader test whether large messages reach a quorum, by padding its pings with
+// the given number of bytes. It does nothing if such a test is already running or the number is 0.
 func (n *Node) startProbe(bytes int) {
 	if probe := &n.Leading.Probe; probe.Padding == "" {
 		probe.Padding = grayfailure.NewPadding(bytes)

@@ -59,8 +59,9 @@ type History struct {
 	// Base is the zxid of the transaction just before Entries[0], which is no longer in memory. It
 	// is 0 if there is none.
 	Base Zxid
-	// BaseNonce is the Transaction.Nonce of the transaction at zxid Base. A nonce tells apart two
-	// epochs that got the same number after a disk was restored from an older copy.
+	// BaseNonce is the Transaction.Nonce of the transaction at zxid Base. After a disk has been
+	// restored from a backup, two leaders may use the same epoch number; the nonce tells their
+	// transactions apart.
 	BaseNonce protocols.Nonce
 	// First is the index of Entries[0] in the log on disk.
 	First uint64
@@ -131,8 +132,9 @@ func (h *History) zxidAt(index uint64) Zxid {
 	return 0
 }
 
-// findNonce returns the Nonce of transaction z, which tells apart two epochs with the same number.
-// found is false unless z is in h.Entries or equals h.Base.
+// findNonce returns the Nonce of the transaction with zxid z. A nonce tells apart two epochs that
+// got the same number after a disk rollback. The result `found` is false unless the transaction is
+// in the in-memory log (h.Entries) or directly precedes it (h.Base).
 func (h *History) findNonce(z Zxid) (nonce protocols.Nonce, found bool) {
 	if z == h.Base {
 		return h.BaseNonce, true
@@ -243,8 +245,8 @@ type Snapshot struct {
 }
 
 // compactLog discards old transactions from memory, and saves a snapshot if enough transactions
-// were delivered since the last one. A leader postpones both steps, within limits, while it sends a
-// snapshot to a follower.
+// were delivered since the previous snapshot. A leader that is sending a snapshot to a follower
+// postpones both actions, though not indefinitely.
 func (n *Node) compactLog() {
 	h := &n.History
 	every := n.Options.SnapCount

@@ -62,10 +62,11 @@ const (
 	unknownDisk = noDisk - 2
 )
 
-// Damaged reports whether d belongs to a node that cannot tell how long its damaged log was.
+// Damaged reports whether d is the special ID that a node reports when its log is damaged and it
+// cannot tell how long that log was.
 func (d DiskID) Damaged() bool { return d == damagedDisk }
 
-// String returns the disk's serial, or "none", "damaged" or "unknown".
+// String returns the disk's serial number, or "none", "damaged" or "unknown" for the special IDs.
 func (d DiskID) String() string {
 	switch d {
 	case noDisk:
@@ -116,9 +117,9 @@ func (v *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position i
 	return count >= v.Quorum
 }
 
-// hasQuorum reports whether supports is true for a quorum of the members. supports receives a
-// member's index in n.Nodes. While a membership change is uncommitted, both a quorum of the old
-// members and a quorum of the new are required.
+// hasQuorum reports whether a quorum of the members satisfies the predicate `supports`, which
+// receives a member's index in n.Nodes. While a membership change is uncommitted, a quorum of the
+// old members and a quorum of the new ones are both required.
 func (n *Node) hasQuorum(supports func(position int) bool) bool {
 	return n.ActiveConfig.containsQuorum(n.Disks, supports) && (n.PendingConfig.Quorum == 0 || n.PendingConfig.containsQuorum(n.Disks, supports))
 }
@@ -148,8 +149,9 @@ func (n *Node) Repaired() bool {
 	return !n.Halted && n.LastZxidBeforeDamage == 0 && (!n.isMember(n.Position) || n.ActiveConfig.isVoter(n.Disks, n.Position))
 }
 
-// assumeVotingDisks resets this node's record of which disk each member has. Until a member reports
-// otherwise, it is assumed to have the disk with which it was admitted, and so to have a vote.
+// assumeVotingDisks resets this node's record of which disk each member has. A member may vote only
+// while it has the disk with which it was admitted to the cluster. After the reset, every member is
+// assumed to have that disk until the member reports another.
 func (n *Node) assumeVotingDisks() {
 	for _, v := range []*QuorumVerifier{&n.ActiveConfig, &n.PendingConfig} {
 		for p, disk := range v.Voters {
@@ -177,9 +179,10 @@ func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	n.QuorumLossReported = lost
 }
 
-// updateOwnDisk sets the disk ID that this node reports to the others, who use it to decide whether
-// its vote counts. The ID is the disk's serial number, or damagedDisk if the log is damaged and its
-// former length is unknown.
+// updateOwnDisk sets the disk ID that this node reports to its peers. They count the node's vote
+// only if the ID matches the one in the cluster's configuration. The ID is normally the disk's
+// serial number. It is the constant damagedDisk if the log is damaged and the node cannot tell how
+// long the log was.
 func (n *Node) updateOwnDisk() {
 	n.Disks[n.Position] = n.DiskSerial
 	if n.LastZxidBeforeDamage == unknownZxid {
@@ -283,10 +286,10 @@ func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 	}
 }
 
-// votingDisks returns the disk serial numbers to record for members in a new configuration. A
-// member's vote counts only while it has the recorded disk, because a replacement disk lacks its
-// promises. Each member gets its current disk, except that an existing member that has not
-// synchronized with this leader keeps the disk recorded for it before.
+// votingDisks returns the serial number of the disk with which each member of a new configuration
+// may vote. Votes are tied to a disk because a node with a replacement disk has forgotten its
+// promises. Normally the number is that of the member's current disk. An existing member that has
+// not synchronized with this leader keeps its number from the old configuration.
 func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))
 	for i, id := range members {

@@ -64,7 +64,8 @@ type FollowerInfo struct {
 	StarvedBytes int
 }
 
-// ObserverInfo (OBSERVERINFO) is the FollowerInfo of a node that does not vote.
+// ObserverInfo (OBSERVERINFO) is the first message that an observer, a node without a vote, sends
+// to join the leader. It has the same fields as a follower's first message.
 type ObserverInfo FollowerInfo
 
 // LeaderInfo (LEADERINFO) asks a follower to accept an epoch.
@@ -109,9 +110,10 @@ type Diff struct {
 	Epoch Epoch
 	// Zxid is the last transaction that the follower keeps.
 	Zxid Zxid
-	// Nonce is the Transaction.Nonce of the leader's transaction at Zxid. If the follower's
-	// transaction at Zxid has a different one, two epochs got the same number and the logs
-	// conflict. The follower then asks for a snapshot (divergence.go).
+	// Nonce is the Transaction.Nonce of the leader's transaction at Zxid. It tells apart two
+	// leaders that used the same epoch number, which can happen after a disk was restored from a
+	// backup. If the follower's transaction at Zxid has a different nonce, the logs conflict, and
+	// the follower asks for a snapshot (divergence.go).
 	Nonce protocols.Nonce
 }
 
@@ -128,8 +130,9 @@ type Snap struct {
 	Epoch Epoch
 	// Zxid is the last transaction that the snapshot includes.
 	Zxid Zxid
-	// Nonce is the Transaction.Nonce of the transaction at Zxid. It tells apart two epochs that got
-	// the same number after a disk was restored from an older copy.
+	// Nonce is the Transaction.Nonce of the transaction at Zxid: the leader's clock reading when it
+	// chose that transaction's epoch. If a disk is restored from an outdated backup, an epoch
+	// number may be used twice; the nonce tells the two epochs apart.
 	Nonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
@@ -326,40 +329,47 @@ type Close struct {
 	Attempt uint64
 }
 
-// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
-// because the message belongs to no particular attempt of a follower to join the leader.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. Messages of
+// the initial handshake also carry the number of the follower's attempt to join the leader. Propose
+// does not, so the second result is 0.
 func (m Propose) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
 // because the message belongs to no particular attempt of a follower to join the leader.
 func (m Commit) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
-// because the message belongs to no particular attempt of a follower to join the leader.
+// epochAndAttempt returns the numbers by which the receiver recognizes a stale message. epoch is
+// m.Epoch. In other messages, attempt counts the receiver's attempts to join the leader; an Inform
+// carries no such count, so attempt is 0.
 func (m Inform) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
-// because the message belongs to no particular attempt of a follower to join the leader.
+// epochAndAttempt returns the values by which the receiver recognizes a stale message. The epoch is
+// m.Epoch. The second result is 0: only handshake messages carry the number of a follower's attempt
+// to join the leader.
 func (m CommitAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
-// because the message belongs to no particular attempt of a follower to join the leader.
+// epochAndAttempt returns the values by which the receiver recognizes a stale message. The epoch is
+// m.Epoch. The second result is 0: only handshake messages carry the number of a follower's attempt
+// to join the leader.
 func (m InformAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
-// because the message belongs to no particular attempt of a follower to join the leader.
+// epochAndAttempt returns the values by which the receiver recognizes a stale message. The epoch is
+// m.Epoch. The second result is 0: only handshake messages carry the number of a follower's attempt
+// to join the leader.
 func (m Ping) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
 // because the message belongs to no particular attempt of a follower to join the leader.
 func (m ReadIndexReply) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
-// because the message belongs to no particular attempt of a follower to join the leader.
+// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. Messages of
+// the initial handshake also carry the number of the follower's attempt to join the leader.
+// HandOver does not, so the second result is 0.
 func (m HandOver) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// epochAndAttempt returns m.Epoch, by which the receiver recognizes a stale message. attempt is 0,
-// because the message belongs to no particular attempt of a follower to join the leader.
+// epochAndAttempt returns the values by which the receiver recognizes a stale message. The epoch is
+// m.Epoch. The second result is 0: only handshake messages carry the number of a follower's attempt
+// to join the leader.
 func (m RequestRefused) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the message's epoch and the number of the receiver's attempt to join the
@@ -386,16 +396,18 @@ func (m NewLeader) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Ep
 // leader. A message is dropped as stale if either is out of date.
 func (m UpToDate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, m.Attempt }
 
-// senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
-// 0, because the message belongs to no particular attempt of the sender to join the leader.
+// senderEpochAndAttempt returns the numbers by which the leader recognizes a stale message. epoch
+// is m.Epoch. In other messages, attempt counts the follower's attempts to join the leader; an Ack
+// carries no such count, so attempt is 0.
 func (m Ack) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
 // 0, because the message belongs to no particular attempt of the sender to join the leader.
 func (m Request) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
-// senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
-// 0, because the message belongs to no particular attempt of the sender to join the leader.
+// senderEpochAndAttempt returns the numbers by which the leader recognizes a stale message. epoch
+// is m.Epoch. In other messages, attempt counts the follower's attempts to join the leader; a Pong
+// carries no such count, so attempt is 0.
 func (m Pong) senderEpochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // senderEpochAndAttempt returns m.Epoch, by which the leader recognizes a stale message. attempt is
@@ -454,8 +466,9 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return i18n.Message{}
 }
 
-// checkAcceptedEpoch returns an error text if the acceptedEpoch stored in durable is below epoch,
-// and an empty text otherwise.
+// checkAcceptedEpoch verifies that the acceptedEpoch in `durable`, the fsynced part of a disk, is
+// at least the given epoch. It returns a description of the problem, or an empty text if there is
+// none.
 func checkAcceptedEpoch(durable protocols.Disk, epoch Epoch) i18n.Message {
 	if metaOf(durable).AcceptedEpoch < epoch {
 		return i18n.New("zab.not-durable.accepted-epoch", "Epoch", uint64(epoch))

@@ -7,7 +7,8 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantList gives package mutant access to the known bugs that can be planted in Zab.
+// mutantList supplies the list of known Zab bugs to package mutant, which plants them in nodes to
+// test that the checkers detect them.
 type mutantList struct{}
 
 // Mutants returns the known bugs that can be planted in Zab to test that the checkers find them.
@@ -192,10 +193,10 @@ func forgetAcceptedEpoch(_ *Node, _ protocols.Event, effects *protocols.Effects)
 	mutant.RewriteMeta(*effects, func(meta *Meta) { meta.AcceptedEpoch = meta.CurrentEpoch })
 }
 
-// orphanScenario is the YAML of a simulation that leads to the state from which the model checker
-// searches for some planted bugs. In that state the former leader n3 is down, with a logged
-// transaction that the next leader lacks. Callers complete the text with the number of further
-// crashes to explore and a closing brace.
+// orphanScenario is an unfinished YAML scenario that sets up the model checker's start state for
+// finding some planted bugs. In that state the former leader n3 is down, and its log has a
+// transaction that the next leader lacks. Callers append the number of further crashes to explore
+// and a closing brace.
 const orphanScenario = `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 11s, write: x, value: b}]}

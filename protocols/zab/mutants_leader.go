@@ -196,8 +196,9 @@ func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects)
 	}
 }
 
-// confirmReadByOldRound is a planted bug that makes a read wait for the round of pings that is
-// already in flight, instead of a round that begins after the read arrived.
+// confirmReadByOldRound is a planted bug that can cause stale reads. Before it answers a read, a
+// leader must confirm its leadership by a round of pings that begins after the read arrived. With
+// the bug it relies on the round that is already in flight.
 func confirmReadByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
 	for i := range n.Leading.Reads {
 		read := &n.Leading.Reads[i]
@@ -269,10 +270,10 @@ func proposeEarly(n *Node, s mutant.Step) {
 	}
 }
 
-// logEarly is the follower's half of the planted bug proposeEarly. It makes a follower log a
-// proposal from its leader before it has acknowledged the leader's epoch, and so before it has
-// caught up. It returns true if it has logged or dropped the proposal, and false if the correct
-// node should handle it.
+// logEarly is the follower's part of proposeEarly, a deliberate bug for mutation testing. It makes
+// a follower log its leader's proposal before the follower has acknowledged the leader's epoch, and
+// so before the follower has caught up. The result is true if the proposal was logged or dropped
+// here, and false if the unmodified node should handle it.
 func logEarly(n *Node, from protocols.NodeID, propose Propose) bool {
 	f := &n.Following
 	if f.Leader != from || f.Epoch != propose.Epoch || f.Stage < PersistingAcceptedEpoch || f.Stage > AwaitingSyncMode {

@@ -130,9 +130,10 @@ func (n *Node) checkFromLeader(sender protocols.NodeID, epoch Epoch) bool {
 	return true
 }
 
-// checkFromLearner is called for a message of epoch from the follower or observer
-// n.Nodes[position]. It postpones the sender's timeout and returns the leader's record of the
-// sender. It returns nil if the sender is not connected, or if this node does not lead epoch.
+// checkFromLearner validates a message that the leader has received from a learner (a follower or
+// observer), n.Nodes[position]. epoch is the epoch in the message. The function postpones the
+// sender's timeout and returns the leader's record of the sender. It returns nil if the sender is
+// not connected, or if this node is not the leader of that epoch.
 func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 	if n.Role != LeadingFollowers || epoch != n.Leading.Epoch || epoch == 0 {
 		return nil
@@ -148,7 +149,8 @@ func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 	return l
 }
 
-// onTimer dispatches a timer to its handler, unless the timer belongs to an earlier role.
+// onTimer passes a timer that has fired to its handler. It ignores a timer that is left over from a
+// role, such as leader, that the node no longer has.
 func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	switch {
 	case timer.Name == timerTick && n.Role == LeadingFollowers:

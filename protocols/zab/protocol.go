@@ -126,10 +126,11 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies returns the minimum of each timeout parameter, by name, as a multiple of the commit
-// latency (a round trip plus two fsyncs). With shorter timeouts, even a healthy cluster may lose
-// its leader or its sessions. A proposal must be on a follower's disk within syncLimit. Discovery
-// and synchronization write to the disks three times in a row within initLimit.
+// latencies returns the lowest sensible value of each of Zab's timeout parameters, by name. The
+// unit is the commit latency: a round trip plus two fsyncs. With shorter timeouts, even a healthy
+// cluster may lose its leader or its sessions. For example, a proposal must be on a follower's disk
+// within syncLimit, and discovery and synchronization need three disk writes in a row within
+// initLimit.
 func latencies(parameters map[string]string) map[string]int {
 	all := map[string]int{"syncLimit": 1, "initLimit": 3}
 	if parameters["sessionTimeout"] != "0" {

@@ -64,8 +64,9 @@ func (n *Node) onRead(e protocols.Requested, localResult protocols.Result, out *
 	}
 }
 
-// requestReadIndex asks the leader, which may be this node, for a read index: the zxid up to which
-// this node must apply transactions before it answers read and all earlier reads.
+// requestReadIndex asks the leader, which may be this node, for a read index. That is the zxid up
+// to which this node must apply transactions before it may answer the given read, and all earlier
+// reads.
 func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
 		n.touchSession(read.Client)
@@ -86,9 +87,10 @@ func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects)
 	}
 }
 
-// queueRead makes the leader hold a read until a quorum has answered the next round of pings, and
-// starts that round unless one is in flight. n.Nodes[position] received the read from its client,
-// and gave it the sequence number readNumber.
+// queueRead makes the leader hold a client's read until a quorum has answered the next round of
+// pings, which confirms that it still leads. It starts that round unless one is in flight.
+// n.Nodes[position] is the node that the client contacted, and readNumber is that node's sequence
+// number for the read.
 func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Reads = append(leading.Reads, UnconfirmedRead{
@@ -99,7 +101,8 @@ func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects
 	}
 }
 
-// ping begins a new round of pings. The leader counts as having answered.
+// ping makes the leader send a new round of pings (heartbeats) to its followers. The leader counts
+// itself toward the quorum that must answer the round.
 func (n *Node) ping(out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Round++
@@ -133,8 +136,9 @@ func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	n.confirmRound(out)
 }
 
-// confirmRound finds the last round of pings that a quorum has answered, and releases the reads
-// that waited for it. If other reads are waiting, it begins the next round.
+// confirmRound lets linearizable reads proceed once a quorum has confirmed that this node still
+// leads. It finds the last round of pings that a quorum has answered, and completes the reads that
+// waited for that round. If other reads are waiting, it begins the next round.
 func (n *Node) confirmRound(out *protocols.Effects) {
 	leading := &n.Leading
 	for i := range leading.Learners {
@@ -173,9 +177,9 @@ func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 	}
 }
 
-// handleAtLearner answers the waiting reads whose sequence number is at most m.Number. The leader
-// sent every commit up to m.Zxid earlier on the same connection, so this node has already applied
-// those transactions.
+// handleAtLearner handles, at a follower or observer, the leader's permission to answer reads. It
+// answers the waiting reads whose sequence number is at most m.Number. The node's state is recent
+// enough, because the leader sent all commits up to m.Zxid ahead of m on the same connection.
 func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Phase != Broadcast || m.Zxid > n.Following.Committed {
 		n.startLooking("unexpected read index", out)

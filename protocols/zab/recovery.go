@@ -115,9 +115,9 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 	return records[:hole], keepFrom, true
 }
 
-// loadLog builds the log in memory from records, and restores the state machine from the saved
-// snapshot. first is the index on disk of records[0]. loadLog returns the reason why the log is
-// inconsistent, or "" on success.
+// loadLog builds the log in memory from the given disk records, and restores the state machine from
+// the saved snapshot. The parameter first is the index on disk of records[0]. loadLog returns the
+// reason why the log is inconsistent, or "" on success.
 func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.Effects) string {
 	h := &n.History
 	h.First, h.Base = first, n.SavedSnapshot.Base

@@ -40,7 +40,7 @@ type DamagedTail struct {
 
 // RepairRequest asks a peer for consecutive transactions that are missing from the sender's log.
 type RepairRequest struct {
-	// Before is the zxid that directly follows the missing transactions.
+	// Before is the zxid of the first transaction after the gap in the sender's log.
 	Before Zxid
 	// Count is the number of missing transactions.
 	Count int
@@ -55,10 +55,10 @@ type RepairReply struct {
 	Transactions []protocols.Record
 }
 
-// firstGap locates the first run of consecutive damaged records in the log, which is
-// n.DamagedTail.Records[from:to]. The range is empty if no record is damaged. next is the zxid that
-// comes after the run, by which peers can tell which transactions are missing. It is 0 if that zxid
-// cannot be determined.
+// firstGap locates the first sequence of consecutive damaged records in the log, which is
+// n.DamagedTail.Records[from:to]. The range is empty if no record is damaged. The result `next` is
+// the zxid of the transaction after these records, or 0 if unknown. Peers need it to tell which
+// transactions are missing.
 func (n *Node) firstGap() (from, to int, next Zxid) {
 	records := n.DamagedTail.Records
 	for from < len(records) && records[from] != nil {
@@ -81,8 +81,8 @@ func (n *Node) firstGap() (from, to int, next Zxid) {
 	return from, to, next
 }
 
-// requestRepair asks all other nodes for copies of the first run of damaged records in this node's
-// log. It does nothing if it cannot tell which transactions those records held.
+// requestRepair asks all other nodes for copies of the first group of consecutive damaged records
+// in this node's log. It does nothing if it cannot tell which transactions those records held.
 func (n *Node) requestRepair(out *protocols.Effects) {
 	if from, to, before := n.firstGap(); from != to && before != 0 {
 		out.SendOthers(n.Self, n.Nodes, RepairRequest{Before: before, Count: to - from})
@@ -94,9 +94,9 @@ func (m RepairRequest) handle(n *Node, position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], RepairReply{Before: m.Before, Transactions: n.transactionsBefore(m.Before, m.Count)})
 }
 
-// transactionsBefore returns the count transactions that directly precede zxid next in the log. It
-// returns nil if the node is not sure that it has them all, or if they are too large for one
-// message.
+// transactionsBefore returns the transactions that directly precede the given zxid in the log, for
+// a peer that is repairing its damaged log. count says how many are wanted. The result is nil if
+// the node is not sure that it has them all, or if they are too large for one message.
 func (n *Node) transactionsBefore(next Zxid, count int) []protocols.Record {
 	var log []protocols.Record
 	for _, entry := range n.History.Entries {
@@ -141,9 +141,10 @@ func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
 	out.Send(n.Nodes[position], RepairRequest{Before: vote.Zxid + 1, Count: int(count)})
 }
 
-// appendLogTail appends records that were fetched from a peer with a longer but damaged log, as if
-// the epoch's leader had sent them, and starts a new round of election. It stops at the first
-// record that is not the next transaction of the current epoch.
+// appendLogTail extends this node's log with records from a peer whose log is longer but damaged,
+// and then starts a new round of election. The records are appended as if the leader of the current
+// epoch had sent them. Appending stops at the first record that is not the next transaction of that
+// epoch.
 func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects) {
 	taken := false
 	for _, record := range records {
@@ -162,8 +163,9 @@ func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects)
 	}
 }
 
-// handle uses the transactions received from a peer to extend an intact log, or to replace the
-// first run of damaged records in a damaged one.
+// handle repairs the node's log with the transactions that a peer has sent in m. If the log has
+// damaged records, the transactions replace the first consecutive range of them. Otherwise they are
+// appended to the log.
 func (m RepairReply) handle(n *Node, _ int, out *protocols.Effects) {
 	if n.isEligible() && n.Role == Looking && len(m.Transactions) > 0 {
 		n.appendLogTail(m.Transactions, out)
@@ -198,8 +200,9 @@ func (n *Node) restoreRepairedTail(out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: LogRepaired, Slot: uint64(n.History.Last())})
 }
 
-// discardDamagedTail truncates the log on disk at its first damaged record. The caller has a
-// replacement for the tail, from a leader or from a repair.
+// discardDamagedTail truncates the log on disk at its first damaged record. Call it only when
+// replacements for the removed records are at hand, from a leader's history or from peers' intact
+// copies.
 func (n *Node) discardDamagedTail() {
 	if n.DamagedTail.Records == nil {
 		return

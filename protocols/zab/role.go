@@ -36,8 +36,8 @@ func (n *Node) startLooking(reason string, out *protocols.Effects) {
 	n.startElectionRound(out)
 }
 
-// follow makes the node a follower or observer of leader. If leader is the node itself, the node
-// starts to lead.
+// follow makes this node a follower or observer of the given leader. If the given leader is this
+// node itself, it starts to lead.
 func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	if leader == n.Self {
 		n.lead(out)
@@ -91,17 +91,19 @@ func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// handle ends the leader-follower connection that the sender has closed. A follower then starts an
-// election, and a leader drops the follower.
+// handle reacts to the sender's closing of a connection between leader and follower. If n is the
+// follower, it starts an election. If n is the leader, it drops the follower n.Nodes[position].
 func (m Close) handle(n *Node, position int, out *protocols.Effects) {
 	n.closeConnection(position, func(attempt uint64) bool { return attempt == m.Attempt }, "the leader closed the connection", out)
 }
 
-// closeConnection ends this node's leader-follower connection with n.Nodes[position]. A leader
-// drops the follower. A follower starts an election, and records reason in the trace. A follower
-// numbers its successive connections (attempts to join), and closeConnection does nothing unless
-// matches is true for the current one's number. That keeps a late message from closing a newer
-// connection.
+// closeConnection ends the leader-follower connection between this node and n.Nodes[position]. If
+// this node is the leader, it drops the follower. If it is the follower, it starts an election and
+// records the given reason in the trace.
+//
+// A follower numbers its successive connections (attempts). The callback `matches` gets the current
+// connection's number, and nothing happens unless it returns true. That keeps a late message from
+// closing a newer connection.
 func (n *Node) closeConnection(position int, matches func(attempt uint64) bool, reason string, out *protocols.Effects) {
 	if matches(n.EarlyFollowers[position].Attempt) {
 		n.EarlyFollowers[position] = FollowerInfo{}
@@ -255,8 +257,8 @@ func (n *Node) isHandingOver() bool {
 		n.PendingConfig.Quorum > 0 && !n.PendingConfig.isVoter(n.Disks, n.Position) || !n.ActiveConfig.isVoter(n.Disks, n.Position)
 }
 
-// handOverIfDue names the next leader and ends the epoch, if the leader has stopped proposing and
-// all its proposals are committed.
+// handOverIfDue completes a leadership transfer. Once the leader has stopped proposing for the
+// transfer and all its proposals are committed, it announces its successor and ends its epoch.
 func (n *Node) handOverIfDue(out *protocols.Effects) {
 	leading := &n.Leading
 	if n.Role != LeadingFollowers || n.Phase != Broadcast || !n.isHandingOver() || leading.Committed != n.History.Last() {
@@ -316,8 +318,8 @@ func (n *Node) canTakeOver(position int) bool {
 	return n.Leading.Learners[position].Stage == Serving && n.ActiveConfig.isVoter(n.Disks, position)
 }
 
-// bestSuccessor returns the synchronized voter that has acknowledged the highest zxid, or 0 if
-// there is none.
+// bestSuccessor returns the follower to which this leader should hand over: the synchronized voter
+// that has acknowledged the highest zxid. It returns 0 if there is none.
 func (n *Node) bestSuccessor() protocols.NodeID {
 	best := -1
 	for p := range n.Leading.Learners {
@@ -341,8 +343,10 @@ func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.joinSuccessor(m.Epoch, m.Leader, out)
 }
 
-// joinSuccessor leaves epoch, whose leader has handed over to successor, and begins discovery with
-// successor, which may be this node. Waiting writes and reads are kept for the next epoch.
+// joinSuccessor handles a leadership transfer: the leader of the given epoch has handed over to the
+// node successor, which may be this node. This node leaves that epoch and, without an election,
+// begins Zab's discovery phase with the successor as its leader. Waiting writes and reads are kept
+// for the next epoch.
 func (n *Node) joinSuccessor(epoch Epoch, successor protocols.NodeID, out *protocols.Effects) {
 	n.HandoverEpoch = epoch
 	n.TouchedClients = nil
@@ -355,10 +359,10 @@ func (n *Node) joinSuccessor(epoch Epoch, successor protocols.NodeID, out *proto
 	n.follow(successor, out)
 }
 
-// resubmitRequests resubmits the waiting client requests after a planned change of leader, once the
-// new epoch is established. A write in flight may have been proposed in the old epoch; if so, it
-// has been delivered by now or never will be. Writes without a session are not repeated, since
-// duplicates could not be detected.
+// resubmitRequests submits the waiting client requests again after a planned change of leader, once
+// the new epoch is established. If a write was proposed in the old epoch, then by now it has either
+// been delivered or been discarded for good. Writes that belong to no client session are not
+// repeated, because their duplicates could not be detected.
 func (n *Node) resubmitRequests(out *protocols.Effects) {
 	if n.HandoverEpoch == 0 {
 		return

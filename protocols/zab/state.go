@@ -171,7 +171,8 @@ type Options struct {
 	// SnapCount is the maximum number of transactions delivered between two snapshots. Zero
 	// disables snapshots.
 	SnapCount uint64
-	// CommitLogCount is the number of delivered transactions that stay in memory for lagging nodes.
+	// CommitLogCount is the number of delivered transactions that stay in memory, so that a lagging
+	// follower can catch up without a snapshot.
 	CommitLogCount uint64
 	// SnapChunk is the size in bytes of the parts in which a snapshot is sent.
 	SnapChunk int
@@ -236,9 +237,9 @@ type FollowerState struct {
 	Stage FollowerStage
 	// Epoch is the leader's epoch. It is 0 until LEADERINFO arrives.
 	Epoch Epoch
-	// CountsForQuorum is true if the node first accepted the leader's epoch during this attempt to
-	// join. Only then may the leader count the node's ACKEPOCH, so that two leaders cannot both
-	// count it for the same epoch.
+	// CountsForQuorum is true if the leader may count this node's ACKEPOCH toward its quorum. That
+	// requires that the node accepted the epoch for the first time during this attempt to join. The
+	// rule keeps two leaders with the same epoch from both counting the node.
 	CountsForQuorum bool
 	// AwaitedWrite is the sequence number of the disk write that must complete before the node
 	// takes the next step in joining the leader.
@@ -368,12 +369,14 @@ type Learner struct {
 	LastSent Zxid
 	// AnsweredRound is the latest round of pings that the follower or observer has answered.
 	AnsweredRound uint64
-	// JoinTick is the leader's tick from which the time limit for joining is counted. It is set
-	// when the follower or observer connects, and moved forward as that node receives a snapshot.
+	// JoinTick is the time, in the leader's timer ticks, from which the time limit for joining is
+	// counted. It is set when the follower or observer connects, and moved forward as that node
+	// receives a snapshot.
 	JoinTick uint64
 	// Deadline is the tick by which the next message from the follower or observer must arrive.
 	Deadline uint64
-	// DueZxid is a zxid that the follower or observer must acknowledge by DueTick.
+	// DueZxid is a proposal that the follower or observer must acknowledge by the time DueTick, to
+	// show that it is making progress.
 	DueZxid Zxid
 	// DueTick is the tick after which the follower or observer is dropped unless it has
 	// acknowledged DueZxid.
@@ -390,8 +393,8 @@ type Learner struct {
 	AckedNewLeader bool
 }
 
-// LearnerStage is the step that a leader has reached with one follower or observer. Later steps
-// have higher values.
+// LearnerStage says how far a leader has got in its handshake with one follower or observer. Later
+// stages have higher values.
 type LearnerStage uint8
 
 // These are the stages of a learner (follower or observer), as its leader sees them. A learner that

@@ -84,7 +84,8 @@ func (n *Node) sendHistory(position int, lastShared Zxid, out *protocols.Effects
 const defaultSnapWindow = 32
 
 // sendSnapshot takes a snapshot of the leader's state and starts to send it to the follower or
-// observer n.Nodes[position]: SNAP, and then the first Options.SnapWindow parts.
+// observer n.Nodes[position]. It sends the message SNAP, followed by as many parts of the snapshot
+// as flow control allows (Options.SnapWindow).
 func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	s := n.takeSnapshot()
@@ -116,9 +117,10 @@ func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 // to its disk. With parts of 64 KiB and ticks of 100 ms, that is 10 MB per second.
 const minPartsPerTick = 16
 
-// handleAtLeader sends more parts of a snapshot to the follower or observer n.Nodes[position]. It
-// also extends that node's time limit for joining by the time needed to write the parts received,
-// because a quorum may depend on that node.
+// handleAtLeader answers a request for more parts of a snapshot from the follower or observer
+// n.Nodes[position]. It also extends that node's deadline for joining the leader, by the time that
+// it needs to write the received parts to disk. Otherwise a large snapshot could time out a node
+// that is needed for a quorum.
 func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
@@ -136,7 +138,8 @@ func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) 
 	n.sendParts(position, m.Received+n.Options.SnapWindow, out)
 }
 
-// handleAtLearner keeps the follower or observer's log and prepares for the leader's proposals.
+// handleAtLearner handles the leader's DIFF message at a learner (a follower or observer). The
+// learner keeps its log, and prepares to receive the transactions that it lacks.
 func (m Diff) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Following.Stage != AwaitingSyncMode || m.Zxid != n.History.Last() {
 		n.startLooking("unexpected DIFF", out)
@@ -251,8 +254,9 @@ func (n *Node) advanceFollowerSync(out *protocols.Effects) {
 	}
 }
 
-// setCurrentEpoch writes epoch to disk as currentEpoch, and stops treating the log as damaged if it
-// was. The history with which the leader began epoch must already be on disk.
+// setCurrentEpoch writes the given epoch to disk as Zab's currentEpoch. The leader's initial
+// history for that epoch must already be on disk. That history makes up for any earlier damage to
+// this node's log, so the log no longer counts as damaged.
 func (n *Node) setCurrentEpoch(epoch Epoch) {
 	if n.CurrentEpoch < epoch || n.LastZxidBeforeDamage != 0 {
 		n.CurrentEpoch, n.LastZxidBeforeDamage = epoch, 0
@@ -335,7 +339,8 @@ func (n *Node) sendUpToDate(position int, out *protocols.Effects) {
 	})
 }
 
-// handleAtLearner delivers the committed transactions and starts to serve clients.
+// handleAtLearner handles the leader's UPTODATE message at a learner (a follower or observer). The
+// learner delivers the committed transactions and starts to serve clients.
 func (m UpToDate) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != NewLeaderAcked || n.Phase != Synchronization || m.Committed > n.History.Last() {

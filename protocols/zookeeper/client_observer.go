@@ -19,10 +19,10 @@ type ClientObserver struct {
 // client. A server reuses that ID for later connections.
 type connectionKey struct{ server, client protocols.NodeID }
 
-// Notes converts a message between a ZooKeeper server and a real client, in either direction, into
-// the events (notes) that a simulated client would report to the invariant checks. Where a
-// simulated client puts its session ID, in Note.Term, these notes have a number that identifies the
-// connection.
+// Notes lets the invariant checks cover real ZooKeeper clients, which report nothing themselves.
+// Given a message between a server and such a client, in either direction, it returns the reports
+// (notes) that a simulated client would make. In these notes, the field Term holds a number that
+// identifies the connection, whereas a simulated client puts its session ID there.
 func (o *ClientObserver) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
 	at := connectionKey{server, client}
 	switch m := message.(type) {

@@ -59,10 +59,10 @@ func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, co
 	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
 }
 
-// enqueueConnect queues for replication the operation that creates or reopens the session which a
-// client requests in connect. When reopening, lastConnection is the sequence number of the
-// session's latest connection that this server knows of. The operation fails if the session has a
-// newer connection by the time it is applied.
+// enqueueConnect handles a client's request to create or reopen a session, by queuing the
+// corresponding operation for replication. When a session is reopened, lastConnection is the
+// sequence number of the session's latest connection that this server knows of. The operation fails
+// if the session has a newer connection by the time the operation is applied.
 func (s *Server) enqueueConnect(connect ConnectRequest, lastConnection uint64) {
 	operation := tree.Operation{
 		Op: tree.CreateSession, Secret: connect.Secret, Timeout: connect.Timeout, Identities: connect.Identities,
@@ -171,9 +171,9 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 	s.respond(client, &c, &request, outcome.Zxid, outcome.Result, out)
 }
 
-// processPending processes the requests that a client's connection has waiting, once none of its
-// earlier requests is being replicated. It must be called after the watch events for newly applied
-// changes have been sent, so that a client is notified of a change before it can read it.
+// processPending handles the queued requests of a client, provided that none of the client's
+// earlier requests is still being replicated. The caller must first send the watch events for newly
+// applied changes, so that the client is notified of a change before it can read the changed data.
 func (s *Server) processPending(now time.Duration, client protocols.NodeID, out *protocols.Effects) {
 	c, connected := s.Connections[client]
 	if !connected || len(c.Pending) == 0 || c.Pending[0].Number != 0 {

@@ -37,8 +37,8 @@ func formatMillis(milliseconds int32) string {
 // connection.
 func (CloseConnection) Describe() string { return "close the connection" }
 
-// Describe returns the text that is shown to the user for this message, which says that a client is
-// alive although its requests are being throttled.
+// Describe returns the text by which the debugger and the logs show a Backlogged message. Such a
+// message says that a client is alive, although its requests are being throttled.
 func (Backlogged) Describe() string { return "the client's requests are being throttled" }
 
 // Describe returns a short description of the requested operation.

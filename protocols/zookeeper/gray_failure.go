@@ -18,8 +18,8 @@ func (s *Server) watchSubmittedBatch() {
 	}
 }
 
-// recordApplied tells the replication protocol that writes submitted by this server have been
-// applied, so that the protocol does not suspect the leader of ignoring them.
+// recordApplied tells the consensus node that writes submitted by this server have been applied.
+// Otherwise the node would suspect that the writes it forwards to the leader are getting lost.
 func (s *Server) recordApplied(entries []tree.Entry) {
 	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok && len(entries) > 0 {
 		reporter.ForwardedWrites().OnApplied(sizeOfEntries(entries))

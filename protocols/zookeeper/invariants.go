@@ -130,8 +130,9 @@ func (w *OrderWatcher) Observe(note protocols.NoteEvent) (exercised bool, violat
 // OneTimeWatcher checks that a one-time watch fires at most once: every watch event must use up a
 // watch that the session has set.
 type OneTimeWatcher struct {
-	// Paths holds the paths on which each session has a watch. The path "" stands for a recursive
-	// watch, which permits any event.
+	// Paths maps a session's ID to the set of paths on which that session has a watch. The path ""
+	// means that the session has a recursive watch; the check then accepts any watch event for that
+	// session.
 	Paths map[uint64]map[string]bool
 }
 
@@ -165,9 +166,10 @@ type VersionWatcher struct {
 	Versions map[uint64]map[string]uint64
 }
 
-// Observe advances a znode's expected version when a client receives a watch event, and compares it
-// with the actual version when the client reads the znode. It reports whether it made a comparison,
-// and describes any mismatch.
+// Observe checks, one reported event at a time, that the watch events which a client receives
+// account for the versions of a znode that it reads. A watch event advances the expected version,
+// and a read compares the expected version with the actual one. Observe reports whether it made
+// such a comparison, and describes any mismatch.
 func (w *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	versions := w.Versions[note.Term]
 	version, known := versions[note.Text]

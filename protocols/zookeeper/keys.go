@@ -37,11 +37,11 @@ func commandKeys(command protocols.Command) (list []string) {
 	return list
 }
 
-// ReadOperation returns the ZooKeeper request that reads the znodes which store the keys of a
-// key-value command. It is the first step in executing the command; WriteOperation is the second.
-// Unless the command is a Get, the request also reads what the write will need: which ancestors of
-// those znodes exist, and a counter of deletions that reveals a key being deleted and created
-// again.
+// ReadOperation returns the first of the two ZooKeeper requests that execute a key-value command;
+// WriteOperation returns the second. This first request reads the znodes that store the command's
+// keys. Unless the command is a Get, it also reads what the write will need: which ancestors of
+// those znodes exist, and a counter of deletions. The counter lets the write detect that a key was
+// deleted and created again in between.
 func ReadOperation(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
 	if one, single := command.(kv.Command); single && one.Op == kv.Get {
@@ -62,11 +62,14 @@ func ReadOperation(command protocols.Command) tree.Operation {
 	return read
 }
 
-// WriteOperation returns the ZooKeeper request that completes a key-value command on znodes.
-// readResults holds the results of the command's ReadOperation. The returned write is an atomic
-// Multi that stores the command's changes, and fails if the znodes have changed since the read.
-// result is the command's result if write succeeds. If hasChanges is false, write only checks
-// versions, and a client whose read was atomic may skip it.
+// WriteOperation builds the second of the two ZooKeeper requests that execute a key-value command
+// on znodes. The first request (see ReadOperation) has read the znodes, and readResults holds its
+// results.
+//
+// The first return value is an atomic Multi that stores the command's changes, and fails if the
+// znodes have changed since the read. The second is the command's result if that Multi succeeds. If
+// hasChanges is false, the Multi only checks versions, and a client whose read was atomic may skip
+// it.
 func WriteOperation(command protocols.Command, readResults []tree.Result) (write tree.Operation, result protocols.Result, hasChanges bool) {
 	w := multiBuilder{exists: map[string]bool{"/": true}}
 	before, after := kv.NewKV(), kv.NewKV()

@@ -115,8 +115,9 @@ type WatchEvent struct {
 // CloseConnection is the last message on a connection between a client and a server. Either of them
 // may send it.
 type CloseConnection struct {
-	// Secret identifies a connection that has no session yet, because several connections may
-	// follow each other on one stream.
+	// Secret is the random string from the client's ConnectRequest. It says which connection is
+	// meant if there is no session yet, because a client may make several connections in a row over
+	// the same link.
 	Secret string
 	// Reason says why a server closes the connection. It is empty in a client's message.
 	Reason Reason

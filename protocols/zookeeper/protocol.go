@@ -98,13 +98,13 @@ func parametersWith(replicator protocols.Protocol) []protocols.Parameter {
 }
 
 // latencies returns a function that gives the smallest safe value of each timeout parameter, by
-// name, in units of the commit latency (a round trip plus two fsyncs). It adds the session timeouts
-// to the values that the consensus protocol replicator states, and returns nil if replicator states
-// none.
+// name. The unit is the commit latency: a round trip plus two fsyncs. The values are those of the
+// underlying consensus protocol (replicator), plus ZooKeeper's session timeouts. latencies returns
+// nil if the consensus protocol gives no values.
 //
-// A session timeout needs 12 units. A client may wait as little as a third of it for the response
-// to a write. That write may queue behind one other batch, and each batch from a follower takes two
-// round trips.
+// A session timeout needs 12 units. A client may give up on a write after a third of that time, or
+// 4 units. A write through a follower takes two round trips, and may first have to wait as long for
+// the previous batch.
 func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
 	if replicator.Timeouts.Latencies == nil {
 		return nil

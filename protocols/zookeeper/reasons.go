@@ -61,7 +61,8 @@ func refusalReason(code tree.Code) Reason {
 	return ReasonSessionRefused
 }
 
-// closingReason returns why an operation's result ends the connection, or "" if it does not.
+// closingReason returns the reason for closing a client's connection after its operation op has
+// ended with the given result code. It returns "" if the connection stays open.
 func closingReason(op tree.Op, code tree.Code) Reason {
 	switch {
 	case op == tree.CloseSession:

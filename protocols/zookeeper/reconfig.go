@@ -16,11 +16,13 @@ import (
 
 // ReconfigRequest holds the arguments of a client's request to change the members.
 type ReconfigRequest struct {
-	// Joining is a comma-separated list of the ServerSpecs to add or replace.
+	// Joining is a comma-separated list of the servers to add or replace, each with its addresses
+	// in ZooKeeper's syntax (see ServerSpec).
 	Joining string
 	// Leaving is a comma-separated list of the IDs of the servers to remove.
 	Leaving string
-	// Members, if not empty, is a comma-separated list of all ServerSpecs of the new configuration.
+	// Members, if not empty, lists all servers of the new configuration, in the same syntax as
+	// Joining.
 	Members string
 	// FromVersion is the version that the current configuration must have, or -1 for any.
 	FromVersion int64
@@ -63,8 +65,9 @@ var codeByRefusal = map[string]tree.Code{
 	protocols.Conflict: tree.ReconfigInProgress, protocols.NoQuorum: tree.NewConfigNoQuorum, protocols.Aborted: tree.BadArguments,
 }
 
-// onReconfigRequest passes a client's reconfig request to the leader, or rejects it if
-// reconfiguration is disabled. The connection must have no other pending requests.
+// onReconfigRequest passes a client's request for a membership change (ZooKeeper's reconfig) to the
+// leader, or rejects it if reconfiguration is disabled. The client's connection c must have no
+// other pending requests.
 func (s *Server) onReconfigRequest(now time.Duration, client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	code := tree.OK
 	if !s.Options.ReconfigEnabled {
@@ -91,9 +94,10 @@ func (s *Server) onReconfigRequest(now time.Duration, client protocols.NodeID, c
 	}
 }
 
-// startReconfig validates a reconfig request and asks the consensus protocol to change the voters.
-// It does nothing on a server that is not the leader; the client's server closes the connection
-// when it learns of the new leader.
+// startReconfig validates a client's request for a membership change (reconfig), and asks the
+// consensus protocol to change the voters. It does nothing if this server is not the leader. The
+// client is then not left waiting, because the server that it is connected to closes the connection
+// on learning of the new leader.
 func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *ForwardReconfig, out *protocols.Effects) {
 	if s.Leader != s.Self {
 		return

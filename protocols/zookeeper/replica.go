@@ -52,8 +52,8 @@ func (r *Replica) onStateReplaced() {
 // next batch instead of being left to the garbage collector.
 const minReusedOutcomes = 16
 
-// recycle lets the replica reuse the slice outcomes for the results of later operations, to save
-// allocations. The caller must have delivered the results in the slice, and must not use it
+// recycle hands a slice of operation results back to the replica, which reuses its memory for later
+// operations. The caller must have delivered the results in the slice, and must not use the slice
 // afterwards.
 func (r *Replica) recycle(outcomes tree.Outcomes) {
 	if clear(outcomes); r.Outcomes == nil && cap(outcomes) >= minReusedOutcomes {

@@ -71,8 +71,9 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 
 // onDriverRequest handles a request from the program that hosts the server, not from a ZooKeeper
 // client. A WallClock command sets the server's clock offset. An operator's command, such as a
-// membership change or the restore of a backup, goes to the consensus node. Any other request is
-// treated as a health check of the leader's quorum if its client ID is 0, and is refused otherwise.
+// membership change or the restore of a backup, goes to the consensus node. Any other request with
+// the client ID 0 is a health check, which tests whether the leader has a quorum. All remaining
+// requests are refused.
 func (s *Server) onDriverRequest(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch c := e.Command.(type) {
 	case WallClock:
@@ -263,8 +264,9 @@ func (s *Server) wallMillis(now time.Duration) int64 {
 }
 
 // processOutcome tells clients about one operation that has been applied to the tree of znodes. It
-// triggers watches, and then responds to the requesting client if that is connected to this server.
-// It also closes the connections of sessions that have ended or moved to another connection.
+// triggers watches, and then responds to the requesting client if that client is connected to this
+// server. It also closes the connections of sessions that have ended or moved to another
+// connection.
 func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protocols.Effects) {
 	s.triggerWatches(o, out)
 	if id, here := s.ConnectionBySecret[o.Secret]; here && o.Secret != "" {

@@ -71,9 +71,10 @@ type SessionExpiry struct{}
 // timerSession fires when a Session must ping its server, give up on it, or reconnect.
 var timerSession = protocols.Timer{Name: "session"}
 
-// Step handles an event of the node that owns this ZooKeeper session. events lists, in order, what
-// the application must learn: responses, watch events, and the loss of the connection or the
-// session. consumed is false if the application must handle event itself.
+// Step lets the session handle an event, such as a message or a timer. The client program that owns
+// the session calls it for each of its events. The result `events` lists, in order, what that
+// program must learn: responses, watch events, and the loss of the connection or the session.
+// consumed is false if the event was not for the session, so that the program must handle it.
 func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (events []SessionEvent, consumed bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -128,7 +129,8 @@ func (s *Session) pingInterval() time.Duration {
 	return time.Duration(s.Timeout) * time.Millisecond / 3
 }
 
-// reconnectDelay returns how long a client waits after all servers have failed.
+// reconnectDelay returns how long a client waits before it tries again, after it has failed to
+// connect to every server.
 func (s *Session) reconnectDelay() time.Duration {
 	return time.Duration(s.Timeout) * time.Millisecond / 20
 }
@@ -268,8 +270,9 @@ func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *p
 	return nil
 }
 
-// noteResponse reports to the invariant checkers what a response showed the client: its zxid, the
-// watches it set, and any versions, sequence numbers or missed watch events.
+// noteResponse tells the invariant checkers what the client has learned from a response: the zxid,
+// which watches are now set, and any znode versions or sequence numbers. If the response reveals a
+// change whose watch event has not arrived, noteResponse reports that too.
 func (s *Session) noteResponse(request *Request, response *Response, out *protocols.Effects) {
 	saw := protocols.Note{Kind: ResponseReceived, Term: uint64(s.ID), Slot: uint64(response.Zxid)}
 	if request.Watch {
@@ -303,9 +306,10 @@ func (s *Session) noteResponse(request *Request, response *Response, out *protoc
 	}
 }
 
-// registerWatch records in s.Watches any watch that request has set, so that it can be restored
-// after reconnecting. code is the request's result code. A watch on a missing znode is recorded
-// under the key 0, separately from data and child watches.
+// registerWatch records in s.Watches the watch, if any, that an answered request has set, so that
+// the watch can be restored after reconnecting. The parameter code is the result code in the
+// server's answer. s.Watches groups the watches by kind; those on missing znodes go under the key
+// 0, separately from data and child watches.
 func (s *Session) registerWatch(request *Request, code tree.Code) {
 	kind := request.watchKind(code)
 	if kind == 0 {

@@ -87,9 +87,10 @@ type SentProbe struct {
 	SentAt time.Duration
 }
 
-// probeLeader sends a query that checks whether the leader still has a quorum. A reply takes two
-// round trips, which may be longer than the interval between queries. Several queries can therefore
-// be in flight, and a reply to any of them counts.
+// probeLeader sends a query through the consensus protocol to check that the leader still has a
+// quorum. Getting the reply takes two network round trips, which may be longer than the interval
+// between queries. Several queries can therefore be in flight, and a reply to any of them shows
+// that the leader is working.
 func (s *Server) probeLeader(now time.Duration, out *protocols.Effects) {
 	// An answer to an older probe than this would be too late for every session.
 	oldest := now - time.Duration(s.Options.MaxSessionTimeout)*time.Millisecond/3

@@ -27,13 +27,14 @@ type Server struct {
 	LeaderLostAt time.Duration
 	// ReadOnly is true if the server was in read-only mode at its last tick.
 	ReadOnly bool
-	// Probes are the unanswered queries that check whether the leader has a quorum, oldest first.
+	// Probes are the unanswered queries that this server has sent to check whether the leader still
+	// has a quorum, oldest first.
 	Probes []SentProbe
 	// LeaderConfirmedAt is when the server sent the latest query whose reply confirmed that the
 	// leader has a quorum.
 	LeaderConfirmedAt time.Duration
-	// Restores is how often a snapshot or a backup had replaced the tree by the end of the last
-	// step. When that count rises, the server closes all connections.
+	// Restores counts how often a snapshot or a backup has replaced the tree of znodes, as of the
+	// previous event. When the server sees that this has happened again, it closes all connections.
 	Restores uint64
 	// WallClockOffset is added to the node's clock to get Unix time.
 	WallClockOffset WallClock

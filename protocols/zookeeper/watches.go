@@ -104,8 +104,9 @@ func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchK
 	return had
 }
 
-// release removes a path from the set that a connection watches, and subtracts the watch's memory
-// from the connection's total. The caller updates the path's list of watches.
+// release removes a path from the set that the given client's connection watches, and subtracts the
+// watch's memory from the connection's total. The caller must also remove the client from the
+// reverse index, the path's list of watches.
 func (w *WatchManager) release(client protocols.NodeID, path string) {
 	delete(w.ByConnection[client], path)
 	w.Bytes[client] -= watchBytes + len(path)
@@ -179,11 +180,12 @@ func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
 	}
 }
 
-// notifyWatchers sends a watch event for the change o.Changes[changeIndex] to the clients that
-// watch path, and removes the one-time watches that fired. isExact is true if path is the changed
-// znode, and false if it is an ancestor. The slice notified lists the clients that already have the
-// event, which are skipped. notifyWatchers appends the clients that it notifies to that slice, and
-// returns it.
+// notifyWatchers sends a watch event to the clients that watch the given path, and removes the
+// one-time watches that fired. The event is for the change o.Changes[changeIndex]. isExact is true
+// if the path is that of the changed znode, and false if it is an ancestor's.
+//
+// The first parameter lists the clients that already have the event; they are skipped. The result
+// is that list with the newly notified clients appended.
 func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, isExact bool, o *tree.Outcome, changeIndex int, out *protocols.Effects) []protocols.NodeID {
 	list := s.Watches.ByPath[path]
 	if len(list) == 0 {

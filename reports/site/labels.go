@@ -23,7 +23,7 @@ type Labels struct {
 	Legend []Symbol
 }
 
-// Term is an entry of the glossary on the stepper's web page.
+// Term is an entry of the glossary that the web version of the debugger shows.
 type Term struct {
 	// Names lists the synonyms of the term.
 	Names []string `json:"names"`

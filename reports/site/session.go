@@ -37,23 +37,28 @@ type Link struct {
 // These are the requests from the web page that a Session answers itself. It passes all others on
 // to the debugger (stepper.Controller).
 const (
-	// GetLabels selects the language Link.Lang, and is answered with the Labels in that language.
+	// GetLabels switches to the language in Request.Link.Lang. The response holds the texts of the
+	// user interface in that language.
 	GetLabels stepper.CommandName = "labels"
-	// GetContents is answered with the chapters of the course.
+	// GetContents requests the list of chapters of the built-in course of lessons.
 	GetContents stepper.CommandName = "contents"
 	// GetLibrary is answered with the list of built-in scenarios.
 	GetLibrary stepper.CommandName = "library"
 	// OpenLink opens the run and the step that Request.Link identifies.
 	OpenLink stepper.CommandName = "open"
-	// ShowFullState adds the full state of the nodes to all later views, or removes it if Number is 0.
+	// ShowFullState makes later responses include the full state of the nodes, or turns that off if
+	// Request.Number is 0.
 	ShowFullState stepper.CommandName = "full-state"
 )
 
-// Request is a command that the web page's JavaScript sends to the simulator in WebAssembly.
+// Request is a command that the web page's JavaScript sends to the simulator in WebAssembly. Most
+// are commands of the interactive debugger (package stepper). A few, such as OpenLink, concern only
+// the web page, and the page's Session handles them itself.
 type Request struct {
 	// Command is a command of the stepper, or names one of the requests that a Session answers itself.
 	stepper.Command
-	// Link is the argument of OpenLink and GetLabels.
+	// Link holds what the page's URL selects, such as the scenario. Only the requests OpenLink and
+	// GetLabels use it.
 	Link Link `json:"link"`
 }
 

@@ -36,7 +36,8 @@ type View struct {
 	StepCount int
 	// Time is the simulated time of the step being viewed.
 	Time string
-	// Hash is a short hash of the cluster's state. An exported page omits it for large states.
+	// Hash is a short hash of the cluster's state. For large states it is omitted from an exported
+	// page, a static file that shows a recorded run.
 	Hash string
 	// Landmarks lists the symbols that mark notable steps on the progress bar.
 	Landmarks []Symbol
@@ -55,7 +56,8 @@ type View struct {
 	Violations []string
 	// Narration is the scenario's commentary on the step being viewed.
 	Narration stepper.Narration
-	// GivenUp says, at the end of a run, which guarantees the run gave up.
+	// GivenUp says, at the end of a run, which guarantees the protocol failed to provide, such as
+	// consistency or availability.
 	GivenUp string
 	// Suggestions lists, at the end of a run, what the user could do next.
 	Suggestions []MenuEntry

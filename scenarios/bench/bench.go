@@ -26,15 +26,17 @@ import (
 type Options struct {
 	// Rounds is how often each measurement is taken. It must be positive.
 	Rounds int
-	// Steps is the number of steps that Simulator simulates in each round. It must be positive there.
+	// Steps is how many simulation steps the simulator benchmark (the function Simulator) executes
+	// in each round. That benchmark requires it to be positive.
 	Steps int
-	// Seeds is the number of seeds that Simulator runs in each round. It must be positive there.
+	// Seeds is how many random seeds the simulator benchmark runs in each round. That benchmark
+	// requires it to be positive.
 	Seeds int
 	// Progress, if not nil, is called before each round with the name of the measurement and the
 	// round's number, which starts at 1.
 	Progress func(name string, round int)
-	// OnSingleCore, if not nil, is called when Simulator leaves out the comparison of one core with
-	// two because the process has only one.
+	// OnSingleCore, if not nil, is called when the simulator benchmark skips its comparison of one
+	// CPU core with two, because only one is available.
 	OnSingleCore func()
 }
 
@@ -67,8 +69,9 @@ func (f *Measurement) summarize() {
 	f.Min, f.Median, f.Max = sorted[0], (sorted[(f.N-1)/2]+sorted[f.N/2])/2, sorted[f.N-1]
 }
 
-// Simulator benchmarks the simulator with every protocol of r, with and without checks. If a
-// measurement fails or ctx ends, it returns the completed measurements and the error.
+// Simulator measures the simulator's speed for every protocol that r knows, both with and without
+// the correctness checkers. If a measurement fails or ctx ends, it returns the completed
+// measurements and the error.
 func Simulator(ctx context.Context, r *runner.Runner, options Options) ([]Measurement, error) {
 	if min(options.Rounds, options.Steps, options.Seeds) < 1 {
 		return nil, errors.New("bench: Rounds, Steps and Seeds must be positive")
@@ -119,9 +122,10 @@ func (b *session) measure(runRound func(round int) ([]float64, error), figures .
 	}
 }
 
-// measureAlternating calls measure for each of n benchmark variants, at most 3, and returns the
-// results by variant. round is the number of the benchmark's repetition. In odd rounds the variants
-// run in reverse order, so that a drift in the machine's speed favours none.
+// measureAlternating runs one repetition of a benchmark that has n variants, at most 3. It calls
+// the callback `measure` for each variant, and returns the results indexed by variant. The argument
+// `round` numbers the repetition. In odd rounds the variants run in reverse order, so that a drift
+// in the machine's speed favours none.
 func measureAlternating(round, n int, measure func(i int) (float64, error)) (values [3]float64, err error) {
 	for k := 0; k < n && err == nil; k++ {
 		i := []int{k, n - 1 - k}[round%2]

@@ -43,10 +43,10 @@ func (b *backend) serverParameters() map[string]string {
 	return parameters
 }
 
-// applyToApplicationLinks divides the links of the network fault f into two sets. Those between two
-// servers are returned, for the caller to handle. The others lead to or from a client program, such
-// as a lock holder. If f changes delay, loss or other link conditions, the change is applied to
-// those links here.
+// applyToApplicationLinks handles the part of the network fault f that concerns client programs,
+// such as lock holders. If f changes delay, loss or other link conditions, the change is applied to
+// the links to and from those programs. The result lists f's remaining links, which connect two
+// servers; the caller must handle these.
 func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 	pairs := f.Pairs
 	if pairs == nil && f.Kind != sim.CutLinks {

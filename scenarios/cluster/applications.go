@@ -183,10 +183,10 @@ func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	return v
 }
 
-// sortSteps sorts the recorded events of clients by time, in place, and returns them. One kind of
-// event is an exception: writes to the resource that a lock protects. Clients may report these
-// late, so they are put into the order in which the resource accepted them, which its version
-// numbers give.
+// sortSteps sorts the events that client processes have reported by time, in place, and returns
+// them. Writes to the lock-protected resource are an exception, because clients may report them
+// late. They are sorted by the resource's version number, which gives the order in which the
+// resource accepted them.
 func sortSteps(steps []sim.Step) []sim.Step {
 	slices.SortStableFunc(steps, func(a, b sim.Step) int { return cmp.Compare(a.Time, b.Time) })
 	var indexes []int

@@ -67,8 +67,8 @@ type backend struct {
 	config  runner.BackendConfig
 	ctx     context.Context
 	dir     string
-	// supervisor starts and stops the node processes. It is nil until the cluster is started, which
-	// the scenario's first injected fault does.
+	// supervisor starts and stops the node processes. It is nil until the cluster is started. That
+	// happens on the first call to inject a fault.
 	supervisor *supervisor.Supervisor
 	// clientProxy sits between the clients and the nodes, so that a partition also affects the
 	// clients.
@@ -87,7 +87,8 @@ type backend struct {
 	// exitCanceledAt holds, for each node, when a fault that would make it exit was last canceled.
 	// The node may still exit before it learns of that.
 	exitCanceledAt map[protocols.NodeID]time.Time
-	// diskReplacements counts how often each node was given an empty disk or an older copy.
+	// diskReplacements counts how often each node's disk was wiped, or rolled back to an earlier
+	// copy of its data.
 	diskReplacements map[protocols.NodeID]int
 	// leader caches which node was the leader when the nodes were last polled.
 	leader leaderCache
@@ -286,8 +287,8 @@ func (b *backend) awaitDiskRejection(id protocols.NodeID) error {
 	return nil
 }
 
-// injectIntoProcesses injects a fault into the node processes or their links. It records the parts
-// of the fault that real processes cannot have as skipped.
+// injectIntoProcesses injects a fault into the real node processes or their links. If some aspect
+// of the fault is possible only in the simulator, it is skipped, and the run's result says so.
 func (b *backend) injectIntoProcesses(f sim.Fault) error {
 	switch c := f.Conditions; {
 	case (f.Kind == sim.CrashNode || f.Kind == sim.CrashAtSync) && f.Torn:

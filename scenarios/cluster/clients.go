@@ -80,8 +80,9 @@ func (b *backend) recordClientStep(step sim.ClientStep) {
 	b.clients.record(sim.Step{Time: b.now(), Client: step, Done: true})
 }
 
-// runClient sends a client's requests in order, each at its scheduled time. Like a simulated
-// client, it tries each of its nodes at most once for a request.
+// runClient plays one of a scenario's clients against a real cluster. c lists the operations, and
+// client is the connection through which they are sent, in order and each at its scheduled time. As
+// in the simulator, an operation is tried at most once at each node.
 func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 	for i := range c.Script {
 		operation := &c.Script[i]

@@ -61,9 +61,9 @@ func (b *backend) canCooperate(x, y protocols.NodeID) bool {
 	return works(&table.World.Nodes[x-1]) && works(&table.World.Nodes[y-1]) && reaches(x, y) && reaches(y, x)
 }
 
-// compareReplicasOnce makes the nodes that the leader reaches hash their data at the same log
-// entry, and compares the hashes. The verdict is unknown if there is no leader, or if that entry
-// cannot be appended.
+// compareReplicasOnce checks that the replicas hold the same data. It appends a special log entry
+// at which each node hashes its data, and compares the hashes of the nodes that the leader can
+// reach. The verdict is unknown if there is no leader, or if the entry cannot be appended.
 func (b *backend) compareReplicasOnce(ctx context.Context) verdict.Verdict {
 	leader, w := b.Leader(), b.config.Table.World
 	if leader == 0 || !b.canCooperate(leader, leader) {

@@ -24,8 +24,9 @@ const TortureScenario = "torture"
 // writes in flight.
 const MutantScenario = "deposed-leaders"
 
-// DefaultScenario returns the name of the built-in scenario to play on real processes with the
-// named deliberate bug (mutant), or without one if mutant is "".
+// DefaultScenario returns the name of the built-in scenario that a fault-injection test on real
+// processes runs by default. The choice depends on `mutant`, the name of a deliberately planted
+// bug, or "" for none.
 func DefaultScenario(known catalog.Catalog, mutant string) string {
 	if mutant == "" {
 		return TortureScenario
@@ -51,9 +52,11 @@ type Selection struct {
 
 // Plan holds the runs of a scenario, selected and prepared for playing on real processes.
 type Plan struct {
-	// Scenario is a copy of the scenario with only the runs to play, and their random faults drawn.
+	// Scenario is a copy of the scenario that has only the selected runs. Their random faults have
+	// already been generated.
 	Scenario *spec.Scenario
-	// Drawn lists the protocol parameters that the seed has changed, by run and then by name.
+	// Drawn lists the protocol parameters that were given random values for this seed, sorted by
+	// run and then by name.
 	Drawn []DrawnParameter
 
 	runner    *runner.Runner
@@ -73,9 +76,10 @@ type DrawnParameter struct {
 	Value string
 }
 
-// NewPlan selects the runs of scenario that can be played on real processes, and gives them the
-// duration and the random faults that s asks for. It returns an error if s is invalid or no run
-// remains; that is runner.ErrSwarmless if s asks for random faults and no selected run allows them.
+// NewPlan prepares a scenario for execution on real processes. It selects the runs that are
+// possible there, and applies the user's options s, which may change their duration and add random
+// faults. It returns an error if s is invalid or no run remains. The error is runner.ErrSwarmless
+// if s asks for random faults and no selected run allows them.
 func NewPlan(r *runner.Runner, scenario *spec.Scenario, s Selection) (*Plan, error) {
 	if s.Mode != "" && s.Mode != sweep.Scripted && s.Mode != sweep.Swarm {
 		return nil, fmt.Errorf("no mode %q on real processes; use scripted or swarm", s.Mode)
@@ -126,7 +130,9 @@ func playableProtocols(known catalog.Catalog, mutant string) ([]string, error) {
 	return slices.DeleteFunc(known.ServableNames(), func(name string) bool { return m.Protocol != "" && name != m.Protocol }), nil
 }
 
-// addRun adds run to the plan, with the duration and the random faults that were selected.
+// addRun adds one of a scenario's runs to those that will be played on real processes. It first
+// applies the user's options (p.selection), which may change the run's duration and add random
+// faults.
 func (p *Plan) addRun(run spec.Run) {
 	s := p.selection
 	if s.Duration > 0 {
@@ -144,9 +150,9 @@ func (p *Plan) addRun(run spec.Run) {
 	p.Scenario.Runs = append(p.Scenario.Runs, run)
 }
 
-// Play executes the plan's runs on real processes and checks them. The report also lists the
-// expected results of the runs that the plan leaves out. If Play returns an error, the report holds
-// the runs completed so far.
+// Play executes a scenario's runs on real processes instead of the simulator, and checks the
+// results. The plan may skip some runs; the report lists their expectations as unchecked. If Play
+// returns an error, the report holds the runs completed so far.
 func (p *Plan) Play(ctx context.Context, options Options) (*runner.Report, error) {
 	report, err := p.runner.Run(ctx, p.Scenario, runner.Options{Seed: p.selection.Seed, NewBackend: p.backendFactory(ctx, options)})
 	report.Mutant = p.selection.Mutant
@@ -154,8 +160,9 @@ func (p *Plan) Play(ctx context.Context, options Options) (*runner.Report, error
 	return report, err
 }
 
-// unchecked returns the expected results of the runs that the plan leaves out, each with the
-// reason. It returns none if a single run was selected by name.
+// unchecked lists the expected results of those runs of the scenario that will not be executed on
+// real processes, each with the reason. The list is empty if the user selected a single run by
+// name.
 func (p *Plan) unchecked() (unchecked []spec.Unchecked) {
 	for _, run := range p.originalRuns {
 		if p.selection.Run != "" || slices.ContainsFunc(p.Scenario.Runs, func(r spec.Run) bool { return r.Name == run.Name }) {

@@ -47,6 +47,7 @@ func (c timeoutClient) Do(ctx context.Context, command protocols.Command) (proto
 	return c.Client.Do(ctx, command)
 }
 
+// These constants name what the client processes use in a scenario that tests a ZooKeeper lock.
 const (
 	// lockPath is the znode of the lock for which a scenario's client processes compete.
 	lockPath = "/lock"

@@ -11,7 +11,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// syllabus lists the chapters, each with its titles by language and its lessons.
+// syllabus is the embedded table of contents of the built-in course. It lists the chapters, each
+// with its lessons and its title in every language.
 //
 //go:embed course.yaml
 var syllabus []byte
@@ -85,7 +86,8 @@ func FindLesson(course []Chapter, name string) (lesson, next *Lesson) {
 	return lesson, nil
 }
 
-// wordsPerMinute is a reading speed that leaves time to watch the cluster as well.
+// wordsPerMinute is the reading speed that is assumed when estimating how long a lesson of the
+// course takes. It is low because the reader also watches the simulated cluster.
 const wordsPerMinute = 100
 
 // readingMinutes estimates how long a lesson takes from the length of its text. Narration that

@@ -12,29 +12,31 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Row is one line of the index that links well-known systems and claims to the built-in runs that
-// demonstrate them. `quorumlab list rows` prints this index.
+// Row says which simulated run demonstrates a topic of the built-in course. A topic is a real
+// system, such as etcd, or an idea, such as "at most two of three" in the CAP theorem. `quorumlab
+// list rows` prints all rows.
 type Row struct {
-	// Topic is the name of the system or claim, one of spec.TopicNames.
+	// Topic is the name of the topic, one of spec.TopicNames.
 	Topic string `json:"row"`
 	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
 	// Run is the name of the run within the scenario.
 	Run string `json:"run"`
-	// Lesson says what the run teaches about the system or claim.
+	// Lesson says what the run teaches about the topic.
 	Lesson string `json:"lesson"`
 	// Expected maps everything that the run checks (properties, limits on measurements and required
 	// events) to "holds" or "violated".
 	Expected map[string]string `json:"expected"`
-	// Conditions lists the keys of Expected that are required events, in the order in which the
-	// scenario has them.
+	// Conditions lists those keys of Expected that stand for events which must occur in the run, in
+	// the order of the scenario file.
 	Conditions []string `json:"-"`
 	// Labels explains those keys of Expected whose names are not self-explanatory.
 	Labels map[string]i18n.Message `json:"-"`
 }
 
-// Rows returns the index that links well-known systems and claims to the built-in runs that
-// demonstrate them, in the order of spec.TopicNames.
+// Rows returns the rows of the course's index. Each row names a real system, or a common claim
+// about distributed systems, and the built-in scenario runs that demonstrate it. The rows are
+// ordered by topic, as in spec.TopicNames.
 func Rows(lab *scenarios.Lab) ([]Row, error) {
 	var rows []Row
 	for _, name := range lab.BuiltinNames() {
@@ -55,8 +57,9 @@ func Rows(lab *scenarios.Lab) ([]Row, error) {
 	return rows, nil
 }
 
-// rowOf returns a line for the index that links well-known systems and claims to the runs that
-// demonstrate them. It fills in the name and the expected results of the given run.
+// rowOf returns a table row that holds the name of a scenario's run and the results that the run is
+// expected to have, such as "linearizability is violated". The course uses such rows to show which
+// run demonstrates a statement about a real system.
 func rowOf(run *spec.Run) Row {
 	e := runner.Expectations(run)
 	row := Row{Run: run.Name, Expected: map[string]string{}, Conditions: e.ConditionSubjects()[:len(e.Happens)], Labels: map[string]i18n.Message{}}

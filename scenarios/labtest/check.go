@@ -86,7 +86,8 @@ type propertyTest struct {
 	space *Space
 	// folder is where a failure is saved.
 	folder string
-	// failure is the most recent failure. Once rapid has finished shrinking, it is the smallest.
+	// failure is the most recent failing run. Once the property-testing library rapid has finished
+	// shrinking, it is the smallest failing run.
 	failure *scenarios.Failure
 	// passed counts the runs that did not fail, and undecided those of them with an unknown verdict.
 	passed, undecided int
@@ -100,7 +101,8 @@ func (p *propertyTest) isVacuous() bool {
 	return p.succeeded == 0 || p.faults == 0 && len(p.space.Faults) > 0
 }
 
-// requestedChecks returns how many runs rapid will draw, according to its flags.
+// requestedChecks returns how many random test cases the property-testing library rapid will
+// generate, according to its command-line flags.
 func requestedChecks() int {
 	checks, err := strconv.Atoi(flag.Lookup("rapid.checks").Value.String())
 	if err != nil {
@@ -112,10 +114,10 @@ func requestedChecks() int {
 	return checks
 }
 
-// bankLimits returns two limits for tests whose clients transfer money: the most steps that the
-// linearizability checker may take for one run, and the most runs that it may leave undecided. A
-// few such histories take a minute to check, so tests with fewer than 100 random runs get fewer
-// steps and may leave a larger share undecided.
+// bankLimits returns two limits for randomized tests of money transfers, some of whose histories
+// take a minute to check for linearizability. maxSearchSteps limits the checker's search in each
+// run. maxUndecided is how many runs may hit that limit before the test fails. A quick test, with
+// fewer than 100 runs, gets fewer search steps and tolerates a larger share of undecided runs.
 func bankLimits() (maxSearchSteps, maxUndecided int) {
 	checks := requestedChecks()
 	if checks >= 100 {
@@ -159,9 +161,10 @@ func (p *propertyTest) checkOneRun(t *rapid.T) {
 	}
 }
 
-// failsCheck reports whether v should fail a property-based test. An unexpected verdict does,
-// except an unknown one on termination or on required events, because the random faults may have
-// left no quorum.
+// failsCheck reports whether the verdict v should fail a property-based test. Any verdict that the
+// scenario did not expect fails the test, with one exception: the status "unknown" is tolerated for
+// termination and for events that are required to occur, because the random faults may have left no
+// quorum.
 func failsCheck(v verdict.Verdict) bool {
 	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != property.Termination && v.Property != property.Happens)
 }

@@ -75,9 +75,10 @@ func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore
 	return result
 }
 
-// Mutants does mutation testing, like `sweep --mutants`. It fails the test unless each bug that the
-// protocol declares for planting (each mutant) violates the intended property within its allowed
-// number of seeds, and the same seeds pass without the bug.
+// Mutants does mutation testing, like the command `sweep --mutants`. A protocol declares deliberate
+// bugs (mutants), each with the property that the bug should violate and a number of random seeds
+// to try. Mutants fails the test if a bug goes undetected in those seeds, or if the same seeds also
+// fail without the bug.
 func Mutants(t rapid.TB, protocol protocols.Protocol) {
 	t.Helper()
 	if len(protocol.Lab.Mutants) == 0 {

@@ -22,8 +22,9 @@ const (
 	minRecovery = 4 * time.Second
 )
 
-// drawScenario generates a random scenario with one run. Its faults and operations are those that
-// the command `sweep` would generate for the given seed.
+// drawScenario generates a random scenario with one run. Its faults and client operations are the
+// same that `quorumlab sweep`, the command for randomized testing, would generate for the given
+// seed.
 func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, error) {
 	scenario, err := p.lab.Parse("drawn.yaml", strings.NewReader(p.space.drawDocument(t)))
 	if err != nil {

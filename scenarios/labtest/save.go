@@ -13,7 +13,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// failureFolder returns the folder in which rapid saves the failures of the named test.
+// failureFolder returns the folder in which the property-testing library rapid saves the failures
+// of the named test.
 func failureFolder(test string) string {
 	safe := strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '_' {

@@ -38,7 +38,9 @@ type applicationMeter struct {
 
 // overlapMeter measures for how long several nodes believed that they held the same resource.
 type overlapMeter struct {
-	// holders maps each node that holds a resource to that resource: a job run, or the zero value for the lock.
+	// holders maps each node that believes it holds something to what it holds. In the job
+	// scheduler example, that is one execution of a job. In the lock example there is only one
+	// lock, so the value is zero.
 	holders map[protocols.NodeID]recipes.RunRequest
 	// updatedAt is the time up to which overlap has been summed.
 	updatedAt time.Duration
@@ -96,8 +98,8 @@ func (m *applicationMeter) observeNote(w *sim.World, step *sim.Step, note *proto
 	}
 }
 
-// set records whether node holds resource from time now on. A resource is one run of a job, or the
-// zero value for the distributed lock.
+// set records that a node has acquired (holds is true) or released a resource at the given time. A
+// resource is one run of a scheduled job, or the zero value for the distributed lock.
 func (m *overlapMeter) set(now time.Duration, node protocols.NodeID, resource recipes.RunRequest, holds bool) {
 	m.overlap, m.updatedAt = m.total(now), now
 	delete(m.holders, node)
@@ -106,7 +108,8 @@ func (m *overlapMeter) set(now time.Duration, node protocols.NodeID, resource re
 	}
 }
 
-// total returns the time, up to now, during which two nodes held the same resource.
+// total returns for how long, up to the given time, two nodes have held the same lock or job at
+// once.
 func (m *overlapMeter) total(now time.Duration) time.Duration {
 	for a, first := range m.holders {
 		for b, second := range m.holders {

@@ -40,7 +40,8 @@ type BackendReport struct {
 	SkippedOperations int
 }
 
-// BackendConfig describes a run to a backend other than the simulator.
+// BackendConfig describes a run to a backend, which executes it outside the simulator, for example
+// on real processes.
 type BackendConfig struct {
 	// Run is the run to execute. A backend ignores the faults listed in it, and injects a fault
 	// only when its method InjectFault is called.
@@ -50,7 +51,8 @@ type BackendConfig struct {
 	Service protocols.Protocol
 	// Clients holds the clients, each with all of its operations in its script.
 	Clients []sim.Client
-	// Table is where the backend must record each fault that it injects, and publish each step.
+	// Table tracks the run's faults and notifies its checkers. The backend must report to it each
+	// fault that it injects, and each event, such as a client's request or response.
 	Table *FaultTable
 }
 
@@ -82,8 +84,9 @@ func NewFaultTable(world *sim.World, links *spec.Links) *FaultTable {
 // Watch adds an observer, which sees each step that is published afterwards.
 func (t *FaultTable) Watch(o sim.Observer) { t.observers = append(t.observers, o) }
 
-// Publish assigns the next step number to a step, the record of one event at a real node or client.
-// It then passes the step to the observers that were added with Watch.
+// Publish reports one event in a cluster of real processes to the observers that were added with
+// Watch, as the simulator does for simulated events. step describes the event. Publish first gives
+// it the next sequence number.
 func (t *FaultTable) Publish(step *sim.Step) {
 	t.Steps++
 	step.Number = t.Steps
@@ -100,9 +103,10 @@ func (t *FaultTable) Conditions(from, to protocols.NodeID) network.Conditions {
 	return t.links.ConditionsOf(from, to)
 }
 
-// Record updates t's status of the nodes and links for the injected fault f, and passes the fault
-// to the observers as a step of the run. It does neither, and returns false, if f has no effect,
-// such as the crash of a node that is already down.
+// Record notes that the fault f was injected into a cluster of real processes. It updates which
+// nodes and links t regards as faulty, and reports f to the run's observers, such as checkers. If f
+// changes nothing, like the crash of a node that is already down, Record does nothing and returns
+// false.
 func (t *FaultTable) Record(f sim.Fault) bool {
 	step := sim.Step{Time: t.World.Now}
 	switch f.Kind {
@@ -122,9 +126,10 @@ func (t *FaultTable) Record(f sim.Fault) bool {
 	return step.Done
 }
 
-// recordProcessFault marks a real node as down, up, paused or resumed, according to the kind of
-// fault. It describes the change in the given step record, as the simulator would. It leaves
-// step.Done false if the node is already in that state.
+// recordProcessFault updates the recorded status of a node that runs as a real process, after a
+// crash, restart, pause or resumption. kind says which of these happened. It also describes the
+// change in step, in the form that the simulator would use. If the node already has that status,
+// step.Done stays false.
 func recordProcessFault(node *sim.Machine, kind sim.FaultKind, step *sim.Step) {
 	step.Choice.Node, step.Done = node.ID, true
 	switch {
@@ -170,13 +175,13 @@ func (s simulatorBackend) SendAdminRequest(client protocols.ClientID, contacts [
 	s.Submit(client, contacts, number, command)
 }
 
-// Finish returns an empty report, because the simulator has nothing to add to what its observers
-// have seen.
+// Finish is called at the end of a run to collect any results that only the execution engine knows.
+// The simulator has none, because its observers have seen every step, so the report is empty.
 func (simulatorBackend) Finish(context.Context) (BackendReport, error) { return BackendReport{}, nil }
 
-// createBackend creates the cluster's initial state from setup, and sets x.backend to what will
-// execute the run. That is the simulator, unless options.NewBackend supplies something else, such
-// as real processes. service is the protocol that the servers run.
+// createBackend builds the cluster that `setup` describes, and sets x.backend to the engine that
+// will run it. The engine is the simulator, unless options.NewBackend supplies another, such as one
+// that uses real processes. The argument `service` is the protocol that the servers run.
 func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, options Options) error {
 	world, err := sim.NewWorld(setup)
 	if err != nil {

@@ -106,8 +106,9 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 	return nil
 }
 
-// newLoadedSimulator returns a simulator of the named protocol whose clients alternate reads and
-// writes without pausing. Their scripts are long enough for the given number of steps.
+// newLoadedSimulator returns a simulator for benchmarking the named protocol, whose clients
+// alternate reads and writes without pausing. The clients get enough operations to stay busy for
+// the given number of simulator steps.
 func (r *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Writer) (*sim.Simulator, error) {
 	sets := []string{"protocol=" + name}
 	if p, _ := r.Catalog.Lookup(name); p.NewMachine != nil { // Such a service is used through applications.

@@ -24,7 +24,8 @@ type Event struct {
 	Kind EventKind `json:"kind"`
 	// Text describes the event. Narration and questions are plain text from the scenario.
 	Text i18n.Message `json:"text"`
-	// Answer is the answer to a QuestionEvent.
+	// Answer is set if the event is a quiz question for the reader (QuestionEvent). It holds the
+	// answer.
 	Answer string `json:"answer,omitempty"`
 	// Step is the number of the step that caused the event, or 0 if no single step did.
 	Step uint64 `json:"-"`
@@ -34,7 +35,8 @@ type Event struct {
 	// routineNote is the kind of protocol event that this line reports, if every healthy run has
 	// one, such as the first election. It is empty for all other lines.
 	routineNote protocols.NoteKind
-	// isLockHandoff is true if an application acquires or releases the lock.
+	// isLockHandoff is true if this line reports that a client has acquired or released a
+	// distributed lock.
 	isLockHandoff bool
 }
 

@@ -97,8 +97,9 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	return x, x.startNemesis(options)
 }
 
-// addObservers attaches the observers that a run needs. Some record it for the checker, including
-// the operations of the given clients. Others write its human-readable log.
+// addObservers registers the observers that are called after each step of the run. Some record the
+// run, including the operations of the given clients, so that its properties can be checked. Others
+// write the run's human-readable log.
 func (x *Execution) addObservers(clients []sim.Client, options Options) (err error) {
 	plan := planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil

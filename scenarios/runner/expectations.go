@@ -38,8 +38,9 @@ func Expectations(run *spec.Run) checker.Expectations {
 	return e
 }
 
-// Exploration returns what the checker needs to turn the results of model-checking run into
-// verdicts: the run's name, deadline and expectations, and whether it has faults.
+// Exploration describes the given run for the checker that turns model-checking results into
+// verdicts. The description holds the run's name, its latency limit for operations, its expected
+// results, and whether it has faults.
 func Exploration(run *spec.Run) checker.Exploration {
 	return checker.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
 }
@@ -80,8 +81,9 @@ func convertCondition(run *spec.Run, c spec.Condition) expect.Condition {
 	return converted
 }
 
-// inDoubtField points to one of the optional limits in a scenario's `in-doubt` section, which
-// bounds the cost of transactions whose participants have voted YES and await the decision.
+// inDoubtField describes one optional key of a scenario's section `in-doubt`. That section sets
+// limits on blocking in atomic commit, such as how long a participant that has voted YES waits for
+// the decision. The field `bound` points to where the key's limit is stored.
 type inDoubtField struct {
 	measure expect.InDoubtMeasure
 	unit    expect.Unit

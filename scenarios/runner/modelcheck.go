@@ -44,10 +44,11 @@ func (r *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	return entries, nil
 }
 
-// protocolModel returns the model with which the model checker explores protocol. m is a known bug
-// to plant in the nodes, or the zero value for none. If m is a bug of this protocol, the model uses
-// the scenario or the search bounds that are known to expose it. Passing m with a nil Wrap gives
-// that same model without the bug, as a control.
+// protocolModel returns the model with which the model checker explores a protocol. m is a known
+// bug to plant in the nodes, or the zero value for none. If m is one of this protocol's own bugs,
+// the model uses the scenario or the search bounds that are known to expose it. m.Wrap is the
+// function that plants the bug. If it is nil, the model has those same bounds but correct nodes,
+// and serves as a control.
 func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
 		codec, err := r.modelCodec()
@@ -124,8 +125,9 @@ func CheckSettingNames() (names []string) {
 	return names
 }
 
-// UnexploredFaults describes the faults of run that the model checker does not inject. searchStart
-// is the virtual time at which the search starts, and must be a valid duration such as "2s".
+// UnexploredFaults describes the faults that the given run schedules but that the model checker
+// does not inject. searchStart is the simulated time at which the model checker takes over, and
+// must be a valid duration such as "2s".
 func UnexploredFaults(run *spec.Run, searchStart string) []i18n.Message {
 	start, _ := time.ParseDuration(searchStart)
 	return nemesis.PlanSearch(run, start).Omitted
@@ -160,9 +162,9 @@ func (s searchSimulator) RunPrefix(run *spec.Run, until time.Duration, observer 
 	return x.World(), err
 }
 
-// RunWithSteps simulates run from start to end. At time at it calls takeSteps, which executes a
-// sequence of steps that the model checker found. It returns the verdicts on s.properties and on
-// whether a node panicked.
+// RunWithSteps simulates the given run from start to end. When the simulated time reaches `at`, it
+// calls takeSteps, which executes a sequence of steps that the model checker found. It returns the
+// verdicts on s.properties and on whether a node panicked.
 func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {
 	x, err := s.runner.Prepare(nil, run, s.options)
 	if err == nil {
@@ -201,10 +203,10 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 	return cmp.Or(err, stepErr)
 }
 
-// SettingToInclude suggests a setting, such as "crashes=1", that would make the model checker
-// explore gap, a kind of event that never occurred in a search. settings holds the values that this
-// search used. The result is "" if no setting controls that kind of event, or if the value needed
-// exceeds the setting's maximum.
+// SettingToInclude suggests how to widen a model-checking search in which some kind of event never
+// occurred. The parameter gap names that kind, and settings holds the values that the search used.
+// The result is a new setting, such as "crashes=1". It is "" if no setting controls that kind of
+// event, or if the value needed exceeds the setting's maximum.
 func SettingToInclude(gap nodes.Gap, settings modeldef.Values) string {
 	current, exists := settings[gap.Budget]
 	if !exists {

@@ -55,9 +55,10 @@ type ControlCheck struct {
 	Violated []string `json:"violated"`
 }
 
-// Verdict returns Holds if the search found the planted bug, and the same search without the bug
-// found no violation. It returns Unknown if a limit ended the search before it found the bug, and
-// Violated otherwise.
+// Verdict says whether the model checker passed the test of finding a deliberately planted bug. It
+// returns Holds if the search found the bug, and the same search without the bug found no
+// violation. It returns Unknown if a limit ended the search before it found the bug, and Violated
+// otherwise.
 func (c *MutantCheck) Verdict() verdict.Status {
 	switch {
 	case c.Violates != "" && len(c.Control.Violated) == 0:
@@ -68,8 +69,9 @@ func (c *MutantCheck) Verdict() verdict.Status {
 	return verdict.Unknown
 }
 
-// maxControlStates is the default limit on the states of the control search, which repeats the
-// search for a planted bug without the bug.
+// maxControlStates is the default limit on the number of states in a control search. When the model
+// checker is tested on a deliberately planted bug, the control search repeats the check without the
+// bug, to show that the correct protocol passes.
 const maxControlStates = 5_000_000
 
 // CheckableMutants returns the known bugs (mutants) that the model checker should find in the named

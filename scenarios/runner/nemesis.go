@@ -15,10 +15,11 @@ import (
 // section, which says what faults to generate.
 var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
 
-// Swarm returns a copy of a scenario's run in which random faults, determined by seed, replace the
-// scripted ones. The copy still expects liveness, the properties that were expected to hold, and
-// whatever the command line required (run.Required). All other expectations were written for the
-// scripted faults, so Swarm moves them to run.Unchecked.
+// Swarm returns a copy of the given run in which random faults, generated from seed, replace the
+// faults that the scenario schedules. Only some of the run's expected results still apply:
+// liveness, the properties that were expected to hold, and those given on the command line
+// (run.Required). The others depend on the scheduled faults, so the copy lists them in its field
+// Unchecked.
 func (r *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 	protocol, _ := r.vocabulary.Protocol(&run)
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
@@ -33,10 +34,11 @@ func (r *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
 	return r.Swarm(run, seed)
 }
 
-// SlowSwarm returns a copy of run whose links and disks have high, random latencies. Only some
-// seeds get such a run, and for the others it returns false. If the protocol has a leader, the copy
-// expects that leader to be stable. It does not expect properties that can be checked only on an
-// idle cluster, because its clients are busy until the end.
+// SlowSwarm returns a variant of the given run in which links and disks have high, random
+// latencies. Only some seeds get such a variant; for the others the second result is false. If the
+// protocol has a leader, the variant expects the leader not to change despite the slowness. Its
+// clients are busy until the end, so it drops the expectations that can be checked only on an idle
+// cluster.
 func (r *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	protocol, _ := r.vocabulary.Protocol(&run)
 	hadFaults := nemesis.HasFaults(&run)

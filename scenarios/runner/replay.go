@@ -10,9 +10,9 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Replay reads a trace file from r, executes the runs recorded in it again, and compares every step
-// with the recorded one. The error is a *trace.Problem if the input is not a valid trace or if a
-// run diverges from it.
+// Replay reads a trace file from input, executes the runs recorded in it again, and compares every
+// step with the recorded one. The error is a *trace.Problem if the input is not a valid trace or if
+// a run diverges from it.
 func (r *Runner) Replay(ctx context.Context, input io.Reader) (*Report, error) {
 	var report *Report
 	reader := trace.NewReader(input)

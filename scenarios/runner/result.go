@@ -21,7 +21,8 @@ import (
 type Result struct {
 	checker.Recording
 	checker.Assessment
-	// Run is the run that was executed, with its random operations drawn.
+	// Run is the definition of the run that was executed, including the random operations that were
+	// generated for it.
 	Run spec.Run
 	// Hash is the hash of the run's trace, or "" if Options.SkipHash was set.
 	Hash string
@@ -29,7 +30,7 @@ type Result struct {
 	Cost *cost.Cost
 	// Events is the event log, ordered by time.
 	Events []Event
-	// Unplayed describes the entries of the timeline that could not be executed, and why.
+	// Unplayed describes the scheduled faults and actions that could not be executed, and why.
 	Unplayed []i18n.Message
 	// Unchecked lists the expectations that were not checked, and why.
 	Unchecked []spec.Unchecked
@@ -54,9 +55,10 @@ func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
 	return checker.Tradeoffs(&r.Recording, &r.Assessment, maxSides)
 }
 
-// WriteHistory writes the client history, preceded by writes of the initial values, to file.
-// List-append transactions, if there are any, go to transactionsFile instead. It calls createFile
-// for each file, which must create the file and call write to fill it.
+// WriteHistory saves the history of the run's client operations under the path given by file. The
+// history begins with writes of the keys' initial values. List-append transactions, if there are
+// any, go to transactionsFile instead. The callback createFile must create the named file and pass
+// it to its argument write.
 func (r *Result) WriteHistory(createFile func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
 	single, transactions := r.History.SplitTransactions()
 	err := createFile(file, func(w io.Writer) error {
@@ -76,7 +78,7 @@ const ReportVersion = 1
 
 // Report is the outcome of all runs of a scenario with one seed. `run --json` prints it.
 type Report struct {
-	// Schema is ReportVersion.
+	// Schema is the version of this JSON format, ReportVersion.
 	Schema int `json:"schema"`
 	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
@@ -99,7 +101,8 @@ type Report struct {
 	InDoubt []record.InDoubt `json:"in_doubt,omitempty"`
 	// Cost has an entry for each run if Options.Cost was set.
 	Cost []RunCost `json:"cost,omitempty"`
-	// Unplayed describes the entries of the timelines that could not be executed, without repetitions.
+	// Unplayed describes the scheduled faults and other actions that could not be executed, without
+	// repetitions.
 	Unplayed []i18n.Message `json:"unplayed,omitempty"`
 	// Unchecked lists the expectations that were not checked, and why.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`

@@ -24,8 +24,8 @@ const livenessKey = "liveness"
 // expectationItem is one thing that a scenario expects of a run: the verdict on a property, a limit
 // on a measurement, or an event that must occur.
 type expectationItem struct {
-	// key is the YAML key of the item: the name of a property, a key such as "happens", or
-	// livenessKey.
+	// key is the YAML key under which the scenario states the expectation, such as the name of a
+	// property, "happens" or "liveness".
 	key string
 	// text identifies the item together with its bound, as in "availability of side A >= 99%".
 	text string
@@ -43,13 +43,13 @@ type expectationItem struct {
 	required bool
 }
 
-// waive stops enforcing some of the results that run expects. It calls reasonFor with each
-// expectation, and waives those for which it gets a reason. They are listed with that reason in
-// run.Unchecked.
+// waive stops enforcing some of the results that a scenario expects of the given run. It calls
+// reasonFor with each expectation, and waives the expectation if the returned reason is not empty.
+// Waived expectations are listed with their reasons in run.Unchecked.
 //
 // A waived property is still checked, but any verdict is accepted. A waived requirement that an
-// event occurs moves to run.Sometimes, where the event is still counted. waive replaces the slices
-// and maps of run, so copies of run are not affected.
+// event occurs moves to run.Sometimes, where the event is only counted. waive does not modify the
+// run's slices and maps in place, so copies of the run are not affected.
 func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	keeps := func(item expectationItem) bool {
 		item.required = slices.Contains(run.Required, item.text)
@@ -112,8 +112,8 @@ func filter[S ~[]E, E any](all S, keep func(E) bool) (kept S) {
 	return kept
 }
 
-// expectationItems returns everything that a run expects: verdicts on properties, limits on
-// measurements, and events that must occur.
+// expectationItems lists everything that a scenario expects of one of its runs: which properties
+// hold or are violated, the limits on measurements, and the events that must occur.
 func expectationItems(run spec.Run) (items []expectationItem) {
 	waive(&run, func(item expectationItem) i18n.Message {
 		items = append(items, item)
@@ -187,9 +187,10 @@ func expectationPath(override string) (runName, key string, ok bool) {
 	return path[1], path[2], path[0] == "expect"
 }
 
-// MarkRequired finds the expectations that the command-line overrides have added to scenario, and
-// lists them in each run's field Required, so that they are enforced even under random faults.
-// original is the scenario without those overrides, or nil if it is not valid without them.
+// MarkRequired makes sure that expected results which the user added on the command line are
+// enforced even under random faults, when others may be waived. It finds them by comparing scenario
+// with original, and lists them in the field Required of each run. original is the same scenario
+// without the command-line overrides, or nil if it is not valid without them.
 func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
@@ -217,10 +218,11 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	}
 }
 
-// ExpectOnly returns a copy of run for minimizing a violation of failedProperty. The copy keeps the
-// expected verdicts on all properties, but drops other expectations that are unrelated to the
-// failure. It keeps the time limit for recovery only if failedProperty is termination. It keeps
-// limits on measurements, and required events, only if failedProperty is one of those.
+// ExpectOnly returns a copy of run with fewer expectations, so that unrelated ones do not interfere
+// while a violation of failedProperty is shrunk. The expected verdicts (holds or violated) are
+// always kept. The time limit for recovering from faults is kept only if failedProperty is
+// termination. The other expectations are bounds on availability, latency and in-doubt
+// transactions, and events that must occur. They are kept only if failedProperty is one of them.
 func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)
 	waive(&run, func(item expectationItem) i18n.Message {

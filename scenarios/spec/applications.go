@@ -93,8 +93,8 @@ func (r *Run) peerGroup(node int) (first, count int) {
 	return first, count
 }
 
-// Servers returns the nodes that run the protocol. In Cluster.Nodes they precede the application
-// nodes, which only use the protocol as a service.
+// Servers returns the nodes that run the replication protocol. They come first in Cluster.Nodes.
+// Any further nodes there simulate applications, such as lock clients, that use the servers.
 func (r *Run) Servers() []Node {
 	return r.Cluster.Nodes[:len(r.Cluster.Nodes)-len(r.Applications.names())]
 }

@@ -75,9 +75,10 @@ func (d *decoder) clients(t *tree) []Client {
 	return clients
 }
 
-// completeClient fills in the fields Name, Nodes and Side of c, a client that the YAML list item t
-// declares. form holds the decoded keys of t. If t declares several clients, number says which of
-// them c is, counting from 1.
+// completeClient fills in c.Name, c.Nodes (the nodes that the client may contact) and c.Side (its
+// group in reports). t is the item of the scenario's YAML list of clients that declares c, and the
+// argument `form` holds the decoded keys of t. One item may declare several clients; `number` is
+// the position of c among them, starting at 1.
 func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int) {
 	switch {
 	case c.Name == "":

@@ -86,8 +86,9 @@ func (c *Cluster) decode(d *decoder, t *tree) {
 	d.validateProtocolConfig()
 }
 
-// encode returns the scenario's section `cluster` as a YAML node. It omits the application nodes,
-// because decoding adds them again.
+// encode returns the scenario's section `cluster` as a YAML node. It omits the nodes that run
+// example applications, such as users of a lock, because decoding derives them from the key
+// `applications`.
 func (c *Cluster) encode(e encoder) *tree {
 	written := *c
 	if written.Nodes = e.run.Servers(); len(written.Nodes) == 0 {
@@ -204,8 +205,9 @@ func (d *decoder) node(t *tree) protocols.NodeID {
 	return d.nodeNamed(t.position, d.text(t, asName))
 }
 
-// nodeNamed returns the ID of the cluster node called name. For an unknown name it returns 0 and
-// reports an error at where, unless the decoder is only checking syntax.
+// nodeNamed returns the ID of the node with the given name. For an unknown name it returns 0 and
+// reports an error at the given position in the scenario file, unless the decoder is only checking
+// syntax.
 func (d *decoder) nodeNamed(where position, name string) protocols.NodeID {
 	nodes := d.run.Cluster.Nodes
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == name })

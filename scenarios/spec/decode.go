@@ -61,8 +61,9 @@ func (d *decoder) report(where position, message, hint string) {
 	}
 }
 
-// failUnknown records an error because name is not in knownNames, and suggests the closest match.
-// noun says what name should refer to, such as "node".
+// failUnknown records an error for a name in the scenario file that is not among knownNames, and
+// suggests the closest match. The argument `where` is the name's position in the file, and `noun`
+// says what kind of thing was expected, such as "node".
 func (d *decoder) failUnknown(where position, noun, name string, knownNames []string) {
 	d.fail(where, "the unknown "+noun+" "+quote(name), "one of "+joinNames(knownNames), didYouMean(name, knownNames))
 }

@@ -190,9 +190,9 @@ func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 	return numberSyntaxes[cmp.Or(syntax, defaultSyntax(v.Type()))].write(int64(v.Uint()))
 }
 
-// encodeVariant returns the struct that target points to as a YAML mapping. forms lists the shapes
-// that such a mapping can take, such as a read or a write operation, and key identifies the one to
-// use.
+// encodeVariant encodes a struct as a YAML mapping, for a value that can be written in several
+// shapes, such as an operation that is a read or a write. The parameter forms lists the shapes, key
+// selects one of them, and target points to the struct.
 func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
 	written := forms[slices.IndexFunc(forms, func(f form) bool { return f.key == key })].new()
 	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) })

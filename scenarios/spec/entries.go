@@ -71,9 +71,9 @@ type crashEntry struct {
 	Action Action
 }
 
-// validatable is implemented by scheduled actions, such as crashes, with constraints that involve
-// several of their YAML keys. The decoder calls the method with the action's YAML node, once node
-// names have been resolved.
+// validatable is implemented by the actions in a scenario file, such as a crash, whose YAML keys
+// must be checked against each other. The decoder calls validate with the action's parsed YAML,
+// after it has resolved the names of the cluster's nodes.
 type validatable interface {
 	validate(d *decoder, t *tree)
 }
@@ -213,9 +213,9 @@ func (r *Rot) encode(encoder) *tree {
 	return newText(r.Part)
 }
 
-// numberOrWord decodes the YAML node t as either an integer of at least minimum, or one of words.
-// It returns (integer, "") or (0, word). For any other value it reports an error, in which
-// expectedText describes the allowed values.
+// numberOrWord decodes the YAML node t as either an integer that is not below the given minimum, or
+// one of the given words. It returns (integer, "") or (0, word). For any other value it reports an
+// error, in which expectedText describes the allowed values.
 func (d *decoder) numberOrWord(t *tree, minimum int64, expectedText string, words []string) (int64, string) {
 	if t.kind == kindText && slices.Contains(words, t.text) {
 		return 0, t.text

@@ -52,14 +52,14 @@ type Core struct {
 	Keep Keep `yaml:"keep"`
 }
 
-// writesKey reports whether the encoder should write the given YAML key for c, an action that cuts
-// off or crashes all nodes outside a healthy majority. It omits `keep`, the number of unsynced
-// writes that survive, unless c crashes nodes.
+// writesKey reports whether the given key is included when c is encoded as YAML. A Core is a fault
+// that leaves a majority of nodes healthy, and disconnects or crashes the rest. The key `keep`, the
+// number of unsynced writes that survive a crash, is included only if c crashes nodes.
 func (c *Core) writesKey(key string) bool { return key != "keep" || c.Crash }
 
-// requireReconfigure reports an error at where unless the protocol supports reconfiguration, which
-// covers membership changes and leadership transfers. feature names the one that the scenario uses,
-// for the error message.
+// requireReconfigure reports an error at the given position in the scenario file, unless the
+// protocol supports membership changes and leadership transfers. The argument `feature` says which
+// of the two the scenario uses, for the error message.
 func (d *decoder) requireReconfigure(where position, feature string) {
 	if d.protocol.Name == "" || d.protocol.SupportsReconfigure {
 		return
@@ -115,10 +115,11 @@ func (s *joiningNodes) decode(d *decoder, t *tree) {
 	}
 }
 
-// validate checks c, a scheduled action that keeps a majority of the nodes healthy and cuts off or
-// crashes the others. c.Order must list all nodes, and c.Size must be between 1 and the number of
-// nodes. The key `keep`, which says how many unsynced writes survive, is allowed only if nodes
-// crash. t is the YAML node that c was decoded from.
+// validate checks the settings of c, a scheduled fault that keeps a majority of the nodes healthy
+// and cuts off or crashes the others. c.Order, the order in which nodes are picked for that
+// majority, must list all nodes. c.Size, the minimum number of healthy nodes, must be between 1 and
+// the number of nodes. The key `keep`, which says how many unsynced writes survive, is allowed only
+// if nodes crash. t is the YAML node that c was decoded from.
 func (c *Core) validate(d *decoder, t *tree) {
 	if t.entry("keep") != nil && !c.Crash {
 		d.report(t.at("keep"), "`keep` requires `outside: crash`", "")

@@ -184,13 +184,13 @@ func (o override) slot(t *tree, pathElement string) (**tree, *Problem) {
 // by runs.
 func scenarioKeys() []string { return []string{"name", "title", "about", "source", "runs", "expect"} }
 
-// merge returns a YAML mapping with all entries of override, and with the entries of base whose
-// keys override lacks.
+// merge combines two YAML mappings. The result has the entries of both; if both have a key, the
+// second mapping wins.
 //
-// If isTopLevel is true, base is a whole scenario file and override is the section for one of its
-// runs. Keys that describe the whole scenario, such as `name`, are then left out. Sections that
-// both have, such as `cluster`, are merged key by key. Deeper values are replaced whole, because
-// half of a partition or of a delay distribution would be meaningless.
+// If isTopLevel is true, the first mapping is a whole scenario file and the second is the section
+// for one of its runs. Keys that describe the whole scenario, such as `name`, are then left out,
+// and sections that both have, such as `cluster`, are merged key by key. Deeper values are replaced
+// whole, because half of a partition or of a delay distribution would be meaningless.
 func merge(base, override *tree, isTopLevel bool) *tree {
 	merged := &tree{kind: kindMapping, position: override.position}
 	replaced := make(map[string]bool, len(override.entries))

@@ -22,10 +22,12 @@ const MaxFileSize = 64 << 20
 type Vocabulary struct {
 	// Protocols holds the protocols that `protocol` may name.
 	Protocols []protocols.Protocol
-	// Applications holds the kinds of application, such as "lock", that `applications` may name.
+	// Applications holds the names of the example programs that can run as clients of the cluster,
+	// such as "lock". A scenario selects them with the key `applications`.
 	Applications []string
-	// WithApplications returns a protocol that runs application nodes alongside the nodes of
-	// service. applications gives the number of nodes for each kind of application.
+	// WithApplications returns a protocol that has the nodes of the protocol `service` and
+	// additional nodes that run example programs. The map gives the number of additional nodes for
+	// each program.
 	WithApplications func(service protocols.Protocol, applications map[string]int) protocols.Protocol
 	// Properties are the names allowed in `expect`, besides those of the protocol's
 	// invariants.

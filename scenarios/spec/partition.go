@@ -63,7 +63,8 @@ func (p Partition) IsTriggeredBy(message protocols.Message, types protocols.Type
 func withoutPrefix(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
 // flap holds the YAML keys of a flapping partition, which cuts and restores the same links
-// repeatedly.
+// repeatedly. It must have the same fields as Partition, so that Go can convert one type to the
+// other.
 type flap struct {
 	// Cut selects the links that are cut repeatedly; see `partition`.
 	Cut `yaml:"flap" jsonschema:"required"`

@@ -135,7 +135,8 @@ func (b *Body) decode(d *decoder, t *tree) {
 	*b = Body(compact.String())
 }
 
-// encode returns a YAML node that is rendered as exactly the body's JSON text.
+// encode returns a YAML node that is printed as exactly the JSON text of b, the body of a client's
+// request.
 func (b *Body) encode(encoder) *tree {
 	return &tree{kind: kindNumber, text: string(*b)} // A number's text is rendered without quotes.
 }

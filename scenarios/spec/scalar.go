@@ -211,9 +211,10 @@ func newBandwidth(bytes int64) *tree {
 // enumeration is implemented by string types that allow only a fixed set of values.
 type enumeration interface{ choices() []string }
 
-// allowedWords returns the words that a scenario may use for the value that target points to, or
-// nil if there is no fixed set. The words come from the value's type, or else from syntax, a struct
-// tag such as "before|after". For a bool, the first word means false and the second true.
+// allowedWords returns the words that a scenario file may give for a field, or nil if there is no
+// fixed set. target points to the field. The words come from the field's type if it is an
+// enumeration. Otherwise they come from the argument `syntax`, a struct tag such as "before|after".
+// For a bool, the first word means false and the second true.
 func allowedWords(target any, syntax string) []string {
 	if c, ok := target.(enumeration); ok {
 		return c.choices()

@@ -53,7 +53,8 @@ type document struct {
 	Expect map[string]Expectation `yaml:"expect"`
 }
 
-// MainRun names the only run of a scenario that has no `runs`.
+// MainRun is the name of a scenario's only run, if the scenario file does not list several variants
+// under the key `runs`.
 const MainRun = "main"
 
 // Run describes one execution within a scenario: a cluster, its client operations, its faults and
@@ -118,8 +119,8 @@ type Run struct {
 	// Unchecked lists the expectations that were removed from the run, with the reasons. The field
 	// has no key in a file.
 	Unchecked []Unchecked
-	// Episodic reports whether random faults come in episodes, with pauses for recovery between
-	// them. The field has no key in a file.
+	// Episodic is true if random faults come in bursts, with pauses for recovery between them. It
+	// cannot be set in a scenario file.
 	Episodic bool
 }
 
@@ -190,7 +191,8 @@ func (topics *Topics) decode(d *decoder, t *tree) {
 // key for the title of a run is "run NAME".
 type Translation map[string]string
 
-// Line returns the translation of a line of narration, or the line itself if there is none.
+// Line translates one line of the commentary that a scenario shows to its reader. It returns the
+// text unchanged if there is no translation.
 func (t Translation) Line(text string) string { return cmp.Or(t[text], text) }
 
 // Translate returns a copy of s with translated titles, introduction and narration. The copy runs

@@ -27,7 +27,9 @@ const (
 	asName    = "name"    // a string that matches namePattern
 	asInstant = "instant" // a time no later than the end of the run
 	asSeveral = "several" // a list, or a single item in place of the list
-	asEach    = "each"    // like asSeveral, but each item yields its own timeline entry
+	// asEach accepts a list or a single item, like asSeveral, but each item becomes a separate
+	// scheduled fault.
+	asEach = "each"
 )
 
 // field holds the parsed tags of a struct field that corresponds to a YAML key of a scenario file.
@@ -110,9 +112,10 @@ func forEachFormField(formStruct, target any, visit func(inForm, inTarget reflec
 	matchFields(reflect.ValueOf(formStruct).Elem(), reflect.ValueOf(target).Elem(), visit)
 }
 
-// matchFields pairs up the fields of the structs formStruct and target by name, and calls visit
-// with each pair. If target has no counterpart for a field of formStruct, that field must be a
-// nested struct, and its own fields are paired with those of target.
+// matchFields pairs up the fields of two structs by name, and calls visit with each pair.
+// formStruct mirrors the keys of a YAML mapping, and target holds the same data as the program uses
+// it. A field of formStruct without a counterpart in target must be a nested struct, whose own
+// fields are then paired with those of target.
 func matchFields(formStruct, target reflect.Value, visit func(inForm, inTarget reflect.Value)) {
 	for i := range formStruct.NumField() {
 		if f := target.FieldByName(formStruct.Type().Field(i).Name); f.IsValid() {

@@ -311,8 +311,9 @@ func (Reconfigure) Kind() FaultKind { return FaultMembership }
 // Kind returns FaultHandover, because scenarios count a leadership transfer as a fault.
 func (Handover) Kind() FaultKind { return FaultHandover }
 
-// Kind implements Action. c keeps a majority of the nodes healthy, so Kind returns FaultCrash if c
-// crashes the other nodes, and FaultPartition if it cuts them off.
+// Kind implements Action. A Core is a fault that keeps a majority of the nodes healthy and disables
+// the rest. Kind returns FaultCrash if the rest are crashed, and FaultPartition if they are cut
+// off.
 func (c Core) Kind() FaultKind {
 	if c.Crash {
 		return FaultCrash

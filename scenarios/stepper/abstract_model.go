@@ -82,8 +82,9 @@ func (c *ModelRun) abstractReplayer(path *explore.Path) func(*sim.World, int, *s
 // without real protocol nodes, so that the user can select that step like a pending message.
 func abstractChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
-// abstractInbox returns the steps that the model enables after the first stepCount steps of run b,
-// as pending events for the user to choose from. It is for models that have no real protocol nodes.
+// abstractInbox lists the transitions that are enabled after the first stepCount steps of run b,
+// for the debugger's user to choose from. It is used for models that transcribe a specification,
+// such as one in TLA+, instead of running a protocol's Go code.
 func (c *ModelRun) abstractInbox(b *Branch, stepCount int) (items []InboxItem) {
 	states, labels := explore.NewStepper(c.model).Successors(b.path.States[stepCount])
 	for i, label := range labels {

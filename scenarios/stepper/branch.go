@@ -116,8 +116,9 @@ func (b *Branch) prepareCheck() func(context.Context) (record func(), err error)
 	}
 }
 
-// Limits on the length of a client history, and on the steps of the search, for finding the
-// operations' linearization points. A history that exceeds them is shown without points.
+// The debugger marks the linearization point of each client operation. These constants limit the
+// work of finding the points: the number of operations in the history, and the number of steps of
+// the search. A history that exceeds either limit is shown without points.
 const (
 	maxLinearizedOperations = 5000
 	maxLinearizationSteps   = 200_000
@@ -169,9 +170,10 @@ func (b *Branch) worldAt(step int) *sim.World {
 	return b.advance(w, from, step)
 }
 
-// advance returns the cluster's state after step toStep of this run, given w, its state after step
-// fromStep. It replays the steps in between on a copy of w. On the way it restores any discarded
-// snapshots of the cluster.
+// advance returns the simulated cluster's state after step number toStep of this run. w is the
+// state after step number fromStep; the steps in between are replayed on a copy of w. The run
+// caches the state at some steps to make seeking fast, and advance refills any evicted cache
+// entries that it passes.
 func (b *Branch) advance(w *sim.World, fromStep, toStep int) *sim.World {
 	w = w.Clone()
 	var result sim.Step
@@ -227,8 +229,8 @@ func (s stepRecords) search(matches func(*stepRecord) bool) int {
 	return 1 + sort.Search(len(s), func(i int) bool { return matches(&s[i]) })
 }
 
-// stepThatSent returns the number of the step of a run in which a network packet was sent. packet
-// is the packet's ID. The traces of real nodes have no such IDs; packet and the result are then 0.
+// stepThatSent returns the number of the step in which the network packet with the given ID was
+// sent. In the traces of real nodes every packet has the ID 0, for which the result is 0.
 func (s stepRecords) stepThatSent(packet uint64) int {
 	if packet == 0 { // Real nodes do not number their packets.
 		return 0

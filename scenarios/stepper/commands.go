@@ -38,12 +38,16 @@ const (
 // The debugger commands that change what is shown, and not the run itself. Text refers to the field
 // of Command.
 const (
-	Predict      CommandName = "predict"       // Predict answers the current question with Text.
-	SetMark      CommandName = "mark"          // SetMark bookmarks the current position under the name Text.
-	RenameBranch CommandName = "rename"        // RenameBranch gives the current branch the name Text.
-	SetFilter    CommandName = "filter"        // SetFilter shows only the steps that match the query Text.
-	NextBaseline CommandName = "next-baseline" // NextBaseline compares the current state with the next bookmark or run.
-	Cancel       CommandName = "cancel"        // Cancel stops the task in progress, or else clears the filter.
+	// Predict submits Text as the user's answer to the quiz question that the scenario is asking.
+	Predict CommandName = "predict"
+	SetMark CommandName = "mark" // SetMark bookmarks the current position under the name Text.
+	// RenameBranch gives the name Text to the current variation of the run (a branch).
+	RenameBranch CommandName = "rename"
+	SetFilter    CommandName = "filter" // SetFilter shows only the steps that match the query Text.
+	// NextBaseline selects the next bookmark or run as the one with which the current state is
+	// compared.
+	NextBaseline CommandName = "next-baseline"
+	Cancel       CommandName = "cancel" // Cancel stops the task in progress, or else clears the filter.
 )
 
 // The debugger commands that change a run, and thereby create a variation of it (a branch). The
@@ -149,9 +153,9 @@ func (c *Controller) Refuse(reason i18n.Message) {
 	c.Notice = i18n.New("stepper.notice.refused", "Reason", reason)
 }
 
-// Target returns the number of the step to which command would move the debugger, without moving
-// it. command must be Next, Previous, NextViolation or PreviousViolation. For the last two, the
-// result is 0 if the run violates no property.
+// Target returns the number of the step to which the given command would move the debugger, without
+// moving it. The command must be Next, Previous, NextViolation or PreviousViolation. For the last
+// two, the result is 0 if the run violates no property.
 func (c *Controller) Target(command CommandName) int {
 	t := c.Tree
 	switch command {
@@ -205,9 +209,10 @@ func (c *Controller) move(n int) {
 	}
 }
 
-// next executes the command Next, which leads the user through a lesson. It reveals the answer to
-// an open question. Otherwise it moves to the next step with narration, a fault or a violation; at
-// the end of a run to the next run; and after the last run to the next lesson.
+// next advances a lesson of the built-in course, in response to the debugger command Next. If the
+// lesson is asking a question, next reveals the answer. Otherwise it moves to the next simulation
+// step that has commentary, a fault or a violation. At the end of a run it opens the lesson's next
+// run, or else the next lesson.
 func (c *Controller) next() []Task {
 	t := c.Tree
 	switch lesson := c.nextLesson(); {

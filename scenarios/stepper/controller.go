@@ -24,9 +24,11 @@ type Config struct {
 	CompletedLessons []string
 	// SaveProgress, if not nil, is called with all completed lessons whenever there is a new one.
 	SaveProgress func(completed []string) error
-	// Language is the code of the language into which scenarios from the library are translated.
+	// Language is the code of the language into which the commentary of built-in scenarios is
+	// translated.
 	Language string
-	// Render puts a message into the user's language. The filter searches the resulting text.
+	// Render translates a message into the user's language. When the user searches for steps, the
+	// query is matched against the translated text.
 	Render func(i18n.Message) string
 }
 
@@ -35,14 +37,15 @@ type Config struct {
 // the tasks that Do returns, and draws what the controller and its Tree report. A Controller is not
 // safe for concurrent use.
 type Controller struct {
-	// Config is the configuration. Its Source and CompletedLessons follow the user's progress.
+	// Config holds the debugger's settings. Its fields Source and CompletedLessons are updated as
+	// the user opens scenarios and finishes lessons of the built-in course.
 	Config
 	// Tree holds the open runs. It is nil while nothing is open. Front ends only read it.
 	Tree *Tree
 	// Notice is the status message that the last command or task produced, if any. A front end
 	// clears it when the user has seen it.
 	Notice i18n.Message
-	// Err is the error of the last task that opened a scenario or executed a branch, or nil.
+	// Err is the error of the last task that opened a scenario or executed a run, or nil.
 	Err error
 
 	ctx        context.Context
@@ -60,7 +63,8 @@ type Controller struct {
 	changes cached[[2]Position, []codec.Change]
 }
 
-// NewController returns a controller with nothing open. Cancelling ctx cancels all of its tasks.
+// NewController returns the controller of the interactive debugger, which shows no scenario yet.
+// Cancelling ctx cancels all of the controller's background work.
 func NewController(ctx context.Context, config Config) *Controller {
 	return &Controller{Config: config, ctx: ctx, cancelTask: func() {}, predictions: map[string]string{}}
 }
@@ -82,10 +86,10 @@ func RunTasks(tasks []Task) {
 	}
 }
 
-// StartTask returns a task that calls work in the background while the debugger shows statusText.
-// The result of work is then passed to apply, on the goroutine that owns c. Only one such task is
-// active at a time. If another starts, or the user cancels, work's context is cancelled and apply
-// is not called.
+// StartTask returns a task that runs the function work in the background, while the debugger shows
+// statusText. The function's result is then passed to the function apply, on the goroutine that
+// owns c. Only one such task is active at a time. If another starts, or the user cancels, the first
+// task's context is cancelled and its result is discarded.
 func StartTask[T any](c *Controller, statusText i18n.Message, work func(context.Context) (T, error), apply func(T, error) []Task) []Task {
 	c.CancelTask()
 	ctx, cancel := context.WithCancel(c.ctx)
@@ -117,9 +121,9 @@ func (c *Controller) Activity() i18n.Message { return c.activity }
 // first step that violates a property.
 const AtViolation = -1
 
-// Open returns the background tasks that execute the scenario's run with index runIndex, and then
-// show it at step number step. If step is AtViolation, they show the first violation. If they fail,
-// c.Err is set and c.Tree stays nil.
+// Open returns the background tasks that execute one of the scenario's runs, selected by runIndex,
+// and then show that run in the debugger. The second argument is the number of the step to show, or
+// AtViolation for the first violation. If the tasks fail, c.Err is set and c.Tree stays nil.
 func (c *Controller) Open(runIndex, step int) []Task {
 	source := c.Source
 	c.Close()
@@ -141,8 +145,9 @@ func (c *Controller) OpenTree(t *Tree) {
 	c.Tree, c.Source = t, t.Source
 }
 
-// OpenScenario returns the background tasks that open another scenario at its start, with the same
-// seed and planted bug as before.
+// OpenScenario switches the debugger to the start of another scenario. It keeps the random seed,
+// and the bug, if any, that was deliberately injected into the protocol. It returns the background
+// tasks that the caller must run to do the work.
 func (c *Controller) OpenScenario(scenario *spec.Scenario) []Task {
 	source := *c.Source
 	source.Scenario, source.Interventions = scenario, nil
@@ -201,8 +206,9 @@ func (c *Controller) Intervene(at Position, intervention trace.Intervention) []T
 	return StartTask(c, i18n.New("stepper.activity.branching"), c.Tree.NewBranch(at, intervention).Execute, c.enterBranch)
 }
 
-// enterBranch switches to a run that a background task has just executed, or reports that task's
-// error. It returns the tasks that check the run's properties and apply the search filter to it.
+// enterBranch makes the debugger show b, a run that a background task has just executed. If err is
+// not nil, it shows that error instead. It returns the follow-up tasks, which check the run's
+// properties and find the steps that match the user's current search.
 func (c *Controller) enterBranch(b *Branch, err error) []Task {
 	if c.setError(err) {
 		return nil
@@ -214,9 +220,9 @@ func (c *Controller) enterBranch(b *Branch, err error) []Task {
 	return append(c.checkBranch(b), c.applyFilter()...)
 }
 
-// checkBranch returns the background task that checks the properties of a run. The task runs beside
-// any other work and is not cancelled by it, so the user can go on stepping until the verdicts
-// arrive.
+// checkBranch returns the background task that checks properties, such as linearizability, of the
+// simulated run b. The debugger's other tasks neither wait for this task nor cancel it, so the user
+// can go on stepping until the results arrive.
 func (c *Controller) checkBranch(b *Branch) []Task {
 	if b.Result() != nil {
 		c.onChecked(b)
@@ -251,7 +257,8 @@ func (c *Controller) onChecked(b *Branch) {
 	}
 }
 
-// recordProgress marks the open lesson as completed once the user has seen the end of its last run.
+// recordProgress tracks the user's progress through the built-in course. It marks the current
+// lesson as completed once the user has seen the end of the lesson's last simulated run.
 func (c *Controller) recordProgress() {
 	if c.Tree == nil || !c.Tree.IsFinished() {
 		return

@@ -183,8 +183,9 @@ func (t *Tree) findNextSteps(items []InboxItem) {
 }
 
 // eventKey returns a map key that identifies the pending event, such as a packet in flight, on
-// which the simulator step c acts. For example, delivering a packet and dropping it give the same
-// key. All fsyncs of a node share a key, because their IDs are not known in advance.
+// which the simulator's action c operates. For example, delivering a packet and dropping that
+// packet give the same key. All fsyncs of a node share one key, because an fsync's ID is not known
+// in advance.
 func eventKey(c sim.Choice) sim.Choice {
 	switch c.Kind {
 	case sim.Sync:
@@ -242,7 +243,8 @@ func packetItem(w *sim.World, narrator *narrate.Narrator, link *network.Link, in
 	return item
 }
 
-// nodeItems describes, as pending events, a node's timers and the fsync that it waits for.
+// nodeItems returns one node's entries for the debugger's list of pending events: the node's
+// timers, and the fsync that it waits for. cell is the simulated machine that runs the node.
 func nodeItems(cell *sim.Machine) (items []InboxItem) {
 	for _, armed := range cell.Timers {
 		item := InboxItem{Kind: ItemTimer, Node: cell.ID, Label: timerName(armed.Timer), choice: sim.Choice{Kind: sim.Fire, Node: cell.ID, ID: armed.ID}}

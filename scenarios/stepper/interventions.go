@@ -71,9 +71,9 @@ func (t *Tree) validateLinks(links []network.Pair) (refusal i18n.Message) {
 	return refusal
 }
 
-// nodeIntervention returns the change to a run that crashes, restarts, pauses, resumes or isolates
-// node, as command says. If that is impossible, refusal gives the reason. A crash loses the node's
-// unsynced writes.
+// nodeIntervention translates a user's debugger command into a change to the run. The command
+// crashes, restarts, pauses, resumes or isolates the given node. If that is impossible, the result
+// `refusal` gives the reason. A crash loses the node's unsynced writes.
 func (t *Tree) nodeIntervention(command CommandName, node protocols.NodeID) (intervention trace.Intervention, refusal i18n.Message) {
 	if refusal = t.validateNodes(node); !refusal.IsZero() {
 		return intervention, refusal
@@ -145,9 +145,10 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 	return presets
 }
 
-// PreventLastFault prepares a replay of this run without its latest scheduled fault up to step
-// maxStep. It returns the position just before that fault, the change that cancels the fault, and
-// the number of the fault's step. faultStep is 0 if there is no such fault.
+// PreventLastFault lets the debugger show what would have happened without a fault. It finds the
+// last scheduled fault of this run at or before step maxStep. The results are the position just
+// before that fault, the change to the run that cancels the fault, and the number of the fault's
+// step. faultStep is 0 if there is no such fault.
 func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.Intervention, faultStep int) {
 	for _, state := range slices.Backward(b.faultStates) {
 		for i, entry := range b.Run.Timeline {

@@ -58,9 +58,10 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace)
 	return &Source{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Model: c}, nil
 }
 
-// execute replays the sequence of steps that the model checker found, stores the steps and the
-// verdicts in b, and returns b. If the user has intervened in b, for example by crashing a node,
-// the replay stops at that point and ends with the model's step for that intervention.
+// execute replays a path that the model checker found, for display in the debugger. It stores the
+// steps and the verdicts in the run b, and returns b. If the user has changed b, for example by
+// crashing a node, the replay follows the path only up to that change, and the change is its last
+// step.
 func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	w, err := c.initialWorld()
 	if err != nil {
@@ -109,9 +110,9 @@ func (c *ModelRun) check(b *Branch) {
 	b.result.Verdicts = checker.CheckPath(path)
 }
 
-// recordHistory stores in b, a run that the model checker found, the clients' operations and their
-// linearization points. It returns these operations, preceded by a write of each key's initial
-// value.
+// recordHistory collects the client operations of run b, which the model checker found, and stores
+// them in b with their linearization points. It returns these operations, preceded by a write of
+// each key's initial value.
 func (c *ModelRun) recordHistory(b *Branch) history.History {
 	initial, ops := c.nodes.History(b.path)
 	for _, op := range ops {
@@ -130,8 +131,9 @@ func (c *ModelRun) recordHistory(b *Branch) history.History {
 	return all
 }
 
-// executeStep executes step i of the model checker's path for run b in the simulated cluster w,
-// which may take several simulator steps. It returns the number of the last simulator step.
+// executeStep replays step i of a path that the model checker found, in the simulated cluster w.
+// One such step may take several simulator steps, and recorder adds each of them to b, the run
+// shown in the debugger. The result is the number of the last simulator step.
 func (c *ModelRun) executeStep(b *Branch, w *sim.World, i int, recorder *branchRecorder) (number int, err error) {
 	var step sim.Step
 	label, number := b.path.Steps[i], b.simSteps[i]
@@ -152,10 +154,10 @@ func (c *ModelRun) executeStep(b *Branch, w *sim.World, i int, recorder *branchR
 	return number, err
 }
 
-// extendPath returns the first stepCount steps of the model checker's path, followed by the model's
-// step that matches intervention, a manual action of the user such as a crash. w is the cluster's
-// state after those first steps. It returns errOutsideModel if the model has no such step in that
-// state.
+// extendPath lets a user branch off from a path that the model checker found. It returns the first
+// stepCount steps of the path, followed by one step for the user's action (intervention), such as a
+// crash. w is the cluster's state after those first steps. It returns errOutsideModel if the model
+// does not allow the action in that state.
 func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, stepCount int, intervention *trace.Intervention) (*explore.Path, error) {
 	states, labels := explore.NewStepper(c.model).Successors(path.States[stepCount])
 	for i, label := range labels {
@@ -173,9 +175,10 @@ func (c *ModelRun) extendPath(w *sim.World, path *explore.Path, stepCount int, i
 	return nil, errOutsideModel
 }
 
-// matchesIntervention reports whether a step of the model checker is the one that the user asked
-// for in intervention, such as the delivery of a certain message. The step injects fault or, if
-// fault is nil, is the simulator event choice.
+// matchesIntervention reports whether a step of the model checker is the action that the user asked
+// for in the debugger (intervention), such as the delivery of a certain message. The step is
+// described by the argument `fault` if that is not nil, and otherwise by the simulator event
+// `choice`.
 func matchesIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
 	want := intervention.InjectFault
 	switch {

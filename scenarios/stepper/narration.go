@@ -53,8 +53,8 @@ func (b *Branch) Cues() []Cue {
 	return cues
 }
 
-// isAfterIntervention reports whether step comes at or after the first change that the user made to
-// this run by hand, such as crashing a node.
+// isAfterIntervention reports whether the given step number is at or after the user's first manual
+// change to this run, such as crashing a node.
 func (b *Branch) isAfterIntervention(step int) bool {
 	return len(b.Interventions) > 0 && step >= int(b.Interventions[0].After)
 }
@@ -95,9 +95,9 @@ func (t *Tree) DescribeLastStep() i18n.Message {
 	return t.Row(t.at.Step).Text
 }
 
-// maxKeyResponses keeps the debugger's Next command from stopping too often. After a manual change
-// to a run, such as a crash, Next stops at each response to a client, but only if the run has at
-// most this many client operations.
+// maxKeyResponses keeps the debugger's command Next from stopping too often. In a run that the user
+// has changed, for example by crashing a node, Next also stops at each response to a client,
+// provided that the run has at most this many client operations.
 const maxKeyResponses = 40
 
 // KeySteps returns the notable steps of this run, at which the debugger's Next and Previous
@@ -157,9 +157,9 @@ func (b *Branch) lastStepOfOutage() int {
 	return b.Len()
 }
 
-// describeConsequence says how the user's last manual change to this run, such as a crash, affected
-// which properties are violated. It returns the zero Message if there is no such change, or if
-// nothing is violated either with or without it.
+// describeConsequence compares the violated properties with and without the user's last manual
+// change to this run, such as a crash, and describes the result. It returns the zero Message if the
+// user made no change, or if no property is violated in either case.
 func (b *Branch) describeConsequence() i18n.Message {
 	if b.Parent == nil {
 		return i18n.Message{}

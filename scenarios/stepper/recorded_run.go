@@ -34,8 +34,8 @@ type RecordedRun struct {
 	steps []recordedStep
 }
 
-// recordedStep is one event from the trace of a real node. It lacks the node's outputs, such as
-// messages and disk writes, because a replay recomputes them.
+// recordedStep is one event from the trace of a real node. The node's outputs, such as messages and
+// disk writes, are not stored, because a replay recomputes them.
 type recordedStep struct {
 	sim.Step
 	initialNode protocols.Node // the new node if the step starts one, and otherwise nil
@@ -60,9 +60,9 @@ func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 	return &Source{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Recorded: &RecordedRun{files: files}, title: title}, nil
 }
 
-// execute replays and checks the traces of real nodes, and fills in the steps and verdicts of run
-// b. It returns errRecorded if b includes a manual action of the user, because a recording cannot
-// be changed.
+// execute fills in the steps and verdicts of b, a run shown in the debugger, by replaying and
+// checking the traces that real nodes recorded. It returns errRecorded if the user has added an
+// action to b, such as a crash, because a recording cannot be changed.
 func (r *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	if b.Parent != nil {
 		return nil, errRecorded

@@ -29,8 +29,8 @@ type Source struct {
 	Mutant string
 	// Refine enables the check of each step against the protocol's specification.
 	Refine bool
-	// Interventions holds, by the name of a run, the user's manual actions that a trace recorded
-	// for it.
+	// Interventions holds the actions, such as crashing a node, that a user made by hand and saved
+	// in a trace file. The key is the name of the run to which they apply.
 	Interventions map[string][]trace.Intervention
 	// Model is the model checker's run, or nil.
 	Model *ModelRun
@@ -79,10 +79,10 @@ var (
 // its copies of the cluster's state grows with the square of the number of nodes.
 const maxNodes = 500
 
-// Execute executes a run that Tree.NewBranch has created, from its first step to its last, and
-// returns b. It may be called on a background goroutine. The error is ErrImpossible if the user's
-// last manual action, such as a crash, had no effect; other errors come from the scenario or from
-// ctx.
+// Execute simulates the run b from its first step to its last, and returns b. The run must come
+// from Tree.NewBranch. Execute may be called on a background goroutine. The error is ErrImpossible
+// if the user's last manual action in the run, such as crashing a node, had no effect. Other errors
+// come from the scenario or from ctx.
 func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
 	s := b.source
 	switch {
@@ -115,10 +115,10 @@ func (s *Source) runOptions(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// locateFork sets b.Fork, the number of steps that run b shares with the run that it was derived
-// from. b differs from that run by one manual change, such as a crash. results says when each of
-// b's manual changes was applied. locateFork returns ErrImpossible if the last change had no
-// effect.
+// locateFork finds where run b branches off from its parent run, and sets b.Fork to the number of
+// steps that the two share. In the debugger, b was created from its parent by one action of the
+// user, such as crashing a node. The argument says when each of the user's actions in b was
+// applied. locateFork returns ErrImpossible if the last action had no effect.
 func (b *Branch) locateFork(results []nemesis.InterventionResult) error {
 	switch {
 	case b.Parent == nil: // A trace may contain interventions that had no effect.
@@ -133,8 +133,8 @@ func (b *Branch) locateFork(results []nemesis.InterventionResult) error {
 	return nil
 }
 
-// minStepsOf returns the least number of steps that a manual action of the user adds to a run: 0 if
-// it only cancels or delays a future event, and otherwise 1.
+// minStepsOf returns the least number of steps that a user's action in the debugger adds to a run:
+// 0 if the action only cancels or delays a future event, and otherwise 1.
 func minStepsOf(intervention *trace.Intervention) int {
 	if intervention.Cancel != 0 || intervention.Delay != nil {
 		return 0
@@ -142,8 +142,8 @@ func minStepsOf(intervention *trace.Intervention) int {
 	return 1
 }
 
-// interventionsUpTo returns the changes that the user made to this run by hand, such as crashing a
-// node, that have taken effect by the end of step.
+// interventionsUpTo returns the user's manual changes to this run, such as crashing a node, that
+// took effect at or before the given step number.
 func (b *Branch) interventionsUpTo(step int) []trace.Intervention {
 	return slices.DeleteFunc(slices.Clone(b.Interventions), func(d trace.Intervention) bool { return int(d.After)+minStepsOf(&d) > step })
 }

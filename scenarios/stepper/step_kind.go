@@ -109,9 +109,10 @@ func (b *Branch) outline(step int) Outline {
 	return o
 }
 
-// lastReplyBetween finds the step in which node produced a response to a client. The client sent
-// its request in requestStep, and the response arrived in responseStep. It returns the last step
-// between them in which node replied to any client, or requestStep if there is none.
+// lastReplyBetween finds the step in which the given node produced its response to a client's
+// request. The client sent the request in requestStep, and received the response in responseStep.
+// The result is the last step between the two in which the node replied to any client, or
+// requestStep if there is none.
 func (b *Branch) lastReplyBetween(requestStep, responseStep int, node protocols.NodeID) int {
 	for step := responseStep - 1; step > requestStep; step-- {
 		if record := b.steps.at(step); record.node == node && record.replied {

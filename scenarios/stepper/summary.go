@@ -74,8 +74,9 @@ func timerName(timer protocols.Timer) i18n.Message {
 	return i18n.Lookup("stepper.timer."+strings.ReplaceAll(timer.Name, " ", "-"), timer.Name)
 }
 
-// abstractSummary returns the table of the current state for a model without real protocol nodes.
-// It has a row for each of the model's variables or processes.
+// abstractSummary returns the debugger's table of the given state, with a row for each variable or
+// process. It is used for models that transcribe a specification, such as one in TLA+, instead of
+// running a protocol's Go code.
 func (t *Tree) abstractSummary(state *abstractState) (rows []SummaryRow) {
 	previous := t.PreviousWorld()
 	for _, name := range slices.Sorted(maps.Keys(state.State)) {

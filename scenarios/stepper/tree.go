@@ -29,8 +29,9 @@ type Tree struct {
 	rowCache       map[Position]Row
 }
 
-// NewTree executes one run of a scenario or trace, selected by its index. It returns the debugger's
-// collection of runs (a Tree) with only that run, positioned at its start.
+// NewTree starts a debugging session. A scenario or trace (source) can have several runs, and the
+// argument `run` is the index of the one to execute. The returned Tree holds only that run, and is
+// positioned at its start.
 func NewTree(ctx context.Context, source *Source, run int) (*Tree, error) {
 	t := &Tree{Source: source, Marks: map[string]Position{}, plannedRuns: make([]*Branch, len(source.Scenario.Runs))}
 	root, err := t.ExecuteRun(ctx, run)
@@ -71,9 +72,9 @@ func (t *Tree) NewBranch(p Position, intervention trace.Intervention) *Branch {
 	return &Branch{source: t.Source, runIndex: p.Branch.runIndex, Parent: p.Branch, Fork: p.Step, Interventions: append(p.Branch.interventionsUpTo(p.Step), intervention)}
 }
 
-// Enter makes an executed run the one that the user is viewing, and adds it to t if it is new. It
-// moves to just after the user's last manual action in that run, such as a crash, or to the start
-// if there is none.
+// Enter switches the debugger to the run b, which must have been simulated already. It adds b to
+// this tree of alternative runs if b is new. The view moves to just after the user's last manual
+// change in b, such as crashing a node, or to the start of b if there is none.
 func (t *Tree) Enter(b *Branch) {
 	if t.at.Branch != nil {
 		t.undoStack, t.redoStack = append(t.undoStack, t.at), nil
@@ -84,10 +85,12 @@ func (t *Tree) Enter(b *Branch) {
 	t.GoTo(Position{b, b.resumeStep})
 }
 
-// addBranch adds the executed run b to those that the user can switch between. If b has no name, it
-// gets the first free name of the form "branch N". If b results from the second of two manual
-// changes in a row, such as two crashes, it instead replaces the run with only the first change and
-// takes its name.
+// addBranch adds run b to the runs that the user can switch between in the debugger. If b has no
+// name, it gets the first free name of the form "branch N".
+//
+// Each action of the user, such as crashing a node, creates a new run. If the user takes two
+// actions in a row, only the run with both is kept: b replaces the run with just the first action,
+// and takes its name.
 func (t *Tree) addBranch(b *Branch) {
 	switch p := b.Parent; {
 	case p == nil:

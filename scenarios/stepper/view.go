@@ -40,10 +40,10 @@ func (c *Controller) Summary() []SummaryRow { return c.summary.get(c.Tree.Positi
 // and the numbers of the matching steps. The query is "" if all steps are shown.
 func (c *Controller) Filter() (query string, steps []int) { return c.filter, c.filteredSteps }
 
-// Baseline returns the position with which the debugger compares the cluster's current state to
-// show what has changed, and a heading for that comparison. By default the position is the previous
-// step (-1 at the start of a run). The user may instead choose a bookmark, or another run at the
-// same virtual time.
+// Baseline returns the point in a run against which the debugger shows a diff of the cluster's
+// state, and a heading for that diff. By default the point is the previous step, whose number is -1
+// if the user is at the start of the run. The user may instead choose a bookmarked step, or another
+// run at the same simulated time.
 func (c *Controller) Baseline() (Position, i18n.Message) {
 	here := c.Tree.Position()
 	if mark, ok := c.Tree.Marks[c.baseline]; ok {

@@ -61,9 +61,9 @@ func (n *Narrator) NodeNote(node protocols.NodeID, note *protocols.Note) i18n.Me
 	return i18n.New("narrate.note.with-subject", "Node", n.NodeName(node), "Action", n.Note(note))
 }
 
-// Note describes a milestone that a node has reported, without naming the node: "leads, term 3". If
-// the translation files have no sentence for that kind of milestone, the description is the name of
-// the kind.
+// Note describes, for the user, an event that a node has reported, as in "leads, term 3". The text
+// does not name the node. If the translation files have no sentence for this kind of event, the
+// text is just the name of the kind.
 func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	var action i18n.Message
 	if id, shared := noteMessageIDs[note.Kind]; !shared {

@@ -35,7 +35,8 @@ import (
 //go:embed en/*.yaml zh/*.yaml
 var files embed.FS
 
-// Catalogues returns the catalogue files, which have paths such as "en/verdict.yaml".
+// Catalogues returns the files with the translations of all user-facing texts. They have paths such
+// as "en/verdict.yaml".
 func Catalogues() fs.FS { return files }
 
 // Languages returns the codes of the languages in which output is available. The first is the

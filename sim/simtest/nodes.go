@@ -157,9 +157,8 @@ func (p *player) copyDisk(words []string) {
 	p.copies[id] = p.machine(id).Disk.Copy()
 }
 
-// replaceDisk returns the function that executes a test script's command to replace the disk of a
-// stopped node. The node gets the disk content that copies holds for it, or an empty disk if there
-// is none.
+// replaceDisk returns the handler of a test script's command that replaces the disk of a stopped
+// node. The new disk has the contents copies[node], or is empty if the map has no such entry.
 func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]string) {
 	return func(words []string) {
 		id := p.parseDiskNode(words)

@@ -62,7 +62,8 @@ type scriptError struct {
 // fail aborts the whole script with an error.
 func fail(format string, args ...any) { panic(scriptError{fmt.Errorf(format, args...), false}) }
 
-// failExpectation aborts the current line with an error, and lets the script continue.
+// failExpectation reports that an assertion in a test script has failed. It aborts the script's
+// current line with the formatted error; the script then continues with its next line.
 func failExpectation(format string, args ...any) {
 	panic(scriptError{fmt.Errorf(format, args...), true})
 }

@@ -133,10 +133,10 @@ func (p *player) isQuiet() bool {
 		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
-// countNotes counts the milestones, such as elections won, that nodes have reported and that match
-// a test script's phrase. The phrase may have the form KIND, "TEXT" or KIND TEXT, which refers to
-// the fields of protocols.Note. The count starts at index from of p.notes. If node is not 0, only
-// that node's reports count.
+// countNotes counts the events, such as elections won, that nodes have reported and that match a
+// phrase in a test script. The phrase has the form KIND, "TEXT" or KIND TEXT, where KIND and TEXT
+// are compared with the fields of protocols.Note. Only the events in p.notes[from:] count. If the
+// argument `node` is not 0, only that node's events count.
 func (p *player) countNotes(from int, phrase string, node protocols.NodeID) (n int) {
 	for _, noted := range p.notes[from:] {
 		kind, text := string(noted.note.Kind), noted.note.Text

@@ -215,9 +215,10 @@ func (c *comparer) Write(line []byte) (int, error) {
 	}
 }
 
-// matchVerdict checks that a replay has reached the same verdict as recorded, a line of the
-// original trace that gives the result of one check. It removes the matching line from c.verdicts.
-// It returns a *Problem if the replay has another result for that check, or none.
+// matchVerdict checks that a replay has reproduced one verdict of the original run. The argument is
+// the line of the original trace with that verdict. matchVerdict removes the equal line from
+// c.verdicts, the replay's own verdicts. It returns a *Problem if the replay has a different result
+// for that check, or none.
 func (c *comparer) matchVerdict(recorded []byte) error {
 	if at := slices.IndexFunc(c.verdicts, func(line []byte) bool { return bytes.Equal(line, recorded) }); at >= 0 {
 		c.verdicts = slices.Delete(c.verdicts, at, at+1)
@@ -236,8 +237,8 @@ func (c *comparer) matchVerdict(recorded []byte) error {
 // clients, Subject tells those checks apart.
 type checkID struct{ Property, Subject string }
 
-// checkOf returns the check that a verdict line of a trace belongs to. The result is zero if the
-// line is not valid JSON.
+// checkOf parses a trace line that records a verdict, and returns which check the verdict is about.
+// The result is zero if the line is not valid JSON.
 func checkOf(line []byte) checkID {
 	var decoded struct{ Verdict checkID }
 	_ = json.Unmarshal(line, &decoded) // A damaged line matches no verdict, and is reported as such.
@@ -256,8 +257,9 @@ func (r *Reader) compare(recorded, replayed []byte) error {
 	return nil
 }
 
-// These are the JSON keys by which the reader finds a line's hash, and recognizes the lines that
-// are not steps.
+// A trace file has one JSON object per line, most of which describe one simulator step. These byte
+// strings let the reader find the hash in a line, and recognize the other lines, without parsing
+// the JSON.
 var (
 	hashKey = []byte(`,"hash":"`)
 	// verdictKey and endKey begin the lines that are not steps.

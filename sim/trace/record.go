@@ -187,8 +187,8 @@ func appendValue(b []byte, prefix string, codec *codec.Codec, value any) []byte 
 	return codec.AppendJSON(append(b, prefix...), value)
 }
 
-// appendText appends to b prefix, such as `,"reason":`, and text as a JSON string. It appends
-// nothing if text is empty.
+// appendText appends one string member of a JSON object to b. The parameter prefix holds the comma
+// and the key, such as `,"reason":`, and text is the value. Nothing is appended if text is empty.
 func appendText(b []byte, prefix string, codec *codec.Codec, text string) []byte {
 	if text == "" {
 		return b

@@ -11,8 +11,8 @@ type BranchReporter interface {
 	Coverage() []Branch
 }
 
-// Branch counts how often one case occurred in a search, such as a node's handling of one message
-// type.
+// Branch is one line of the model checker's coverage report. It counts how often the search
+// exercised one case of the nodes' behavior, such as handling a certain type of message.
 type Branch struct {
 	// Category groups related cases, for example "event" for the inputs that nodes handle, or
 	// "note" for the actions that they report.

@@ -57,7 +57,8 @@ type Differ interface {
 // counterexample can show what each step changed.
 type StateDescriber interface {
 	explore.Model
-	// Processes names the actors, in the order of their numbers.
+	// Processes returns the names of the model's processes, such as its servers, indexed by process
+	// number.
 	Processes() []string
 	// DescribeState renders a state as text, one line per part: "name: value". All states have the
 	// same parts.

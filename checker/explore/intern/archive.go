@@ -96,8 +96,8 @@ func (a *Archive) Bytes(b []byte) {
 // and pointers made of them. It panics on other types.
 func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) }
 
-// value writes v to the checkpoint file, or fills it from the file, recursing into its fields and
-// elements.
+// value saves v to the model checker's checkpoint file or, if the Archive is being read, loads v
+// from that file. It recurses into the fields and elements of v.
 func (a *Archive) value(v reflect.Value) {
 	at := unsafe.Pointer(v.UnsafeAddr())
 	if isRaw(v.Type()) {

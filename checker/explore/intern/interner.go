@@ -115,10 +115,10 @@ func (n *Interner[K, T]) Intern(key K, extraBytes int, newValue func() T) uint32
 	return id
 }
 
-// Bytes interns a key that is a byte slice, and returns the number that n assigns to it. It
-// allocates a copy of the key only if the key is new, and then stores the result of newValue with
-// it. extraBytes is the memory that this result points to, which counts towards n's reported memory
-// use.
+// Bytes looks up a key, given as a byte slice, in the interning table n, and returns the key's
+// number. If the key is new, Bytes copies it, assigns it a number, and stores the result of
+// newValue with it. extraBytes is the size of any memory that this value points to; it is added to
+// the memory use that the table reports.
 func Bytes[T any](n *Interner[string, T], key []byte, extraBytes int, newValue func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))

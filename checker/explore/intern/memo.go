@@ -39,9 +39,11 @@ func memoKey(a, b uint32) uint64 { return (uint64(a)<<32 | uint64(b)) + 1 }
 // slotsPerCacheLine is how many slots of a Memo's hash table share a line of the processor's cache.
 const slotsPerCacheLine = 4
 
-// find returns the slot that holds key, or else the free slot where key belongs. A key packs a pair
-// of numbers (a, b). Pairs with the same a are often read together, so the probe starts in a cache
-// line chosen by a alone. If that line is full, the probe continues at the hash of the whole key.
+// find returns the hash table slot that holds the given key, or else the free slot where the key
+// belongs. The result `known` says which is the case. A key packs a pair of numbers (a, b). Pairs
+// with the same first number are often read together, so probing starts in a cache line that
+// depends on that number alone. If that line is full, probing continues at the hash of the whole
+// key.
 func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
 	at := int(fingerprint.Fold(key>>32, fingerprint.KeyB)) & (len(t) - slotsPerCacheLine)
 	for probed := 1; ; probed++ {
@@ -146,7 +148,8 @@ const (
 	arenaChunks = 32 - arenaBits
 )
 
-// locateItem returns the chunk that holds an arena's item, and the item's index in that chunk.
+// locateItem finds an item of an Arena, an append-only array that is allocated in chunks. Given the
+// item's number, it returns the index of the chunk and the item's index within that chunk.
 func locateItem(number uint32) (chunk int, at uint32) {
 	chunk = bits.Len32(number>>arenaBits+1) - 1
 	return chunk, number - (1<<chunk-1)<<arenaBits

@@ -127,8 +127,8 @@ func (w *ParameterError) Error() string {
 	return fmt.Sprintf("%s: %s=%s: found %s, expected %s", w.Model, w.Name, w.Value, w.Found, w.Expected)
 }
 
-// withChoices completes w for a parameter name or value that is not allowed, and returns w. It
-// lists the allowed names or values in the error, and suggests the one most similar to rejected.
+// withChoices adds help to the error w and returns w. rejected is the parameter name or value that
+// the user gave. The error then lists the allowed ones, and suggests the closest match.
 func (w *ParameterError) withChoices(rejected string, allowed []string) error {
 	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
 		w.Expected = "no parameter, because this model has none"

@@ -45,12 +45,14 @@ const (
 	phaseAwaitingReply                // The node has received the request and has not replied.
 	phaseReplyInFlight                // The reply is in flight.
 	phaseBackingOff                   // Every node has refused the command, and the client retries when time passes.
-	phaseLost                         // The request or its reply was lost before the search began, so the client can only time out.
+	// The request or its reply was lost in the simulation that led up to the model checker's
+	// initial state, so the client can only time out.
+	phaseLost
 )
 
-// requestNumber returns the request number that nodes see for the nth command of this client in the
-// search, where n counts from 1. If the search continues a simulated run, the numbering continues
-// from the client's requests in that run.
+// requestNumber returns the sequence number that this client attaches to its n-th command during
+// model checking, where n counts from 1. If model checking starts from the end of a simulation, the
+// numbers continue after those that the client used in the simulation.
 func (c *Client) requestNumber(n int) uint64 { return uint64(c.earlierRequests + n) }
 
 // clientIndex returns the index in Config.Clients of the client with the given ID, or -1.
@@ -94,9 +96,10 @@ func (m *Model) deliverRequest(s *mutableState, client int) {
 	}))
 }
 
-// contactsApplication reports whether a client's request goes to an application node, which uses
-// the cluster as a service, rather than to a server. A client tries its nodes in turn, and attempt
-// counts these tries from 1.
+// contactsApplication reports whether the given attempt of a client's request goes to an
+// application node rather than to a server. An application node, such as a bank or a lock holder,
+// is itself a user of the replicated servers. A client tries its configured nodes in turn, and
+// attempt counts these tries from 1.
 func (m *Model) contactsApplication(client int, attempt uint8) bool {
 	contacts := m.config.Clients[client].Contacts
 	query := contacts[int(attempt-1)%len(contacts)]
@@ -137,9 +140,9 @@ func (m *Model) timeOut(s *mutableState, client int) {
 	m.retry(s, client, c)
 }
 
-// deliverLateRequest delivers a request for which its client has already timed out. lateIndex is
-// the request's index in the client's list of such requests, clientState.late. The node handles the
-// request if it is up, but no client waits for the reply.
+// deliverLateRequest delivers to a node a request whose client has already timed out. The request
+// is the one at lateIndex in the given client's list of timed-out requests (clientState.late). If
+// the node is up, it handles the request, but no client waits for the reply.
 func (m *Model) deliverLateRequest(s *mutableState, client, lateIndex int) {
 	c := m.clients.At(s.client(client))
 	late := c.late[lateIndex]
@@ -153,9 +156,10 @@ func (m *Model) deliverLateRequest(s *mutableState, client, lateIndex int) {
 	}
 }
 
-// retry makes a client send its command to the next node in its list. After the last node the
-// command fails, unless the model checks that clients are eventually served; then the client backs
-// off and starts over.
+// retry updates the model state s so that a client resends its command to the next of the nodes
+// that it is configured to contact. c is the client's current state. If all those nodes have been
+// tried, the client gives up. The exception is a check that every client is eventually served, in
+// which the client backs off and starts over.
 func (m *Model) retry(s *mutableState, client int, c clientState) {
 	if int(c.attempt) < len(m.config.Clients[client].Contacts) {
 		s.setClient(client, m.clients.Intern(clientState{
@@ -191,8 +195,9 @@ func (m *Model) reply(s *mutableState, node protocols.NodeID, r reply) {
 	m.sendReply(s, client, c)
 }
 
-// sendReply puts a reply in flight to a client, by storing in s the client state c that holds the
-// reply. If Limits.InstantCalls is set, it delivers the reply at once.
+// sendReply puts a reply in flight to a client in the model state s. A reply in flight is part of
+// the client's state, so the caller passes c, the client's new state including the reply. If
+// Limits.InstantCalls is set, the reply is delivered at once.
 func (m *Model) sendReply(s *mutableState, client int, c clientState) {
 	s.setClient(client, m.clients.Intern(c))
 	if m.config.Limits.InstantCalls {
@@ -213,9 +218,9 @@ func (m *Model) disconnectClients(s *mutableState, node protocols.NodeID) {
 }
 
 // requestsArriveAtOnce reports whether the model merges the sending and the arrival of a client's
-// request into one step. It does if Limits.InstantCalls is set and the run has used up its allowed
-// client timeouts. faultCounts is the element of the model state that counts the timeouts and
-// faults so far.
+// request into one step. They are merged if Limits.InstantCalls is set and no more client timeouts
+// are allowed on this path of the search. faultCounts is the element of the model state that counts
+// the timeouts and faults so far.
 func (m *Model) requestsArriveAtOnce(faultCounts uint32) bool {
 	return m.config.Limits.InstantCalls && budgetUsed(faultCounts, usedClientTimeouts) >= m.config.Budgets.ClientTimeouts
 }

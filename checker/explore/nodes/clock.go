@@ -113,10 +113,10 @@ func (x *expander) expandClockTick() bool {
 	return false
 }
 
-// replayClockTick fires, in the simulator w, the timers that the model checker fired when the clock
-// of node ticked. stateBefore is the model state before that tick. apply is the callback that
-// carries out each firing in w. A timer is skipped if the handler of an earlier one has canceled or
-// reset it.
+// replayClockTick repeats, in the simulated cluster w, a step of the model checker in which the
+// given node's clock ticked. It fires the same timers, by passing each to the callback `apply`.
+// stateBefore is the model's state before the tick. A timer is skipped if the handler of an earlier
+// one has canceled or reset it.
 func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, stateBefore []uint32, apply func(sim.Choice, *sim.Fault)) {
 	var due []uint64
 	for _, timer := range m.nodeOf(stateBefore[node-1]).dueTimers() {
@@ -148,13 +148,14 @@ func (m *Model) replayClockTick(w *sim.World, node protocols.NodeID, stateBefore
 // million is 100% in parts per million.
 const million = 1_000_000
 
-// slowTick returns how far the slowest possible clock advances during one tick of the fastest.
+// slowTick returns how far the slowest clock that the model's bound on clock drift allows advances
+// in one tick. A tick is the fixed amount by which the model checker advances the fastest clock.
 func (c *Config) slowTick() time.Duration {
 	rate := time.Duration(million + c.Skew)
 	return (c.Tick*time.Duration(million-c.Skew) + rate - 1) / rate
 }
 
-// clock returns the reading of a node's own clock.
+// clock returns the time that a node's local clock shows when the node is in state c.
 func (m *Model) clock(c *nodeState) time.Duration {
 	return m.origins[c.ID-1].clock + time.Duration(c.Ticks)*m.config.Tick - time.Duration(c.SlowTicks)*(m.config.Tick-m.config.slowTick())
 }

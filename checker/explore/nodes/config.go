@@ -14,7 +14,8 @@ import (
 
 // Config describes the cluster to explore, its clients, and the bounds of the search.
 type Config struct {
-	// Protocol is the protocol that the nodes run. Its Links field selects streams or datagrams.
+	// Protocol is the protocol that the nodes run. Protocol.Links says whether they communicate
+	// over TCP-like streams or by datagrams.
 	Protocol protocols.Protocol
 	// Parameters holds a value for each of the protocol's parameters.
 	Parameters map[string]string
@@ -30,8 +31,8 @@ type Config struct {
 	// Wrap, if not nil, wraps each new node. It serves to inject a deliberate bug that the search
 	// should find.
 	Wrap func(protocols.Node) protocols.Node
-	// SkipConfigCheck lets a node boot even with an edited configuration that it should reject.
-	// Some deliberately injected bugs need this.
+	// SkipConfigCheck turns off the check that makes a node refuse to boot after an invalid change
+	// to its configuration. Some deliberately injected bugs show only without that check.
 	SkipConfigCheck bool
 	// NewSpec, if not nil, creates the abstract specification against which a node's steps are
 	// checked. It is called whenever a node boots.
@@ -53,11 +54,13 @@ type Config struct {
 	Limits Limits
 	// History holds the checks of the client history. If it is nil, the history is not checked.
 	History *HistoryChecks
-	// Suffixes configures the checks that need time to pass, which simulate the rest of the
-	// scenario from explored states. It requires Prefix. The zero value means no such checks.
+	// Suffixes configures the checks of properties that depend on time. For these, the simulator
+	// takes over from a state that the search has reached, and runs the rest of the scenario. They
+	// require Prefix. The zero value means no such checks.
 	Suffixes Suffixes
-	// CheckLiveness enables the check that participants decide, or that clients are served, in every
-	// fair infinite run.
+	// CheckLiveness enables a check of every fair infinite run. In an atomic commit protocol, all
+	// participants must eventually decide. In other protocols, all clients must eventually be
+	// served.
 	CheckLiveness bool
 	// RoundRobinClocks makes the nodes' clocks tick in turn during a liveness check, so that timers
 	// fire in the order of their durations.
@@ -107,7 +110,7 @@ type Client struct {
 // Budgets bound the search by limiting how often each kind of fault or timeout occurs in one run.
 // Each budget is between 0 and MaxBudget, unless its comment names another limit.
 type Budgets struct {
-	// Timers is the number of timers that may fire at any time.
+	// Timers is the total number of timer expirations that may happen at arbitrary points of a run.
 	Timers int
 	// IdleTimers is the number of additional timers that may fire while the cluster is idle, that
 	// is, while no message, fsync or client can make progress.
@@ -116,13 +119,14 @@ type Budgets struct {
 	Crashes int
 	// DiskLosses is the number of restarts with an empty disk or with an older copy of the disk.
 	DiskLosses int
-	// Edits is the number of nodes that restart with a newer version and an edited configuration.
+	// Edits is the number of nodes that are upgraded: restarted with a newer software version and a
+	// changed configuration.
 	Edits int
 	// Drops is the number of lost datagrams.
 	Drops int
 	// Duplicates is the number of duplicated datagrams.
 	Duplicates int
-	// Breaks is the number of broken streams.
+	// Breaks is the number of times that a TCP-like connection breaks.
 	Breaks int
 	// ClientTimeouts is the number of times that a client stops waiting, at most MaxClientTimeouts.
 	ClientTimeouts int

@@ -14,10 +14,10 @@ import (
 	"quorumlab/sim"
 )
 
-// DescribeViolation explains how a counterexample path violates the named property, in the wording
-// that simulations use too. The text numbers the path's transitions as steps, and calls everything
-// before the start of the search step 0. It returns the zero Message if there is no explanation
-// beyond the path itself.
+// DescribeViolation explains how a counterexample path violates the named property, in the same
+// words as the simulator's checkers. In the text, "step 3" is the third transition of the path, and
+// "step 0" stands for everything that happened before the path's first state. The result is the
+// zero Message if there is no explanation beyond the path itself.
 func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Message {
 	last := path.States[len(path.Steps)]
 	if m.MaxSuffixes() > 0 && m.Expander().Matches(last)>>explore.PropertyIndex(m, property)&1 == 0 {
@@ -64,8 +64,9 @@ func (m *Model) describeSuffixViolation(path *explore.Path, property string) i18
 	return i18n.Message{}
 }
 
-// describeInvariantViolation replays a path in the simulator, and returns the explanation that the
-// invariant gives there.
+// describeInvariantViolation explains how a counterexample from the model checker violates an
+// invariant. It replays the counterexample's path in the simulator, and returns the message that
+// the invariant's checker reports during the replay.
 func (m *Model) describeInvariantViolation(path *explore.Path, violated protocols.Invariant) i18n.Message {
 	set, err := invariant.NewSet(violated)
 	if err == nil {
@@ -83,7 +84,8 @@ func (m *Model) describeInvariantViolation(path *explore.Path, violated protocol
 	return i18n.First(v.Detail, pending)
 }
 
-// OutlineLine is one event in the outline of a counterexample.
+// OutlineLine is one event in the short summary of a counterexample, which shows only the events
+// that matter to the violated property.
 type OutlineLine struct {
 	// Step is the number of the counterexample's step in which the event happened, or 0 if it
 	// happened before the search began.
@@ -92,10 +94,13 @@ type OutlineLine struct {
 	Text i18n.Message `json:"text"`
 }
 
-// Outline summarizes a path that violates the named property. It lists the faults, the timeouts,
-// the clients' operations and the nodes' milestones, such as winning an election, but not the
-// messages. If the explanation of the violation refers to something before the start of the search,
-// the summary begins with the last two milestones from that time.
+// Outline summarizes a counterexample to the named property. It lists the faults, the timeouts, the
+// clients' operations and the nodes' important events, such as winning an election, but not the
+// messages.
+//
+// A search can start from a state that a simulation has reached. If the violation involves
+// something from that simulation, the summary begins with the simulation's last two important
+// events.
 func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLine) {
 	events, err := m.collectEvents(path, property)
 	if err != nil {

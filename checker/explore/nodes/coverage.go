@@ -39,7 +39,9 @@ const (
 	actionFired    = "fired"
 )
 
-// The categories under which the coverage report groups what the nodes did.
+// The categories of the model checker's coverage report: the events that nodes handled, the notes
+// (reports of their actions) that they emitted, the milestones (cases that a protocol wants its
+// tests to reach), and the types of message and disk record that occurred.
 const (
 	ofEvent     = "event"
 	ofNote      = "note"
@@ -54,9 +56,10 @@ type nodeStep struct {
 	effects protocols.Effects
 }
 
-// recordCoverage adds to the coverage report the events that a node handled in one transition, and
-// their effects. Call it when the transition is added to the cache. Any earlier, a transition that
-// two workers compute at once would count twice.
+// recordCoverage counts, for the coverage report, the events that a node handled in one transition
+// and the outputs that resulted. Call it only when the transition is added to the model's cache of
+// transitions. Two workers may compute the same transition at once, so an earlier call could count
+// it twice.
 func (m *Model) recordCoverage(o *transition) {
 	if o.rareEffects == nil {
 		return
@@ -69,9 +72,10 @@ func (m *Model) recordCoverage(o *transition) {
 	}
 }
 
-// count adds one event that a node handled, and the effects that it produced, to the coverage
-// counts. A message that is sent, or a timer that is set, gets an entry with the count 0, so that
-// reports show if it never arrives or fires.
+// count adds one event that a node handled, and the node's outputs, to the model checker's coverage
+// statistics. For each message that the node sends and each timer that it sets, count also makes
+// sure that a counter exists. A report can then show the messages that never arrived and the timers
+// that never fired.
 func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocols.Effects) {
 	if c.taken == nil {
 		c.taken, c.types = map[branch]uint64{}, map[string]bool{}
@@ -114,8 +118,8 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 	}
 }
 
-// countWrite notes, for the coverage report, that the types in the record, metadata or snapshot of
-// a disk write have been used.
+// countWrite records which Go types occur in the log record, metadata or snapshot that a node
+// writes to disk. The coverage report lists the protocol's types that never occurred.
 func (c *coverageCounts) countWrite(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
@@ -248,16 +252,17 @@ type Gap struct {
 	// Budget names the limit that the user must raise to make the search include the event, spelled
 	// as on the command line. It is "" if no single limit is known to help.
 	Budget string
-	// Value is the value that Budget needs. It is "" if the next higher number will do.
+	// Value is the value to which the user must raise that limit. It is "" if raising it by one is
+	// enough.
 	Value string
 }
 
-// Unexplored returns the kinds of event and the message types that never occurred in the search
-// with result r, so that the user can be told what the verdicts do not cover. It omits what is
-// impossible anyway, such as a broken connection in a protocol that uses datagrams.
+// Unexplored tells the user what a model-checking search did not cover. It returns the kinds of
+// event and the message types that never occurred, according to the search's result r. It omits
+// what is impossible anyway, such as a broken connection in a protocol that uses datagrams.
 //
-// If the search was incomplete, a longer one might have met more events. Unexplored then returns
-// only the events that the limits on faults and timers forbid.
+// If the search stopped early, an event may be missing for that reason alone. Unexplored then
+// returns only the events that the configured limits on faults and timers rule out.
 func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 	config, b := &m.config, &m.config.Budgets
 	isExhaustive := r.IsComplete() && r.Walks == 0
@@ -330,9 +335,9 @@ func (m *Model) scriptGaps() (gaps []Gap) {
 	return []Gap{gap}
 }
 
-// ineffectiveBudgetGaps returns a warning if the user allowed disk losses or configuration edits,
-// but the search with result r explored none. Both happen at a restart, so they need crashes and
-// restarts to be allowed too.
+// ineffectiveBudgetGaps returns a warning if the user allowed the model checker to lose disks or to
+// edit nodes' configurations, but the search never did so. r is the result of the search. Both
+// faults happen at a restart, so they need crashes and restarts to be allowed too.
 func (m *Model) ineffectiveBudgetGaps(r *explore.Result) (gaps []Gap) {
 	b := &m.config.Budgets
 	if b.DiskLosses+b.Edits > 0 && r.StepsByKind[kindRestart] == 0 {
@@ -373,8 +378,9 @@ func (m *Model) typeGaps() (gaps []Gap) {
 	return gaps
 }
 
-// timerGaps returns a warning if the nodes set timers that never fired during the search with
-// result r. The warning names the setting that would let them fire.
+// timerGaps returns a warning if the nodes started timers that never fired during model checking,
+// so that the code behind those timers went unchecked. r is the result of the search. The warning
+// names the option that would let the timers fire.
 func (m *Model) timerGaps(r *explore.Result) []Gap {
 	names := m.TimerNames()
 	if len(names) > 0 && r.StepsByKind[kindFire]+r.StepsByKind[kindClockTick] == 0 {

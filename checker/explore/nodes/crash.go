@@ -13,14 +13,16 @@ import (
 // peer are lost. The counts are packed into lossBits bits per peer.
 type lostPackets uint32
 
-// The width and the largest value of one peer's count of packets lost in a crash.
+// When a node crashes, the model counts the lost packets for each of its peers. lossBits is the
+// number of bits for one such count, and maxLoss is the largest count.
 const (
 	lossBits = 6
 	maxLoss  = 1<<lossBits - 1
 )
 
-// maxLossyPeer is the highest node ID whose count fits into a lostPackets value. A crash loses no
-// packets to nodes with higher IDs, and the description of the bounds says so.
+// maxLossyPeer is the highest node ID for which a lostPackets value has room to count the packets
+// lost in a crash. The model never loses a crashing node's packets to nodes with higher IDs. The
+// model checker's output mentions this limitation.
 const maxLossyPeer = 32 / lossBits
 
 // with returns a copy of these per-peer counts of packets lost in a crash, with the given peer's
@@ -67,9 +69,10 @@ func (x *expander) maxLostPackets(id, peer protocols.NodeID) int {
 	return min(p.inFlight(directionTo(peer, id)), maxLoss)
 }
 
-// crash adds the successor state in which node id has crashed. keptWrites is the number of its
-// unsynced disk writes that survive, possibly with the flag snapshotLost. lost says how many of its
-// packets to each peer never arrive.
+// crash adds the successor state in which the given node has crashed. keptWrites is the number of
+// its unsynced disk writes that survive. That number may be combined with the flag snapshotLost,
+// which means that a snapshot being written in the background does not survive. The argument lost
+// says how many of the node's packets to each peer never arrive.
 func (x *expander) crash(id protocols.NodeID, keptWrites int, lost lostPackets) {
 	s := x.beginStep()
 	for _, peer := range x.ids {
@@ -92,9 +95,10 @@ func (x *expander) crash(id protocols.NodeID, keptWrites int, lost lostPackets) 
 	x.finishStep(kindCrash, int(id), keptWrites, uint32(lost))
 }
 
-// replayPowerLoss repeats in the simulator the packet loss of a node's crash, by breaking the
-// node's connection to each peer that loses packets. The simulator's crash alone would let all
-// packets arrive.
+// replayPowerLoss reproduces, in the simulator, a crash from the model checker in which the last
+// packets that node id sent were lost. A crash in the simulator lets all sent packets arrive, so
+// replayPowerLoss breaks the node's connection to each peer that loses packets. The argument lost
+// gives the number of lost packets per peer, and apply executes one simulator event.
 func (m *Model) replayPowerLoss(w *sim.World, id protocols.NodeID, lost lostPackets, apply func(sim.Choice, *sim.Fault)) {
 	for _, peer := range m.ids {
 		if n := lost.of(peer); n > 0 {

@@ -12,10 +12,10 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// listViolations describes the violations that a model state has recorded. monitorID is the element
-// of that state which stands for the invariant checkers. The text names the violated invariants. It
-// also mentions a node's panic, a message sent before the necessary fsync, or a deviation from the
-// specification.
+// listViolations returns a text that lists what has gone wrong in a model state: the violated
+// invariants, and any panic of a node, message sent before the necessary fsync, or deviation from
+// the TLA+ specification. monitorID is the ID under which the state of the invariant checkers is
+// interned; every model state contains one such ID.
 func (m *Model) listViolations(monitorID uint32) i18n.Message {
 	o := m.monitors.At(monitorID)
 	var all []i18n.Message

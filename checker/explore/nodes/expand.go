@@ -38,8 +38,9 @@ type mutableState struct {
 	isOrderDependent bool
 	// upNodes has bit i set if node i+1 is up.
 	upNodes uint32
-	// timerClasses has a bit for each timer that fired, was set or was canceled in this step. The
-	// liveness check uses it to tell whether a run is fair.
+	// timerClasses is a bit set of the timers that fired, were set or were canceled in this step.
+	// The liveness check uses it to rule out unfair runs, in which a timer that stays set never
+	// fires.
 	timerClasses uint64
 }
 
@@ -53,8 +54,9 @@ func (s *mutableState) transitionOf(node protocols.NodeID, a input) *transition 
 	return s.m.transitionOf(s.nodeWord(node), a)
 }
 
-// nodeWord returns the node's entry in the state vector: the ID of its interned state, combined
-// with the flags nodeUp and nodeSyncing.
+// nodeWord returns a node's entry in the vector that encodes a model state. The entry packs the ID
+// of the node's own state with two flags, which say whether the node is up (nodeUp) and whether an
+// fsync is in progress (nodeSyncing).
 func (s *mutableState) nodeWord(node protocols.NodeID) uint32 { return s.words[node-1] }
 
 // linkIndex returns the position, in the vector that encodes a model state, of the link between the
@@ -79,8 +81,8 @@ func (s *mutableState) setClient(clientIndex int, stateID uint32) {
 // history returns a pointer to the entry of the state vector that identifies the client history.
 func (s *mutableState) history() *uint32 { return &s.words[len(s.words)-3] }
 
-// monitor returns a pointer to the entry of the state vector that identifies the state of the
-// invariant checkers.
+// monitor returns a pointer to the element of the encoded model state that belongs to the invariant
+// checkers. That element is the number under which their state is stored.
 func (s *mutableState) monitor() *uint32 { return &s.words[len(s.words)-2] }
 
 // budgets returns a pointer to the entry of the state vector that counts the faults and timeouts so
@@ -174,8 +176,8 @@ type expander struct {
 	// affectsActor is true once partial-order reduction has found a reason why the steps of the
 	// node or client under test cannot be explored before all others.
 	affectsActor bool
-	// inWarmUp is true while the model computes its start state, which happens without budgets or
-	// limits.
+	// inWarmUp is true while the model runs the cluster from boot to the state where the search
+	// starts. The limits on faults and timers (budgets) do not apply then.
 	inWarmUp bool
 	budgets  Budgets
 	// skipNoOps is true if a datagram stays in flight while its delivery would change nothing.
@@ -187,7 +189,9 @@ type expander struct {
 	hasRoutineStep bool
 }
 
-// Matches returns the properties that a state violates or reaches, with property i as bit i.
+// Matches evaluates the model's properties in a state, and returns a bit mask. Bit i is set if
+// property i is an invariant that the state violates, or a reachability goal that the state
+// satisfies.
 func (x *expander) Matches(state []uint32) uint64 {
 	n := len(state)
 	checked := x.monitors.At(state[n-2])
@@ -255,9 +259,9 @@ func budgetUsed(faultCounts uint32, counterShift int) int {
 	return int(faultCounts >> counterShift & (1<<budgetBits - 1))
 }
 
-// useBudget counts one more fault or timeout in the successor state that is being built.
-// counterShift selects the kind: it is the bit offset of that kind's counter in the model state,
-// such as usedCrashes.
+// useBudget counts one more fault or timeout in the successor state that is being built, so that
+// the limit on their number can be enforced. The state packs a counter for each kind into one word.
+// counterShift selects the counter by its bit offset, such as usedCrashes.
 func (x *expander) useBudget(counterShift int) { *x.next.budgets() += 1 << counterShift }
 
 // load prepares x to compute the successors of state and to add them to the buffer b.
@@ -453,12 +457,12 @@ func (x *expander) expandBreaks(linkAt int, a, b protocols.NodeID) {
 	}
 }
 
-// deliver adds the successor state in which the i'th packet in flight from sender to receiver has
-// arrived. It adds nothing and returns false if the packet cannot arrive now, or if it would have
-// no effect and the search skips such deliveries.
+// deliver adds the successor state in which packet number i on the link from sender to receiver has
+// arrived. It adds nothing and returns false if the packet cannot arrive now, or if the packet
+// would have no effect and the search skips such deliveries.
 //
-// linkAt is the index of the nodes' link in the state vector, and direction is 0 if sender has the
-// lower ID and 1 otherwise.
+// linkAt is the position in the state vector of the link between the two nodes. The parameter
+// direction is 0 if the sender has the lower ID, and 1 otherwise.
 func (x *expander) deliver(linkAt int, sender, receiver protocols.NodeID, direction, i int) bool {
 	s := x.beginStep()
 	d := x.linkTransitionOf(s.words[linkAt], linkEvent{
@@ -492,9 +496,9 @@ func (x *expander) deliver(linkAt int, sender, receiver protocols.NodeID, direct
 }
 
 // expandDatagramFaults adds the successor states in which the i'th datagram in flight from sender
-// to receiver is lost or duplicated, if the run may have more such faults. linkAt is the index of
-// the nodes' link in the state vector, and direction is 0 if sender has the lower ID and 1
-// otherwise.
+// to receiver is lost or duplicated, unless the limit on such faults has been reached. A model
+// state is a slice of numbers, and linkAt is the index of the one for the link between the two
+// nodes. direction is 0 if the sender has the lower ID, and 1 otherwise.
 func (x *expander) expandDatagramFaults(linkAt int, sender, receiver protocols.NodeID, direction, i int) {
 	message := x.linkOf(x.current[linkAt]).queues[direction][i] - 1
 	v := linkEvent{direction: uint8(direction), at: uint8(i)}

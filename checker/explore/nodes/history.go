@@ -34,17 +34,19 @@ const (
 // unknown) to the form that the consistency checkers use.
 var historyOutcomes = [...]history.Outcome{okOutcome: history.OK, failOutcome: history.Fail, infoOutcome: history.Info}
 
-// checkedHistory is the client history since the start of the search, together with the cached
-// result of checking it.
+// checkedHistory is the history of client operations along one path of the model checker, together
+// with the cached result of checking it.
 type checkedHistory struct {
 	entries []historyEntry
-	// hits has a bit set for each property that the history violates, or whose goal it reaches.
+	// hits has one bit for each property. The bit is set if the history violates an invariant, such
+	// as linearizability, or satisfies a reachability property, such as "some read succeeds".
 	hits uint64
 }
 
-// appendEntry appends an invocation or a return to the client history with the given ID, and
-// returns the ID of the result. The order of adjacent invocations is not observable, nor is that of
-// adjacent returns, so appendEntry sorts them by client.
+// appendEntry appends e, an invocation or a return, to the client history with the given ID, and
+// returns the ID of the extended history. Consecutive invocations are sorted by client, and so are
+// consecutive returns. Their order does not matter for consistency, and sorting lets equivalent
+// histories share one ID.
 func (m *Model) appendEntry(id uint32, e historyEntry) uint32 {
 	entries := append(slices.Clone(m.histories.At(id).entries), e)
 	for i := len(entries) - 1; i > 0; i-- {
@@ -159,8 +161,9 @@ func (m *Model) History(path *explore.Path) (initial, ops history.History) {
 	return initial, ops
 }
 
-// fillOperation fills in an operation's request and, unless result is nil, its response. If the
-// history is not checked, it stores both as text for display.
+// fillOperation fills in the history entry op from a client's command and, unless it is nil, the
+// command's result. If the model does not check histories for consistency, both are stored only as
+// text for display.
 func (m *Model) fillOperation(op *history.Operation, command protocols.Command, result protocols.Result) {
 	if m.config.History != nil {
 		m.config.History.Record(op, command, result)

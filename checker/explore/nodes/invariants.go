@@ -24,17 +24,17 @@ import (
 // monitor is the part of a model state that belongs to the invariant checkers. It summarizes what
 // they have concluded from the run so far, such as which invariants are violated.
 type monitor struct {
-	// parent is the ID of the monitor from which this one was first reached, and via is 1 plus the
-	// ID of the observed step that led here. Together they allow the checkers to be rebuilt. via is
-	// 0 if the monitor only adds a violation to its parent.
+	// parent is the ID of the monitor that preceded this one when it was first reached. via is 1
+	// plus the ID of the step between the two, or 0 if this monitor only adds a violation to its
+	// parent. The invariant checkers can be rebuilt by replaying this chain of steps.
 	parent, via uint32
 	// hits has a bit set for each violated property.
 	hits uint64
-	// watching has a bit set for each liveness invariant that the run has exercised, and pending
-	// for each that is violated if the run ends here.
+	// watching has a bit set for each liveness invariant that has applied at some point in the run.
+	// pending has a bit set for each one that would be violated if the run ended here.
 	watching, pending uint64
-	// violation describes a panic, a message that claims more than its sender has on disk, or a
-	// deviation from the specification.
+	// violation describes a failure that belongs to no invariant: a node panicked, acknowledged
+	// data that it had not fsynced, or deviated from the protocol's specification.
 	violation i18n.Message
 	// leader is the node that announced itself as leader in the highest term, or 0.
 	leader protocols.NodeID
@@ -45,29 +45,32 @@ type monitor struct {
 	committed []uint64
 }
 
-// observation is the summary of one model step that is passed to the invariant checkers. It
-// describes a node's boot or crash, the replies and reported events (such as winning an election)
-// of a node's step, or the successful return of a client's request.
+// observation summarizes one step of the model checker for the invariant checkers. The step is one
+// of these: a node boots or crashes, a node handles an event, or a client's request returns
+// successfully.
 type observation struct {
-	Stopped protocols.NodeID  // the node that crashed, or 0
-	Node    protocols.NodeID  // the node that took the step, or 0
-	Event   protocols.Event   // protocols.Recovered if the node booted, and nil otherwise
-	Effects protocols.Effects // the notes and replies
-	View    nodeView          // what the invariants may query about the node
-	Client  sim.ClientStep    // the return of a client's request
-	Request uint64            // the number of that request
+	Stopped protocols.NodeID // the node that crashed, or 0
+	Node    protocols.NodeID // the node that took the step, or 0
+	Event   protocols.Event  // protocols.Recovered if the node booted, and nil otherwise
+	// Effects holds the node's replies to clients and the events that it reported, such as winning
+	// an election.
+	Effects protocols.Effects
+	View    nodeView       // what the invariants may query about the node
+	Client  sim.ClientStep // the return of a client's request
+	Request uint64         // the number of that request
 }
 
-// checkObservation passes o, the summary of one transition, to a set of invariant checkers. It
-// overwrites scratch, which the caller provides to avoid an allocation.
+// checkObservation runs a set of invariant checkers on one step of a node. o holds the parts of
+// that step that matter to them. scratch is overwritten; the caller provides it to avoid an
+// allocation.
 func (m *Model) checkObservation(set *invariant.Set, o *observation, scratch *sim.Step) {
 	scratch.Stopped, scratch.Node, scratch.Event, scratch.Effects, scratch.Client = o.Stopped, o.Node, o.Event, o.Effects, o.Client
 	set.CheckStep(view{m, o}, scratch)
 }
 
-// MissingEvidence lists the kinds of information that invariant checkers get in a simulation but
-// not in the model checker, each with the reason. The only such kind is real time. Invariants that
-// need it are not checked in the explored states.
+// MissingEvidence lists the information that the model checker, unlike the simulator, cannot give
+// to invariant checkers, with the reason. At present that is only real time. The model checker
+// skips the invariants that need it.
 func MissingEvidence() invariant.MissingEvidence {
 	return invariant.MissingEvidence{invariant.Time: i18n.New("model.no-real-time")}
 }
@@ -101,10 +104,11 @@ type view struct {
 	o *observation
 }
 
-// Setup returns the description of the cluster's nodes and clients.
+// Setup returns the fixed configuration of the model-checked cluster's nodes and clients.
 func (v view) Setup() *sim.Setup { return v.m.setup }
 
-// MissingEvidence tells the invariants that the model checker has no real time.
+// MissingEvidence tells the invariant checkers which information is unavailable during model
+// checking, namely real time.
 func (v view) MissingEvidence() invariant.MissingEvidence { return MissingEvidence() }
 
 // Node returns a read-only stand-in for the node that took the step being checked, and nil for any
@@ -119,8 +123,9 @@ func (v view) Node(id protocols.NodeID) protocols.Node {
 // Durable returns an empty disk, because the model checker shows no disk contents to invariants.
 func (v view) Durable(protocols.NodeID) protocols.Disk { return protocols.Disk{} }
 
-// LastRequest returns the number of the client's request that has just returned. For any other
-// client it returns the highest number that the client can ever use.
+// LastRequest tells the invariant checkers the number of a client's latest request. The number is
+// exact only if the client received a reply in the step being checked. For any other client, the
+// result is an upper bound: the highest request number that the client can ever use.
 func (v view) LastRequest(id protocols.ClientID) uint64 {
 	if v.o.Client.Client == id {
 		return v.o.Request
@@ -141,14 +146,14 @@ func (v view) Now() time.Duration { return 0 }
 // Clock returns 0 as the reading of any node's clock, because explored states have no time.
 func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 
-// IsHealthy returns false, because the model checker never promises that the cluster is free of
-// faults.
+// IsHealthy tells the invariant checkers whether they may assume that the cluster is free of
+// faults. During model checking they never may, so it returns false.
 func (v view) IsHealthy() bool { return false }
 
-// observeNodeStep stores a summary of how node c handled event, for the invariant checkers to read
-// later. The summary includes the node's replies to clients, and the notes in which it reported
-// events such as winning an election. The result is 1 plus the summary's index in m.observations,
-// or 0 if the step does not matter to the checkers.
+// observeNodeStep stores a summary of how the node c handled the given event, for the invariant
+// checkers to read later. The summary includes the node's replies to clients and its notes, which
+// are reports of milestones such as winning an election. The result is 1 plus the summary's index
+// in m.observations, or 0 if the step does not matter to the checkers.
 func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
 	o := m.newObservation(c, event, notes, replies)
 	if o == nil {
@@ -157,9 +162,10 @@ func (m *Model) observeNodeStep(c *nodeState, event protocols.Event, notes []pro
 	return m.internObservation(o)
 }
 
-// newObservation summarizes, for the invariant checkers, a node's handling of one event. The
-// summary includes its replies to clients and its notes, the milestones that it reports. The result
-// is nil if nothing matters to the checkers, and may point into the node's state.
+// newObservation summarizes, for the invariant checkers, what the node c did in response to one
+// event. The summary includes the node's replies to clients and its notes (reports of actions such
+// as winning an election). The result is nil if none of this matters to the checkers. Otherwise it
+// may share memory with the node's state.
 func (m *Model) newObservation(c *nodeState, event protocols.Event, notes []protocols.Note, replies []reply) *observation {
 	o := &observation{Node: c.ID}
 	if e, boots := event.(protocols.Recovered); boots {
@@ -186,16 +192,17 @@ func (m *Model) newObservation(c *nodeState, event protocols.Event, notes []prot
 	return o
 }
 
-// internObservation stores the summary of a step for the invariants, unless an equal one is stored
-// already, and returns 1 plus its ID.
+// internObservation adds o, the summary of a step that the invariant checkers will read, to the
+// table m.observations unless an equal summary is already there. It returns 1 plus the summary's
+// index in the table.
 func (m *Model) internObservation(o *observation) uint32 {
 	return 1 + internEncoded(m, &m.observations, o, func() *observation { return o })
 }
 
-// advanceMonitor runs the invariant checkers on one more step of the model, and returns the ID of
-// their resulting state. monitorID is the ID of their state before, in m.monitors. observationRef
-// is 1 plus the index of the step's summary in m.observations, or 0 if the step does not matter to
-// the checkers.
+// advanceMonitor runs the invariant checkers on one more step of the model. The checkers' states
+// are stored in m.monitors: monitorID is the ID of their state before the step, and the result is
+// the ID of their state after it. observationRef identifies what the step did: it is 1 plus an
+// index into m.observations, or 0 if the step did nothing that matters to the checkers.
 func (m *Model) advanceMonitor(monitorID, observationRef uint32) uint32 {
 	if observationRef == 0 {
 		return monitorID
@@ -215,8 +222,9 @@ func (m *Model) advanceMonitor(monitorID, observationRef uint32) uint32 {
 	return number
 }
 
-// trackLeader records a new leader and term in mon if, in the transition that o summarizes, a node
-// announces that it leads in a term of at least mon.term.
+// trackLeader keeps mon.leader and mon.term up to date. o holds the outputs of one step of a node.
+// If the node announces there that it leads, in a term of at least mon.term, it is recorded as the
+// leader.
 func (mon *monitor) trackLeader(o *observation) {
 	for _, effect := range o.Effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Leading && note.Term >= mon.term {
@@ -225,8 +233,8 @@ func (mon *monitor) trackLeader(o *observation) {
 	}
 }
 
-// rebuildSet returns a new set of invariant checkers that is in the interned state monitorID. It
-// replays to the new set the steps that first led to that state.
+// rebuildSet returns a new set of invariant checkers in the state that has the given ID. It starts
+// from fresh checkers, and feeds them the steps that first led to that state.
 func (m *Model) rebuildSet(monitorID uint32) *invariant.Set {
 	set, step := m.emptySet.NewEmpty(), new(sim.Step)
 	for _, o := range slices.Concat(m.prefixObservations, m.observationsTo(monitorID)) {
@@ -249,10 +257,10 @@ func (m *Model) observationsTo(monitorID uint32) (all []*observation) {
 	return all
 }
 
-// internMonitor returns the number that stands, in model states, for the current state of the
-// invariant checkers in set. Equal states get the same number. summary is the record to store under
-// a new number. The caller fills in how the state was reached, and internMonitor adds which
-// invariants are violated.
+// internMonitor returns a number that identifies the current state of the invariant checkers in
+// set, so that a model state can store the number instead. Equal checker states get the same
+// number. If the state is new, summary is stored as its description. The caller must have recorded
+// in summary how the state was reached; internMonitor adds which invariants are violated.
 func (m *Model) internMonitor(set *invariant.Set, summary *monitor) uint32 {
 	tested := uint64(0)
 	for i, f := range set.Verdicts() {
@@ -314,26 +322,27 @@ func (m *Model) appendInterned(dst []byte, value any) []byte {
 	return binary.AppendUvarint(dst, uint64(internEncoded(m, &m.values, value, func() struct{} { return struct{}{} })))
 }
 
-// addViolation takes monitorID, the ID of an interned state of the invariant checkers, and returns
-// the ID of that state with one violation added. violatedBits has a bit for each violated property,
-// and violation describes what happened.
+// addViolation records a violation in the invariant checkers' part of a model state. That part is
+// immutable and is referred to by an ID. monitorID is its ID before the violation, and the result
+// is its ID afterwards. violatedBits has a bit set for each violated property, and the argument
+// `violation` describes what happened.
 func (m *Model) addViolation(monitorID uint32, violatedBits uint64, violation i18n.Message) uint32 {
 	o := *m.monitors.At(monitorID)
 	o.parent, o.via, o.hits, o.violation = monitorID, 0, o.hits|violatedBits, violation
 	return m.internMonitor(m.rebuildSet(monitorID), &o)
 }
 
-// observeCrash tells the invariants that a node has crashed, which ends the distributed locks that
-// it held. It does nothing if no invariant tracks such locks.
+// observeCrash tells the invariant checkers that a node has crashed, so that they no longer count
+// it as the holder of a distributed lock. It does nothing if no invariant tracks such locks.
 func (s *mutableState) observeCrash(node protocols.NodeID) {
 	if !s.skipChecks && s.m.emptySet.UsesNote(notes.LockAcquired) {
 		*s.monitor() = s.m.advanceMonitor(*s.monitor(), s.m.internObservation(&observation{Stopped: node}))
 	}
 }
 
-// observeAcknowledgement tells the invariants that a client's command has succeeded. The durability
-// invariant depends on whether that happens before or after a leader is elected, so partial-order
-// reduction must keep both orders.
+// observeAcknowledgement tells the invariant checkers that a client's request has succeeded. The
+// durability invariant depends on whether that happens before or after a leader is elected, so
+// partial-order reduction must explore both orders.
 func (s *mutableState) observeAcknowledgement(client int, request uint8) {
 	s.isOrderDependent = true
 	if !s.skipChecks {
@@ -358,8 +367,10 @@ type Spec interface {
 	Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message)
 }
 
-// checkRefinement checks a node's step against the abstract specification of its protocol, and
-// records any deviation in o. After a deviation the node is not checked again until it restarts.
+// checkRefinement checks a step of the node c against the abstract specification of its protocol.
+// In the step, the node handled `event` and produced the outputs in `effects`. Any deviation is
+// recorded in o, the step's result. After a deviation the node is not checked again until it
+// restarts.
 func (m *Model) checkRefinement(c *nodeState, event protocols.Event, effects protocols.Effects, o *transition) {
 	if _, boots := event.(protocols.Recovered); boots && m.config.NewSpec != nil {
 		c.Spec = m.config.NewSpec(c.ID)
@@ -416,7 +427,8 @@ type nodeView struct {
 	Machine protocols.StateMachine
 	// CachedReplies holds what the replica would answer to each request of the model's clients.
 	CachedReplies []cachedReply
-	// Locks holds the lock counts of the transactions that the step's notes mention.
+	// Locks says how many locks the node holds for each transaction on which it reported in this
+	// step.
 	Locks []lockCount
 }
 
@@ -426,8 +438,9 @@ type cachedReply struct {
 	Client  protocols.ClientID
 	Request uint64
 	Result  protocols.Result
-	// Answered is true if the cache has the result. Over is true if the request will never be
-	// executed or its result has been discarded.
+	// Answered is true if the cache has the request's result. Over is true if the client can no
+	// longer get a result, because the request will never be executed or the result has been
+	// discarded.
 	Answered, Over bool
 }
 
@@ -437,9 +450,9 @@ type lockCount struct {
 	Count       int
 }
 
-// newNodeView copies the parts of node that the invariant checkers may query after the node has
-// handled an event. Which parts they need depends on emitted, the milestones that the node just
-// reported, such as deciding a transaction.
+// newNodeView copies the parts of a node's state that the invariant checkers may query after the
+// node has handled an event. Which parts are needed depends on what the node has just reported,
+// such as the decision on a transaction. The last parameter lists those reports.
 func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h nodeView) {
 	if participant, ok := protocols.As[commit.Participant](node); ok && m.isCommitProtocol {
 		owned := participant.Resource()
@@ -475,11 +488,12 @@ func (*nodeView) Step(time.Duration, protocols.Event, *protocols.Effects) {
 	panic("nodes: a nodeView cannot take steps")
 }
 
-// StateMachine returns the state machine of the replica that h stands in for.
+// StateMachine returns the state machine of the node that h presents to the invariant checkers.
 func (h *nodeView) StateMachine() protocols.StateMachine { return h.Machine }
 
-// CachedResult returns the result that the replica has cached for a client's request, whether it
-// has one, and whether the request has expired from the cache.
+// CachedResult looks up a client's request in the node's cache of results, which serves to answer
+// retries. It returns the result, whether the result is in the cache, and whether the request is
+// too old to be still cached.
 func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
 	for _, a := range h.CachedReplies {
 		if a.Client == client && a.Request == request {
@@ -489,9 +503,9 @@ func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (prot
 	return nil, false, true // The request is the operator's, or was made before the start.
 }
 
-// Resource returns the object that invariant checkers ask how many locks a transaction holds at a
-// participant in a commit protocol. That object is h itself, which has a copy of the counts. The
-// result is nil unless the participant voted on or decided a transaction in the step being checked.
+// Resource lets the invariant checkers ask how many locks a transaction holds at this node, a
+// participant in a commit protocol. It returns h itself, which has a copy of these counts. It
+// returns nil unless the node voted on or decided a transaction in the step being checked.
 func (h *nodeView) Resource() commit.Resource {
 	if h.Locks == nil {
 		return nil
@@ -507,12 +521,12 @@ func (h *nodeView) Locked(transaction uint64) int {
 	return 0
 }
 
-// Balance always returns 0, in place of the sum of a commit participant's accounts. It exists only
-// to satisfy commit.Resource, because the model reads account balances from the real nodes and not
-// from this stand-in.
+// Balance is a stub that returns 0. It exists only so that nodeView satisfies the interface
+// commit.Resource. The model checker gets the actual value, the sum of a participant's account
+// balances, from the protocol's node itself.
 func (*nodeView) Balance() int64 { return 0 }
 
-// Pending always returns 0, in place of the amount that a transaction has yet to add to a commit
-// participant's accounts. It exists only to satisfy commit.Resource, because the model asks the
-// real nodes and not this stand-in.
+// Pending is a stub that returns 0. It exists only so that nodeView satisfies the interface
+// commit.Resource. The model checker gets the actual value, the amount of money that a transaction
+// has yet to add to a participant's accounts, from the protocol's node itself.
 func (*nodeView) Pending(uint64) int64 { return 0 }

@@ -31,14 +31,16 @@ func (x *expander) fsyncsAreInstant() bool {
 	return !x.inWarmUp && x.config.Limits.BlockOnFsync && !x.hasBudget(usedCrashes, x.budgets.Crashes)
 }
 
-// isBlocked reports whether a node gets no input until its running fsync completes.
+// isBlocked reports whether, in the model state being expanded, the node is waiting for an fsync
+// and can handle no other event until that completes.
 func (x *expander) isBlocked(id protocols.NodeID) bool {
 	return x.blockedNodes>>(id-1)&1 != 0
 }
 
-// deliverFirstAdvisory adds the successor state in which the first message with priority, such as
-// an election vote, has arrived. It goes through the links in a fixed order, so that only one order
-// of such messages is explored. It reports false if none can arrive.
+// deliverFirstAdvisory adds the successor state in which one advisory message has been delivered,
+// and reports false if there is none to deliver. An advisory message, such as a pre-vote, affects
+// only liveness. The first one in a fixed order of the links is taken, so that the search explores
+// only one order of such messages.
 func (x *expander) deliverFirstAdvisory() bool {
 	datagrams := x.config.Protocol.Links == protocols.Datagram
 	for i, to := range x.ids {
@@ -73,8 +75,9 @@ func (m *Model) hasPriority(message uint32) bool {
 	return m.config.Limits.FixedDeliveryOrder || m.isAdvisory(message)
 }
 
-// isAdvisory reports whether the protocol declares the message with the given ID as advisory, like
-// a vote in an election. The search may deliver such messages in one fixed order to save states.
+// isAdvisory reports whether the protocol declares that the message with the given ID affects only
+// liveness and not safety, as a reply to a Raft pre-vote does. The search may deliver such messages
+// in one fixed order to save states.
 func (m *Model) isAdvisory(message uint32) bool {
 	_, ok := m.messages.At(message).(protocols.Advisory)
 	return ok
@@ -86,15 +89,16 @@ func (m *Model) dropsAreRedundant() bool {
 	return m.skipsNoOpDatagrams() && m.config.Budgets.IdleTimers == 0
 }
 
-// skipsNoOpDatagrams reports whether the search leaves a datagram in flight for as long as its
-// delivery would change nothing.
+// skipsNoOpDatagrams reports whether the model checker prunes deliveries of datagrams that would
+// have no effect on the receiver. Such a datagram stays in flight until its delivery would change
+// something.
 func (m *Model) skipsNoOpDatagrams() bool {
 	return m.config.Limits.SkipNoOpDatagrams && m.config.Protocol.Links == protocols.Datagram && !m.config.CheckLiveness
 }
 
-// completeFsyncs finishes all running fsyncs in the state s at once, if the run has used up its
-// allowed crashes. Without a further crash the timing of an fsync no longer matters, so this saves
-// states. It does nothing unless Limits.BlockOnFsync is set.
+// completeFsyncs finishes all running fsyncs in the state s at once, if the limit on crashes has
+// been reached. Without a further crash the timing of an fsync no longer matters, so the model
+// checker has fewer states to explore. It does nothing unless Limits.BlockOnFsync is set.
 func (x *expander) completeFsyncs(s *mutableState) {
 	if !x.config.Limits.BlockOnFsync || budgetUsed(*s.budgets(), usedCrashes) < x.budgets.Crashes {
 		return
@@ -107,8 +111,8 @@ func (x *expander) completeFsyncs(s *mutableState) {
 	}
 }
 
-// isSilent reports whether a node's step had no effect outside the node: it sent no message or
-// reply, reported nothing to the invariants, and violated nothing.
+// isSilent reports whether a node's step had no effect outside the node. Such a step sends no
+// message or reply, emits no event for the invariant checkers, and violates no invariant.
 func (o *transition) isSilent() bool {
 	return o.send(0) == 0 && o.observation == 0 && (o.rareEffects == nil || len(o.replies) == 0 && o.violation.IsZero())
 }
@@ -135,9 +139,10 @@ func (x *expander) expandTimers() {
 	}
 }
 
-// expandNodeTimers adds a successor state for the firing of each timer of node id. Firings are
-// limited per run, so each increments a counter in the model state. counterShift is that counter's
-// bit offset: usedTimers or usedIdle.
+// expandNodeTimers adds one successor state for each pending timer of the given node, in which that
+// timer has fired. The model checker limits how many timers fire in a run, so each firing
+// increments a counter in the model state. counterShift selects the counter by its bit offset,
+// which is usedTimers or usedIdle.
 func (x *expander) expandNodeTimers(id protocols.NodeID, counterShift int) {
 	for i, timer := range x.node(id).Timers {
 		if only := x.config.Limits.TimerNames; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.inWarmUp {

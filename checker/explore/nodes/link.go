@@ -16,17 +16,18 @@ type linkState struct {
 	// queues[1] those in the opposite direction. A packet is 1 plus the ID of its message, or 0 for
 	// the notice that the connection broke.
 	queues [2][]uint32
-	// established is true if a stream connects the two nodes.
+	// established is true if a TCP-like connection is open between the two nodes.
 	established bool
 }
 
-// A model state stores each link as one uint32, with the ID of the link's state in the high bits
-// and these flags in the low bits. Thanks to the flags, most steps need not load the link's state.
+// A model state stores the network link between two nodes as one uint32. The high bits hold the ID
+// of the link's state (its packets), and the low bits hold these flags, so that most steps need not
+// load that state. Below, d is the direction on the link, 0 or 1.
 const (
 	// linkInFlight<<d is set if a packet is in flight in direction d.
 	linkInFlight uint32 = 1 << (2 * iota)
-	// linkHasAdvisory<<d is set if a message that must be delivered before all others can arrive in
-	// direction d.
+	// linkHasAdvisory<<d is set if a message that affects only liveness (protocols.Advisory) can
+	// arrive in direction d, and the model checker is set to deliver such messages first.
 	linkHasAdvisory
 	// linkEstablished is set if a stream connects the two nodes.
 	linkEstablished
@@ -37,7 +38,10 @@ const (
 // state.
 func (m *Model) linkOf(word uint32) *linkState { return m.linkStates.At(word >> linkFlagBits) }
 
-// linkEvent is an event on a link, in a compact form that serves as the key for cached results.
+// linkEvent is something that happens to the network link between two nodes, such as the sending,
+// delivery or loss of a packet. It is compact because it is the key under which the model checker
+// caches the link's next state. Direction 0 leads from the node with the lower ID to the other, and
+// direction 1 leads back.
 type linkEvent struct {
 	kind      linkEventKind
 	direction uint8 // the index into linkState.queues
@@ -159,8 +163,8 @@ func (v linkEvent) key() uint32 {
 	return key | uint32(v.at)<<8 | uint32(v.back)
 }
 
-// linkEnds holds the node IDs of the two-node network in which the effect of an event on a single
-// link is computed.
+// linkEnds holds the node IDs that stand for the two ends of any link. To compute what a send or a
+// delivery does to a link, the model checker builds a network of just these two nodes.
 var linkEnds = [2]protocols.NodeID{1, 2}
 
 // computeLinkTransition applies an event to a link by running the simulator's network code on a

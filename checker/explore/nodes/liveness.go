@@ -31,8 +31,9 @@ import (
 //
 // Datagrams to a crashed node are lost, and no-op datagrams are delivered.
 
-// prepareLiveness sets up the liveness check: it chooses the goal, and reserves the bits that track
-// whether each timer is treated fairly. It returns an error if the model has no clients.
+// prepareLiveness sets up the liveness check. It chooses the condition that must eventually hold,
+// and gives each timer a bit in the mask of fairness constraints. It returns an error if the model
+// has no clients.
 func (m *Model) prepareLiveness() error {
 	if len(m.config.Clients) == 0 {
 		return errors.New("eventually needs at least one client, because it checks what becomes of the clients' requests")
@@ -49,9 +50,10 @@ func (m *Model) prepareLiveness() error {
 // enabled. There is a class for each directed link, for each node (its fsync or restart), for each
 // client, for healing the partition, and for each timer.
 
-// linkClass returns the bit that stands for the fairness constraint "messages from node from to
-// node to are eventually delivered" in the liveness check. If from equals to, the constraint is
-// instead that this node eventually completes its fsync or restarts.
+// linkClass returns a mask with one bit, which stands for a fairness constraint of the liveness
+// check. For two different nodes, the constraint is that messages on the link between them, in the
+// given direction, are eventually delivered. If both arguments are the same node, it is that this
+// node eventually completes its fsync or restarts.
 func (m *Model) linkClass(from, to protocols.NodeID) uint64 {
 	return 1 << (int(from-1)*m.nodeCount + int(to-1))
 }
@@ -102,9 +104,10 @@ func (m *Model) timerClass(node protocols.NodeID, timer protocols.Timer) uint64 
 	return 1 << number
 }
 
-// classOf returns the bit of the fairness constraint that a step fulfills. kind is the step's kind,
-// such as kindDeliver, and a and b are the nodes or the client that it involves. It returns 0 for
-// timers, which are tracked separately, and for faults that need never happen.
+// classOf returns the bit of the fairness constraint that a step of the model fulfills, for the
+// liveness check. kind is the step's kind, such as kindDeliver. The parameters a and b identify the
+// nodes or the client involved. The result is 0 for timers, which are tracked separately, and for
+// faults, which fairness does not require to happen.
 func (m *Model) classOf(kind, a, b int) uint64 {
 	switch kind {
 	case kindDeliver, kindDisconnect, kindLostToPartition, kindLostToCrash, kindDrop:
@@ -201,10 +204,11 @@ func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	}
 }
 
-// setIdleField stores value in the successor state that is being built, in a spare field that the
-// liveness check uses to track timers. With Config.RoundRobinClocks, value is the node whose clock
-// ticks next. Otherwise it is 1, which records that some timer has fired. The field is the counter
-// at the bit offset usedIdle, which only other searches need for counting.
+// setIdleField records, in the successor state being built, what the liveness check must remember
+// about timers. If the nodes' clocks tick in turn (Config.RoundRobinClocks), value is the node that
+// ticks next. Otherwise value is 1, meaning that some timer has fired. The value goes into the bits
+// of the state at offset usedIdle, which hold a counter in other searches but are free in a
+// liveness check.
 func (x *expander) setIdleField(value int) {
 	budgets := x.next.budgets()
 	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(value)<<usedIdle
@@ -228,9 +232,10 @@ func (x *expander) restartAttempts(s *mutableState, client int) {
 	}))
 }
 
-// livenessHits returns the property bit bitServed or bitNoneInDoubt if state satisfies the goal of
-// the liveness check, and otherwise 0. The goal is that all clients are served or, for a commit
-// protocol, that no participant is in doubt.
+// livenessHits checks whether the given state satisfies the condition that the liveness check
+// requires to hold eventually. The condition is that all clients have been served or, for a commit
+// protocol, that no participant is in doubt. If it holds, the result is that property's bit,
+// bitServed or bitNoneInDoubt; otherwise it is 0.
 func (x *expander) livenessHits(state []uint32) (hits uint64) {
 	switch {
 	case !x.checksService && x.noneInDoubt(state):
@@ -252,8 +257,9 @@ func (x *expander) allClientsServed(state []uint32) bool {
 	return true
 }
 
-// noneInDoubt reports whether every participant that voted YES has decided and released its locks.
-// With Limits.NoRestarts, crashed participants are exempt.
+// noneInDoubt reports whether every participant in an atomic commit that voted YES has decided and
+// released its locks. If the search never restarts crashed nodes (Limits.NoRestarts), crashed
+// participants are exempt.
 func (x *expander) noneInDoubt(state []uint32) bool {
 	for _, p := range x.monitors.At(state[len(state)-2]).yesVotes {
 		cell := state[p.Node-1]

@@ -34,8 +34,8 @@ const (
 	stepViolationBits = bitFsyncOrder | bitPanic | bitRefinement
 )
 
-// directChecks lists the invariants that the model checks with code of its own, rather than with
-// the simulator's checkers. It maps each name to the invariant's bit in sets of violated
+// directChecks lists the invariants for which the model checker has its own implementation, instead
+// of reusing the simulator's. It maps each invariant's name to its bit in the bit sets of violated
 // properties.
 var directChecks = map[string]uint64{"force-order": bitFsyncOrder, "in-doubt-locks": bitLocks, "conservation": bitConservation}
 
@@ -68,10 +68,12 @@ type Model struct {
 	values       intern.Interner[string, struct{}]
 	transactions intern.Set[uint64]
 
-	arenaMu          sync.Mutex // guards additions to the two arenas, and coverage
-	transitions      intern.Arena[transition]
-	linkTransitions  intern.Arena[linkTransition]
-	transitionCache  intern.Memo // node, input → transition
+	arenaMu         sync.Mutex // guards additions to the two arenas, and coverage
+	transitions     intern.Arena[transition]
+	linkTransitions intern.Arena[linkTransition]
+	// transitionCache remembers the transition that a node's state and an input lead to. The caches
+	// below are similar. The comment beside each gives its key and, after the arrow, its value.
+	transitionCache  intern.Memo
 	linkCache        intern.Memo // link, link event → link transition
 	sendCache        intern.Memo // link, send event → link
 	monitorCache     intern.Memo // monitor, observation → monitor
@@ -86,7 +88,8 @@ type Model struct {
 	// emptySet holds the checkers for the protocol's invariants in their initial state, before any
 	// step.
 	emptySet *invariant.Set
-	// exercised holds the bits of the properties that some state could have violated.
+	// exercised is a bit set of the properties that the search has really tested, in that it
+	// reached a state that could have violated them.
 	exercised atomic.Uint64
 
 	checksDurability bool  // the protocol has the invariant durability
@@ -241,9 +244,9 @@ type checkedProperty struct {
 	bit uint64
 }
 
-// checkedProperties returns all properties that the search checks. These are the consistency models
-// of the client history, the protocol's invariants, the properties that need a simulation with a
-// clock, and built-in ones such as that no node panics.
+// checkedProperties returns all properties that the model checker checks. These are the consistency
+// models of the client history, the protocol's invariants, properties that depend on time and are
+// checked by simulating onward from a state, and built-in ones such as that no node panics.
 func (m *Model) checkedProperties() (all []checkedProperty) {
 	hasRequests := m.clientCount() > 0 || len(m.prefixHistory) > 0
 	add := func(bit uint64, name string, statement i18n.Message, expectation explore.Expectation, applies bool) {
@@ -277,19 +280,20 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 	return all
 }
 
-// firstHistoryBit returns the lowest of the bits that stand for consistency models, such as
-// linearizability, in a bit set of violated properties. The model Config.History.Properties[i] has
-// this bit shifted left by i.
+// firstHistoryBit helps to decode a bit set of violated properties, in which consecutive bits stand
+// for consistency models such as linearizability. It returns the lowest of those bits. The bit for
+// Config.History.Properties[i] is the result shifted left by i.
 func (m *Model) firstHistoryBit() uint64 { return bitFirstInvariant << len(m.invariants) }
 
-// faultFreeInvariant is the name of the invariant that applies only to runs without faults and
-// timeouts.
+// faultFreeInvariant names the invariant AC4 of atomic commitment: if all participants vote YES and
+// nothing fails, the transaction commits. It applies only to runs without faults and timeouts.
 const faultFreeInvariant = "ac4"
 
 // noFailure is the name of the property that no node panics.
 const noFailure = "no-failure"
 
-// requestInvariants lists the invariants that only a run with a client request can violate.
+// requestInvariants lists the invariants that cannot be violated unless a client sends a request.
+// "ac1" to "ac4" are the textbook conditions AC1 to AC4 of atomic commit.
 var requestInvariants = []string{"durability", "exactly-once", "ac1", "ac2", "ac3", "ac4", "in-doubt-locks", "conservation"}
 
 // Properties returns the properties that a search of this model checks.

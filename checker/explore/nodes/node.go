@@ -21,8 +21,9 @@ type nodeState struct {
 	// TimerTicks[i] is the number of ticks until Timers[i] fires. It is nil unless
 	// Config.RoundRobinClocks is set.
 	TimerTicks []uint32
-	// Spec is the node's state in the specification. It is nil while the node is down, if there is
-	// no specification, and after the node has deviated from it.
+	// Spec is the node's state in the protocol's formal specification, against which each step is
+	// checked. It is nil while the node is down, if there is no specification, and after the node
+	// has deviated from it.
 	Spec Spec
 	// Ticks counts the ticks that have passed since the start of the search.
 	Ticks uint32
@@ -31,7 +32,8 @@ type nodeState struct {
 	// OlderDisk is 1 plus the ID of the disk's contents before the last fsync, to which a fault may
 	// roll the disk back. It is 0 if the disk cannot be rolled back.
 	OlderDisk uint32
-	// Edited is true if the node runs a newer version with an edited configuration.
+	// Edited is true if a fault has changed the node's configuration and upgraded the node to a
+	// newer version of the software.
 	Edited bool
 }
 
@@ -46,8 +48,9 @@ type input struct {
 	client  protocols.ClientID // 1 plus the client's index in Config.Clients
 	request uint64             // 1 plus the command's index in Client.Commands
 	members uint8              // the cluster membership that a reconfiguration asks for, as a bit set
-	// variant is, for a crash, the number of unsynced writes that survive, possibly with the flag
-	// snapshotLost. For a restart it is restartIntact or one of the constants after it.
+	// variant gives the details of a crash or restart. For a crash, it is the number of unsynced
+	// writes that survive, possibly combined with the flag snapshotLost. For a restart, it says how
+	// the node comes back, such as with its disk intact (restartIntact) or empty.
 	variant int
 	// instantFsync makes the fsyncs that the node starts complete within the same step.
 	instantFsync bool
@@ -73,8 +76,8 @@ const (
 // and keeps rarely used fields behind a pointer.
 type transition struct {
 	node uint32 // the ID of the node's state afterwards
-	// observation is 1 plus the ID of the step's summary for the invariants, or 0 if the step does
-	// not matter to them.
+	// observation identifies what the invariant checkers must be told about this step. It is the
+	// number under which that summary is stored, plus 1, or 0 if the step does not matter to them.
 	observation uint32
 	// sends holds the first messages that the node sent, padded with zeros.
 	sends [4]packedSend
@@ -85,14 +88,16 @@ type transition struct {
 // rareEffects holds the results that most steps of a node do not have, such as replies and
 // violations. Keeping them apart keeps the cached result of a typical step small.
 type rareEffects struct {
-	sends   []packedSend // the messages that do not fit into transition.sends
+	// sends holds the outgoing messages beyond the few that a transition stores inline.
+	sends   []packedSend
 	replies []reply
-	// violation describes a panic, a message that claims more than its sender has on disk, or a
-	// deviation from the specification.
-	violation    i18n.Message
-	hits         uint64 // the bits of the properties that the violation breaks
-	becameLeader bool   // the node announced that it is the leader
-	committed    bool   // the node decided to commit a transaction
+	// violation describes a failure in this step: the node panicked, acknowledged data that it had
+	// not fsynced, or deviated from the protocol's specification.
+	violation i18n.Message
+	// hits is a bit set of the properties that this failure violates.
+	hits         uint64
+	becameLeader bool // the node announced that it is the leader
+	committed    bool // the node decided to commit a transaction
 	// timers has a bit for each timer that fired, was set or was canceled, for the fairness
 	// constraints of the liveness check.
 	timers uint64
@@ -118,10 +123,11 @@ func (m *Model) packSend(e protocols.Send) packedSend {
 // to returns the receiver of the message.
 func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> detailBits) }
 
-// message returns the ID of the message that is sent.
+// message returns the number under which the model checker has stored the message to be sent.
 func (s packedSend) message() uint32 { return uint32(s) & (1<<detailBits - 1) }
 
-// send returns the message with index i that the node sent, or 0 if it sent fewer messages.
+// send returns the i-th message, counted from 0, that a node sent while it handled one event. It
+// returns 0 if the node sent no more than i messages.
 func (o *transition) send(i int) packedSend {
 	switch {
 	case i < len(o.sends):
@@ -172,8 +178,8 @@ func (m *Model) internNode(c *nodeState) uint32 {
 	return word
 }
 
-// nodeOf returns the state of a node, given the node's entry in the vector that encodes a model
-// state.
+// nodeOf returns the state of one node. A model state is a slice of uint32 with one element for
+// each node, which refers to that node's separately stored state. The argument is such an element.
 func (m *Model) nodeOf(word uint32) *nodeState { return m.nodeStates.At(word >> nodeFlagBits) }
 
 // shiftNumber shifts an ID left to make room for the given number of flag bits. It panics if the
@@ -228,12 +234,13 @@ func inputKey(a input) uint32 {
 	return key
 }
 
-// detailBits is the number of bits that a packed cache key has for the ID of a message, a timer or
-// a request.
+// detailBits is the width of one field in the integer key under which the model caches a node's
+// response to an event. The field holds the ID of the event's message, timer or client request.
 const detailBits = 24
 
-// mustFitDetail returns the ID of a message, a timer or a request unchanged. It panics if the ID is
-// too large for its field in a packed cache key.
+// mustFitDetail checks that the ID of a message, a timer or a request is small enough, and returns
+// it unchanged. The model checker packs such IDs into a few bits of the keys under which it caches
+// transitions. mustFitDetail panics if the ID does not fit.
 func mustFitDetail(detail uint32) uint32 {
 	if detail >= 1<<detailBits {
 		panic("nodes: too many distinct messages for a cache key")
@@ -331,9 +338,10 @@ func (m *Model) replacementDisk(c *nodeState, variant int) protocols.Disk {
 	return protocols.Disk{}
 }
 
-// stepNode lets node c handle one event. It applies the effects to the node's timers and disk, and
-// records its messages and replies in o. It appends to emitted the notes with which the node
-// reports milestones, such as winning an election, and returns the extended slice.
+// stepNode lets a node handle one event, and updates the node's state c, including its timers and
+// disk. The messages and replies that the node sends are recorded in o. The notes with which it
+// reports milestones, such as winning an election, are appended to the slice emitted, and the
+// extended slice is returned.
 func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emitted []protocols.Note) []protocols.Note {
 	var effects, sent protocols.Effects
 	var failure string
@@ -382,8 +390,9 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 	return emitted
 }
 
-// checkDurableClaim records a violation in o if a node sends a message, such as a vote or an
-// acknowledgement, that promises something which the node has not yet synced to disk.
+// checkDurableClaim checks a message that a node sends, such as a vote or an acknowledgement. If
+// the message claims something that the node has not yet synced to disk, a violation is recorded. c
+// is the node's state, and the violation is stored in o, the result of the node's step.
 func (m *Model) checkDurableClaim(c *nodeState, message protocols.Message, o *transition) {
 	claim, ok := message.(protocols.DurableClaim)
 	if !ok || !o.violation.IsZero() {
@@ -428,12 +437,13 @@ func (m *Model) internReply(e protocols.Reply) uint32 {
 	return internEncoded(m, &m.replies, e, func() protocols.Reply { return e })
 }
 
-// keyBuffers holds scratch buffers for canonical encodings, most of which are only looked up and
-// then discarded.
+// keyBuffers is a pool of scratch buffers for encoding values, such as node states, into lookup
+// keys. Most keys are discarded after one lookup.
 var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// memoryPerKeyByte estimates how many bytes of memory a value takes for each byte of its canonical
-// encoding.
+// memoryPerKeyByte estimates how many bytes of memory a stored value, such as a node's state, takes
+// for each byte of its binary encoding. That encoding is the key under which the model checker
+// looks the value up.
 const memoryPerKeyByte = 5
 
 // internEncoded returns the ID of value in interner, where it is looked up by its canonical

@@ -18,13 +18,13 @@ import (
 // If Budgets.Edits is positive, a crashed node may restart with a newer version and an edited
 // configuration.
 
-// configEdit returns the upgrade that the search applies when it restarts node id with an edited
-// configuration. The node gets a newer software version. It also gets new values for those
-// parameters that may differ between nodes and are still at their defaults.
+// configEdit returns the configuration change that the model checker applies when it simulates an
+// upgrade of the given node. The node gets a newer software version. It also gets new values for
+// those parameters that may differ between nodes and are still at their defaults.
 //
-// Other edits are not explored, because they only keep the node down or cut it off, which crashes
-// and partitions already cover. The exception is the peer list, which is edited if
-// Config.SkipConfigCheck lets the node boot with a wrong one.
+// Other changes are not explored: they would only keep the node down or cut it off, which crashes
+// and partitions already cover. The exception is the node's list of peers, which is changed if
+// Config.SkipConfigCheck lets the node boot with a wrong list.
 func (m *Model) configEdit(id protocols.NodeID) sim.Edit {
 	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
 	for _, p := range m.config.Protocol.Parameters {
@@ -84,8 +84,8 @@ func (m *Model) clientCount() int {
 // in which node i+1 is bit i.
 type operatorView struct{ current, wanted uint8 }
 
-// withoutRequest returns a copy that keeps the current membership and forgets the requested one,
-// for when a request for a membership change has ended.
+// withoutRequest returns the state of the modelled administrator after a request for a membership
+// change has ended. The result has the current membership of e, but no requested one.
 func (e operatorView) withoutRequest() operatorView { return operatorView{current: e.current} }
 
 // memberBits returns a membership as a bit set. An empty list stands for all servers.
@@ -111,8 +111,8 @@ func membersOf(set uint8) (ids []protocols.NodeID) {
 	return ids
 }
 
-// command returns the command that a client's request carries: one of the client's configured
-// commands, or a membership change.
+// command returns the command in a, a client request that is about to reach a node in the model. It
+// is one of the commands configured for that client, or a membership change.
 func (m *Model) command(a input) protocols.Command {
 	if int(a.client)-1 == m.operator {
 		return protocols.Reconfigure{Members: membersOf(a.members)}

@@ -15,16 +15,17 @@ import (
 	"quorumlab/sim"
 )
 
-// Prefix is a simulated run whose final state is the start of a search. The model takes over the
-// nodes, disks, clocks, packets and open requests as they are, and the invariants and the client
-// history include all steps of the run. A paused node may continue at any time.
+// Prefix describes a simulated run from whose final state the model checker starts its search. The
+// search takes over the nodes, disks, clocks, packets in flight and unanswered requests. The
+// invariants and the client history cover the simulated steps as well as the explored ones. A node
+// that is paused when the simulation ends may resume at any point of the search.
 type Prefix struct {
 	// Simulate executes the run, passes each step to the observer, and returns the final world. The
 	// model calls it several times, and each call must produce the same run in a new world. If a
 	// node fails, Simulate returns the world together with the *sim.Failure.
 	Simulate func(sim.Observer) (*sim.World, error)
-	// MaxClients is how many clients may invoke further operations during the search. The model
-	// takes the first clients whose scripts are not finished.
+	// MaxClients is how many clients may invoke further operations during the search. The first
+	// clients that still have planned operations are chosen.
 	MaxClients int
 	// MaxOperations is how many further operations each of these clients may invoke.
 	MaxOperations int
@@ -37,7 +38,8 @@ type StartError struct {
 	Reason string
 }
 
-// Error says why the search cannot start from the end of the simulated run.
+// Error says why the final state of a simulation cannot be used as the model checker's initial
+// state.
 func (e *StartError) Error() string { return e.Reason + ", which the model checker cannot represent" }
 
 // startErrorf returns the error for a simulated run from whose final state the model checker cannot
@@ -74,8 +76,9 @@ type prefixRecord struct {
 	slowNodes, slowDisks []protocols.NodeID
 }
 
-// simulatePrefix executes the simulated run that leads to the start of the search, and returns its
-// final state. It returns a node's panic separately from other errors.
+// simulatePrefix runs the simulation that leads to the model checker's start state, and returns the
+// simulated cluster in that state. It calls `observe` for each step. If a node panics, the second
+// result describes the panic; the third is for all other errors.
 func (m *Model) simulatePrefix(observe observerFunc) (*sim.World, *sim.Failure, error) {
 	w, err := m.config.Prefix.Simulate(observe)
 	if failure, ok := errors.AsType[*sim.Failure](err); ok {
@@ -154,9 +157,10 @@ func lateCalls(w *sim.World, client *sim.Client) (calls []sim.Call) {
 	return calls
 }
 
-// finishPrefix brings the simulator, at the end of the run that precedes the search, into a state
-// that the model can represent. It resumes paused nodes, and completes the fsyncs and replies that
-// take no time in the model.
+// finishPrefix runs at the end of the simulation that leads to the model checker's start state. It
+// brings the simulated cluster w into a state that the model can represent: it resumes paused
+// nodes, and completes the pending fsyncs and replies that the model treats as instantaneous. The
+// callback `apply` must execute each such event or fault in w.
 func (m *Model) finishPrefix(w *sim.World, apply func(sim.Choice, *sim.Fault)) {
 	for i := range w.Nodes {
 		if w.Nodes[i].Paused {
@@ -166,16 +170,18 @@ func (m *Model) finishPrefix(w *sim.World, apply func(sim.Choice, *sim.Fault)) {
 	m.replayInstantEvents(w, make([]uint32, m.Width()), apply)
 }
 
-// prefixImporter observes the simulated run that precedes the search, and collects the parts of the
-// search's start state that the simulator's final state does not contain.
+// prefixImporter lets model checking start from the final state of a simulation. It observes the
+// simulation's steps, and collects the facts that the model checker needs but the simulator's final
+// state lacks.
 type prefixImporter struct {
 	*Model
-	// tracked[i] holds, for node i+1, its state in the protocol's specification and its disk
-	// contents before the last fsync.
+	// tracked[i] holds two things about node i+1: the corresponding state of the protocol's formal
+	// specification, and the node's disk contents before its last fsync.
 	tracked []nodeState
 	// lastDurable[i] holds the disk contents of node i+1 after its latest fsync, boot or crash.
 	lastDurable []protocols.Disk
-	// violations collects the violations that single steps have committed.
+	// violations collects the errors that can be seen in a single step of a node, without the rest
+	// of the run.
 	violations transition
 	// members is the cluster membership after the latest confirmed membership change.
 	members []protocols.NodeID
@@ -218,8 +224,9 @@ func (m *Model) importPrefix() error {
 	return nil
 }
 
-// observeStep records what the invariants and the client history need to know about one step of the
-// simulated run that precedes the search.
+// observeStep is called for each step of a simulation whose final state will be the model checker's
+// initial state. It records the step for the invariant checkers and the client history, so that
+// model checking can continue both.
 func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 	p.prefixSteps++
 	kind := step.Choice.Kind
@@ -242,9 +249,10 @@ func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observeFault is called for each fault in the simulated run that precedes the search. It remembers
-// those that cannot be read from the simulator's final state: a crash that is set for a future
-// fsync, an edited configuration, a lost disk, and slow nodes and disks.
+// observeFault is called for each fault in the simulation that leads to the model checker's start
+// state. It remembers the faults that cannot be inferred from the simulator's final state: a crash
+// that will happen at a future fsync, an edited configuration, a lost disk, and slow nodes and
+// disks.
 func (p *prefixImporter) observeFault(f *sim.Fault) {
 	switch f.Kind {
 	case sim.CrashAtSync:
@@ -270,8 +278,9 @@ func updateSlowNodes(slow []protocols.NodeID, f *sim.Fault) []protocols.NodeID {
 	return slow
 }
 
-// observeNode checks one event that machine, a simulated node, handled in the run that precedes the
-// search. It applies the same checks as the search does to its own transitions.
+// observeNode checks one step of a simulated node (machine). The model checker can start from a
+// state that a simulation has reached. The steps of that simulation get the same checks here as the
+// steps that the model checker explores.
 func (p *prefixImporter) observeNode(machine *sim.Machine, step *sim.Step) {
 	c := &p.tracked[machine.ID-1]
 	c.ID, c.Node, c.Disk = machine.ID, machine.Node, machine.Disk
@@ -299,8 +308,9 @@ func (p *prefixImporter) observeNode(machine *sim.Machine, step *sim.Step) {
 	}
 }
 
-// observeClient adds the invocation or the return of an operation to the client history of the
-// simulated run that precedes the search.
+// observeClient records that a client has invoked an operation or got its result. It observes the
+// simulation that leads up to the model checker's initial state, and builds the history of client
+// operations that the search continues.
 func (p *prefixImporter) observeClient(w *sim.World, c *sim.ClientStep) {
 	if change, ok := c.Command.(protocols.Reconfigure); ok && c.Outcome == sim.OK {
 		p.members = change.Members
@@ -352,8 +362,9 @@ func (p *prefixImporter) importNodes(w *sim.World, s *mutableState) (err error) 
 	return err
 }
 
-// importLinks copies the simulator's packets in flight, and any partition that isolates a node,
-// into s, the start state of the search.
+// importLinks copies the network's state from the simulated cluster w into s, the state from which
+// the model checker will search. It copies the packets in flight, and any partition that isolates a
+// node.
 func (p *prefixImporter) importLinks(w *sim.World, s *mutableState) (err error) {
 	var cut []network.Pair
 	for _, link := range network.All(p.nodeCount) {
@@ -409,8 +420,9 @@ func (p *prefixImporter) importClients(w *sim.World, s *mutableState) (err error
 	return err
 }
 
-// importCall records in c how far the simulated client request with the given ID has got: on its
-// way to the node, being handled, answered or lost.
+// importCall copies the progress of one client request from the simulator w into c, the model
+// checker's state of that client. id is the simulator's ID for the request. The request may be on
+// its way to the node, being handled, answered or lost.
 func (p *prefixImporter) importCall(c *clientState, w *sim.World, id uint64) {
 	at := slices.IndexFunc(w.Calls, func(call sim.Call) bool { return call.ID == id })
 	if at < 0 {

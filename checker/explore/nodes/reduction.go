@@ -93,8 +93,8 @@ func (x *expander) noGlobalEventsLeft() bool {
 	return true
 }
 
-// canUseBudget reports whether a crash, a timer firing or a network fault can still happen at the
-// given running node, within the search's limits on such events.
+// canUseBudget reports whether a crash, a timeout or a network fault can still happen at the given
+// running node. The search allows only a limited number (a budget) of each in one run.
 func (x *expander) canUseBudget(id protocols.NodeID) bool {
 	b := &x.budgets
 	if x.hasBudget(usedCrashes, b.Crashes) || len(x.node(id).Timers) > 0 && x.hasBudget(usedTimers, b.Timers) {
@@ -163,9 +163,9 @@ func (x *expander) abstractIncoming(state []uint32, id, peer protocols.NodeID) {
 	})
 }
 
-// ExpandOthers adds to the buffer b the successors of a state that all nodes and clients except one
-// (the actor) can produce. It reports whether any of these transitions affects that actor, which
-// partial-order reduction needs to know.
+// ExpandOthers adds to the buffer b the successors of a state, leaving out the steps of one node or
+// client, which the parameter actor identifies. It reports whether any of the added steps affects
+// that node or client. Partial-order reduction needs to know this.
 func (x *expander) ExpandOthers(state []uint32, actor int, b *explore.Batch) (touched bool) {
 	x.load(state, b)
 	x.affectsActor = false
@@ -192,8 +192,8 @@ func (x *expander) ExpandOthers(state []uint32, actor int, b *explore.Batch) (to
 	return x.affectsActor
 }
 
-// nextRecipient returns the node that receives a request in the client's next step, or 0 if that
-// step delivers no request.
+// nextRecipient returns the node to which the given client's request is about to be delivered, or 0
+// if the client's next step is not such a delivery. state is the ID of the client's local state.
 func (x *expander) nextRecipient(client int, state uint32) protocols.NodeID {
 	switch c := x.clients.At(state); {
 	case c.phase == phaseRequestInFlight:
@@ -204,8 +204,8 @@ func (x *expander) nextRecipient(client int, state uint32) protocols.NodeID {
 	return 0
 }
 
-// otherClientsActive reports whether any other client has a command that is open or not yet
-// invoked.
+// otherClientsActive reports whether any client other than the one with the given index has an
+// operation that is in progress or still to be started.
 func (x *expander) otherClientsActive(client int) bool {
 	for other := range x.config.Clients {
 		c := x.clients.At(x.current[x.clientWordIndex(other)])
@@ -216,10 +216,11 @@ func (x *expander) otherClientsActive(client int) bool {
 	return false
 }
 
-// checkAffectsFrozen sets x.affectsActor if the step that is being built changes which packets or
-// requests the node x.frozenNode can receive next. Partial-order reduction asks this while it keeps
-// that node idle and explores the steps of the others. checkAffectsFrozen also erases the client
-// history and other irrelevant parts from the successor, so that fewer states are visited.
+// checkAffectsFrozen supports partial-order reduction, which holds one node, x.frozenNode, still
+// and explores the steps of the others to see whether they can affect it. checkAffectsFrozen sets
+// x.affectsActor if the step being generated changes which packets or requests that node can
+// receive next. It also erases from the successor state the parts that do not matter for this
+// question, such as the client history, so that fewer states are visited.
 func (x *expander) checkAffectsFrozen() {
 	id, next := x.frozenNode, x.next.words
 	for _, peer := range x.ids {
@@ -250,11 +251,12 @@ func (x *expander) checkAffectsFrozen() {
 }
 
 // declareActor tells partial-order reduction which actor (node or client) takes the transition that
-// is being generated, and which other actors it affects. kind is the transition's kind, such as
-// kindDeliver, and a and b are the nodes or the client that it involves.
+// is being generated, and which other actors the transition affects. kind is the transition's kind,
+// such as kindDeliver. The parameters a and b identify the nodes or the client involved.
 //
-// Deliveries, fsyncs and requests belong to their node, and invocations and replies to their
-// client. Any other transition gets no actor, so the search treats it as dependent on all others.
+// A delivery, an fsync or the arrival of a request is taken by its node. An invocation or the
+// arrival of a reply is taken by its client. Any other transition gets no actor, so the search
+// treats it as dependent on all others.
 func (x *expander) declareActor(kind, a, b int) {
 	if !x.batch.NeedsActors() {
 		return
@@ -283,14 +285,14 @@ func (x *expander) declareActor(kind, a, b int) {
 	}
 }
 
-// affectedActors tells partial-order reduction which nodes and clients are affected by the step
-// that is being built, which actor takes. It compares the states before and after the step, and
-// returns them as a bit set. isLocal is false if the step changes another node, or a link between
-// two other nodes.
+// affectedActors tells partial-order reduction which processes (nodes and clients) are affected by
+// the step being generated. actor is the process that takes the step. The result touched is a bit
+// set of the affected processes, found by comparing the states before and after the step. isLocal
+// is false if the step changes another node, or a link between two other nodes.
 //
-// Sending a message does not affect the receiver, because the message queues behind those that it
-// can already receive. Replies of different nodes never conflict, because a client waits at one
-// node only.
+// Sending a message does not count as affecting the receiver, because the message queues behind
+// earlier ones. Replies from different nodes to one client never conflict, because a client waits
+// for only one node at a time.
 func (x *expander) affectedActors(actor int) (touched uint32, isLocal bool) {
 	now, next := x.current, x.next.words
 	for i := range x.nodeCount {

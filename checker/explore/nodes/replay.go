@@ -30,10 +30,10 @@ func (f observerFunc) Observe(w *sim.World, step *sim.Step) { f(w, step) }
 // ignoreStep is an observer of simulator steps that does nothing.
 func ignoreStep(*sim.World, *sim.Step) {}
 
-// replayObserved repeats a path of the model in the simulator, and checks that the model and the
-// simulator agree. It passes each simulator event to observe, numbered like the path's transitions;
-// events before the start of the search have the number 0. If the path ends with a node's panic, it
-// returns that failure.
+// replayObserved repeats a path that the model checker found in the simulator, and checks that the
+// model and the simulator agree. It passes each simulator event to the callback `observe`. An event
+// carries the number of the path's transition that it belongs to, or 0 if it precedes the start of
+// the search. If the path ends with a node's panic, the first result describes that panic.
 func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.Failure, error) {
 	w, err := m.buildStartWorld(observe)
 	switch {
@@ -48,8 +48,9 @@ func (m *Model) replayObserved(path *explore.Path, observe observerFunc) (*sim.F
 // StartWorld returns a new simulated cluster in the state where the model checker's search starts.
 func (m *Model) StartWorld() (*sim.World, error) { return m.buildStartWorld(ignoreStep) }
 
-// buildStartWorld returns a new simulated cluster in the state where the search starts. It passes
-// the simulator events that lead there to the given observer, all with the number 0.
+// buildStartWorld returns a new simulated cluster in the model checker's initial state, from which
+// a counterexample can be replayed. It passes the simulator events that lead to that state to the
+// given observer, all with the step number 0.
 func (m *Model) buildStartWorld(observe observerFunc) (w *sim.World, err error) {
 	if m.config.Prefix != nil {
 		w, _, err = m.simulatePrefix(func(w *sim.World, step *sim.Step) {
@@ -94,9 +95,10 @@ func (m *Model) bootAll(w *sim.World, apply func(sim.Choice, *sim.Fault)) {
 	}
 }
 
-// adaptClients makes the simulator's clients behave like those of the model: no partition affects
-// them, and they retry without end in a liveness check. It also adds the client that requests
-// membership changes, if the model has one.
+// adaptClients prepares the simulated cluster w for replaying a path of the model checker, by
+// making its clients behave like the model's. Partitions do not affect them, and in a liveness
+// check they retry forever. It also adds the client that requests membership changes, if the model
+// has one.
 func (m *Model) adaptClients(w *sim.World) {
 	if added := m.setup.Clients[min(len(w.Clients), len(m.setup.Clients)):]; m.operator >= 0 {
 		w.Clients = append(w.Clients, added...)
@@ -114,12 +116,13 @@ func (m *Model) simClient(w *sim.World, client int) *sim.Client {
 	return &w.Clients[m.config.Clients[client].id-1]
 }
 
-// ReplayStep makes the simulator w take the model checker's step that label identifies. It passes
-// each event or fault of the step to apply, which must carry it out in w.
+// ReplayStep repeats one step of the model checker in the simulated cluster w. label identifies the
+// step. ReplayStep translates it into simulator events and faults, and passes each to the callback
+// `apply`, which must execute it in w.
 //
-// stateBefore and stateAfter are the model states before and after the step. Pass a nil stateAfter
-// for a step between boot and the start of the search; fsyncs are then left pending, because there
-// they are steps of their own.
+// stateBefore and stateAfter are the model's states around the step. stateAfter must be nil for the
+// setup steps that lead from boot to the state where the search starts. ReplayStep then leaves
+// fsyncs pending, because during setup each fsync is a separate step.
 func (m *Model) ReplayStep(w *sim.World, label explore.Label, stateBefore, stateAfter []uint32, apply func(sim.Choice, *sim.Fault)) error {
 	if err := m.replayMainPart(w, label, stateBefore, apply); err != nil {
 		return err
@@ -132,8 +135,10 @@ func (m *Model) ReplayStep(w *sim.World, label explore.Label, stateBefore, state
 	return nil
 }
 
-// replayPathStep repeats step i of a path in the simulator. The path may also be the one that leads
-// from boot to the start of the search.
+// replayPathStep makes the simulator w repeat step i of path, a sequence of the model checker's
+// steps. path is either one that the search found, or m.warmUp, which leads from the boot of the
+// nodes to the state where the search starts. The callback apply carries out an event or a fault in
+// w.
 func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, apply func(sim.Choice, *sim.Fault)) error {
 	if path == m.warmUp {
 		return m.ReplayStep(w, path.Steps[i], path.States[i], nil, apply)
@@ -141,10 +146,11 @@ func (m *Model) replayPathStep(w *sim.World, path *explore.Path, i int, apply fu
 	return m.ReplayStep(w, path.Steps[i], path.States[i], path.States[i+1], apply)
 }
 
-// replayMainPart makes the simulator w take the main event of the model step that label identifies,
-// such as a delivery or a crash. It leaves out the replies and fsyncs that the model completes
-// instantly in the same step. stateBefore is the model state before the step, and apply carries out
-// each event or fault in w.
+// replayMainPart repeats the first event of a model checker's step in the simulator w. One such
+// step consists of a main event, such as a delivery or a crash, and any replies and fsyncs that
+// follow instantly; only the main event is repeated here. label identifies the step, and
+// stateBefore is the model state in which it was taken. The callback apply carries out an event or
+// a fault in w.
 func (m *Model) replayMainPart(w *sim.World, label explore.Label, stateBefore []uint32, apply func(sim.Choice, *sim.Fault)) error {
 	switch label.Kind() {
 	case kindRetry:
@@ -195,8 +201,9 @@ func (m *Model) replayInstantEvents(w *sim.World, stateAfter []uint32, apply fun
 	}
 }
 
-// replayPath repeats a path of the model in a simulated cluster, which must be in the path's first
-// state. If the path ends with a node's panic, it returns that failure.
+// replayPath repeats a path that the model checker found in the simulated cluster w, which must be
+// in the path's first state. It calls `observe` for each simulator step. If the path ends with a
+// node's panic, the first result describes that panic.
 func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFunc) (*sim.Failure, error) {
 	if err := m.compareWithWorld(w, path.States[0]); err != nil {
 		return nil, fmt.Errorf("the model and the simulator disagree at the start: %w", err)

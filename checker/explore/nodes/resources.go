@@ -31,9 +31,9 @@ func (m *Model) preservesBalances(state []uint32) bool {
 	return m.clientCount() > 0
 }
 
-// resourceOf returns the transactional data (account balances and locks) of a participant in a
-// commit protocol. nodeStateID identifies the node's interned state. It returns nil if the node is
-// down or is not a participant.
+// resourceOf returns the account balances and locks of a node that is a participant in a commit
+// protocol. nodeStateID is the number under which the model checker has stored the node's state.
+// The result is nil if the node is down or is not a participant.
 func (m *Model) resourceOf(nodeStateID uint32) commit.Resource {
 	if participant, ok := protocols.As[commit.Participant](m.nodeOf(nodeStateID).Node); ok {
 		return participant.Resource()
@@ -41,10 +41,11 @@ func (m *Model) resourceOf(nodeStateID uint32) commit.Resource {
 	return nil
 }
 
-// queryResource calls compute on a commit participant's transactional data (account balances and
-// locks), and caches the result. nodeStateID identifies the participant's interned state. The cache
-// key also includes queryKind, such as queryLocks, and transaction, which is 0 if the query
-// concerns no transaction.
+// queryResource returns a number that is derived from the account balances and locks of a
+// participant in a commit protocol, and caches it. The function `compute` derives the number if it
+// is not cached yet. The other arguments form the cache key. nodeStateID is the number under which
+// the participant's state is stored. queryKind says what is computed, such as queryLocks. The
+// transaction's ID is 0 if the query concerns no transaction.
 func (m *Model) queryResource(nodeStateID uint32, queryKind uint32, transaction uint64, compute func(commit.Resource) int64) int64 {
 	return int64(int32(m.resourceCache.GetOrCompute(nodeStateID, m.transactions.Intern(transaction)<<2|queryKind, func() uint32 {
 		value := compute(m.resourceOf(nodeStateID))
@@ -55,8 +56,10 @@ func (m *Model) queryResource(nodeStateID uint32, queryKind uint32, transaction 
 	})))
 }
 
-// The questions about a commit participant whose answers are cached: its total balance, the amount
-// that a transaction has yet to apply, and the number of locks that a transaction holds.
+// These constants identify the queries whose results the model checker caches for a participant in
+// an atomic commit protocol. The test workload transfers money between accounts. The queries ask
+// for the sum of the participant's accounts, the amount that a transaction has yet to apply to
+// them, and the number of locks that a transaction holds.
 const (
 	queryBalance uint32 = iota
 	queryPending

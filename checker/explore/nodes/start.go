@@ -35,8 +35,8 @@ const maxElectionTimers = 1000
 // search. It has no faults, allows every order of events, and lets any number of timers fire.
 type warmUpModel struct{ *Model }
 
-// Expander returns a generator of successor states for the fault-free run from boot to the start of
-// the search.
+// Expander returns the generator of successor states for the warm-up: the fault-free steps that
+// take the cluster from boot to the state in which the model checker's search starts.
 func (m warmUpModel) Expander() explore.Expander {
 	return &expander{Model: m.Model, properties: m.checkedProperties(), inWarmUp: true}
 }
@@ -109,9 +109,9 @@ func nextTimer(enabledSteps []explore.Label, afterNode int) int {
 	return firstFrom(0)
 }
 
-// completeInFlight extends the run that leads to the start of the search until no message or fsync
-// is in flight, always taking the first possible step. It returns an error if that takes too many
-// steps.
+// completeInFlight brings the cluster to rest before the model checker's search starts. It keeps
+// taking the first possible step, until no message or fsync is in flight. It returns an error if
+// that takes too many steps.
 func (m *Model) completeInFlight(stepper *explore.Stepper) error {
 	for len(m.warmUp.Steps) < maxWarmUpSteps {
 		next, labels := stepper.Successors(m.startState())

@@ -42,7 +42,8 @@ type stepKind struct {
 	isRoutine bool
 }
 
-// kinds holds the name of each kind of model step, and whether it belongs to normal operation.
+// kinds describes each kind of step that the model checker can take, such as a delivery or a crash.
+// It gives the kind's name, and says whether such steps belong to normal operation.
 var kinds = [kindCount]stepKind{
 	kindDeliver:         {"deliver", true},
 	kindDisconnect:      {"disconnect", true},
@@ -67,8 +68,9 @@ var kinds = [kindCount]stepKind{
 	kindTimePasses:      {"time passes", false},
 }
 
-// operands unpacks the three numbers that, with its kind, identify a step of the model. For a
-// delivery, for example, a is the sender, b the receiver and c the ID of the message.
+// operands returns the three arguments of the model's step that label encodes. Their meaning
+// depends on the kind of step. For the delivery of a message, a is the sender, b the receiver and c
+// the ID of the message.
 func operands(label explore.Label) (a, b int, c uint32) {
 	return int(label >> 8 & 0xff), int(label >> 16 & 0xff), uint32(label >> 24)
 }

@@ -34,13 +34,13 @@ type Suffixes struct {
 // must carry it out in w.
 type StepTaker func(w *sim.World, apply func(sim.Choice, *sim.Fault)) error
 
-// MaxSuffixes returns from how many explored states, at most, a simulation is run onward to check
-// the properties that need time to pass.
+// MaxSuffixes returns the maximum number of simulations that are started from explored states.
+// These simulations check the properties that depend on time, which the model checker itself lacks.
 func (m *Model) MaxSuffixes() int { return m.config.Suffixes.MaxCount }
 
-// IsQuiescent reports whether no message, fsync or request is in flight in a state, given the list
-// of all steps that are enabled in that state. Faults may be active in a quiescent state, and
-// clients may have commands left.
+// IsQuiescent reports whether a model state has no message, fsync or client request in flight.
+// steps lists all transitions that are enabled in the state. A state can be quiescent although
+// faults are active or clients have commands left to send.
 func (m *Model) IsQuiescent(steps []explore.Label) bool {
 	return !slices.ContainsFunc(steps, completesInFlight)
 }
@@ -50,9 +50,9 @@ func completesInFlight(l explore.Label) bool {
 	return kinds[l.Kind()].isRoutine && l.Kind() != kindInvoke
 }
 
-// SimulateSuffix replays an explored path in the simulator, and lets the simulation run on to the
-// end of the test scenario. It returns the verdicts on the whole run, or none if the path ends with
-// a panic.
+// SimulateSuffix replays in the simulator a sequence of steps that the model checker has explored,
+// and then lets the simulation run on to the end of the test scenario. It returns the verdict on
+// each property for the whole run, or no verdicts if the path ends with a node's panic.
 func (m *Model) SimulateSuffix(ctx context.Context, path *explore.Path) ([]verdict.Verdict, error) {
 	if m.hasPanicked(path.States[len(path.Steps)]) {
 		return nil, nil

@@ -21,14 +21,15 @@ type Scheduler string
 const (
 	// Uniform picks any of the steps with equal chance.
 	Uniform Scheduler = "uniform"
-	// PCT is probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010): actors
-	// have random priorities, the highest enabled one steps, and at Depth-1 random points
-	// of the walk the running actor drops to the lowest priority. With n actors and k
-	// steps, a walk finds a bug of that depth with probability at least 1/(n·k^(Depth-1)),
-	// if an actor never has more than one step to choose from.
+	// PCT is probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010). The processes get
+	// random priorities, and the highest one that can take a step does so. At Depth-1 random points
+	// of the walk, where Depth is an option, the running process drops to the lowest priority. With
+	// n processes and k steps, a walk finds a bug that needs Depth ordering constraints with
+	// probability at least 1/(n·k^(Depth-1)), if a process never has more than one step to choose
+	// from.
 	PCT Scheduler = "pct"
-	// Delay is delay bounding (Emmi, Qadeer and Rakamaric, POPL 2011). The actors run round robin,
-	// and at Depth random steps the next actor is skipped.
+	// Delay is delay bounding (Emmi, Qadeer and Rakamaric, POPL 2011). The processes run round
+	// robin. At a few random steps, as many as the option Depth says, the next process is skipped.
 	Delay Scheduler = "delay"
 )
 
@@ -39,7 +40,9 @@ func Schedulers() []string { return []string{string(Uniform), string(PCT), strin
 type Options struct {
 	// Scheduler chooses the steps.
 	Scheduler Scheduler
-	// Depth is the bug depth for PCT, or the number of delays for Delay. It must be at least 1.
+	// Depth is the parameter of the scheduler, and must be at least 1. For PCT (probabilistic
+	// concurrency testing) it is the bug depth, the number of ordering constraints that a bug
+	// needs. For Delay (delay-bounded scheduling) it is the number of delays in a walk.
 	Depth int
 	// Walks is the number of walks.
 	Walks int
@@ -49,7 +52,8 @@ type Options struct {
 	Seed uint64
 	// StopAtViolation ends the series after the first walk that violates a property.
 	StopAtViolation bool
-	// MaxMemory limits the bytes that the model interns. 0 means no limit.
+	// MaxMemory limits the memory, in bytes, of the tables in which the model stores the parts of
+	// its states. 0 means no limit.
 	MaxMemory uint64
 	// Progress, if not nil, is called after each walk.
 	Progress func(walks int, steps uint64)
@@ -100,11 +104,13 @@ type walker struct {
 	// random is the state of the pseudorandom generator.
 	random uint64
 
-	// priorities holds each actor's PCT priority. The enabled actor with the highest priority runs.
+	// priorities holds the priority of each actor (process) under the scheduler PCT, probabilistic
+	// concurrency testing. The enabled actor with the highest priority runs.
 	priorities []int
 	// lowest is the priority of the actor that PCT demoted last.
 	lowest int
-	// nextActor is the actor whose turn it is under the Delay scheduler.
+	// nextActor is the process whose turn it is under the scheduler Delay, which runs the processes
+	// round-robin and occasionally skips one.
 	nextActor int
 	// changePoints holds the steps at which the scheduler demotes or skips the actor that would
 	// run.
@@ -149,9 +155,10 @@ func (w *walker) walk(r *explore.Result) {
 	}
 }
 
-// checkState evaluates the model's properties in lastState, the end of path. If an invariant is
-// violated or a goal is reached there, it stores path in r as a counterexample or example. An
-// earlier path for that property is kept if it is at least as short.
+// checkState evaluates the model's properties in lastState, the state at the end of the given path.
+// If that state violates an invariant, the path is stored in r as a counterexample. If it satisfies
+// a reachability property, the path is stored as an example. An earlier path for the same property
+// is kept if it is at least as short.
 func (w *walker) checkState(r *explore.Result, path *explore.Path, lastState []uint32) {
 	hits := w.expander.Matches(lastState)
 	for i := range r.Findings {
@@ -164,9 +171,10 @@ func (w *walker) checkState(r *explore.Result, path *explore.Path, lastState []u
 	}
 }
 
-// pickStep chooses the next transition of a random walk by the configured strategy, and returns its
-// index in enabledSteps. If demote is true, the process that would run is first given the lowest
-// priority or skipped.
+// pickStep chooses the next transition of a random walk through the model's states, and returns its
+// index in enabledSteps. Some strategies keep running one process until they are told to switch. If
+// demote is true, they switch now: the process that would have run gets the lowest priority, or is
+// skipped.
 func (w *walker) pickStep(enabledSteps []explore.Label, demote bool) int {
 	if w.options.Scheduler == Uniform {
 		return w.randomInt(len(enabledSteps))
@@ -203,9 +211,10 @@ func (w *walker) topActor(enabledSteps []explore.Label) int {
 	return first
 }
 
-// rank returns the scheduling priority of a process (actor). Probabilistic concurrency testing
-// draws it at random on first use. Delay bounding gives the highest priority to the process that is
-// next in round-robin order.
+// rank returns the scheduling priority of the process with the given number in a random walk. With
+// the scheduler PCT (probabilistic concurrency testing), the priority is drawn at random on first
+// use. With the scheduler Delay (delay bounding), the process that is next in round-robin order has
+// the highest priority.
 func (w *walker) rank(actor int) int {
 	if w.options.Scheduler == Delay {
 		if actor < w.nextActor {

@@ -21,8 +21,9 @@ import (
 // after M.
 type CapStrategies struct{ packedModel }
 
-// These are the decisions that a node can make about an open request in the model of the CAP proof:
-// return the old value V0, return the new value V1, or wait.
+// In the model of the CAP theorem's proof, node N1 overwrites the value V0 with V1, and node N2
+// reads the value. These are the decisions that a node can make about its unanswered request:
+// return V0, return V1, or wait.
 const (
 	answerOld = iota
 	answerNew // For N1, this acknowledges the write.
@@ -79,13 +80,15 @@ func (*CapStrategies) Properties() []explore.Property {
 	}
 }
 
-// Initial adds one initial state to the buffer b for each strategy, that is, for each way to decide
-// when and what the two nodes answer.
+// Initial adds the model's initial states to b. The model illustrates the CAP theorem by trying
+// every strategy with which two nodes could answer their clients. There is one initial state for
+// each strategy.
 func (m *CapStrategies) Initial(b *explore.Batch) { m.addStrategies(b, nil) }
 
-// addStrategies adds to the buffer b every strategy that begins with the decisions in decided. A
-// strategy is a vector with one decision, to answer or to wait, for each situation in the CAP
-// proof.
+// addStrategies enumerates candidate algorithms (strategies) for the two nodes in the proof of the
+// CAP theorem. A strategy is a vector with one decision, to answer or to wait, for each situation
+// that a node can be in. addStrategies adds to the buffer b all strategies that have the prefix
+// `decided`.
 func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
 	if len(decided) == capSituations {
 		copy(b.Reserve(), decided)
@@ -100,21 +103,24 @@ func (m *CapStrategies) addStrategies(b *explore.Batch, decided []uint32) {
 // Expand adds nothing, because this model has only initial states and no steps.
 func (*CapStrategies) Expand([]uint32, *explore.Batch) {}
 
-// capRun records what has happened so far in one run of the CAP proof's scenario: a write at one
-// node, a read at the other, a message M about the write, and its acknowledgement.
+// capRun records what has happened so far in one execution of the scenario from the CAP theorem's
+// proof. Node N1 gets a write, and sends a message M about it to node N2. N2 acknowledges M, and
+// gets a read.
 type capRun struct {
 	writeInvoked, mDelivered, ackDelivered, readInvoked bool // what has happened
 	// writeDone is true once N1 has answered the write.
 	writeDone bool
 	// readAfterWrite is true if the write had completed when the read began.
 	readAfterWrite bool
-	// read is the result of the read, or wait if it has none yet.
+	// read is N2's answer to the read, answerOld or answerNew. It is the constant `wait` if N2 has
+	// not answered yet.
 	read int
 }
 
-// Matches checks one strategy, the two nodes' rules for when and what to answer. Bit 0 of the
-// result is set if it is both linearizable and available, which would refute the CAP theorem. Bit 1
-// says that it is linearizable, and bit 2 that it is available.
+// Matches evaluates one candidate algorithm for a register on two nodes that may be partitioned.
+// strategy encodes the algorithm as rules for when and what each node answers. The result is a bit
+// mask. Bit 1 is set if the algorithm is linearizable, and bit 2 if it is available. Bit 0 is set
+// if it is both, which would refute the CAP theorem.
 func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	linearizable, available := m.checkRuns(strategy, capRun{read: wait})
 	var matches uint64
@@ -130,10 +136,11 @@ func (m *CapStrategies) Matches(strategy []uint32) uint64 {
 	return matches
 }
 
-// checkRuns continues r, a partial run of the CAP proof's scenario, in every possible way. strategy
-// holds the rules by which the two nodes answer the read and the write. linearizable says whether
-// all continuations are linearizable. available says whether both requests are answered in every
-// continuation in which the link between the nodes is cut.
+// checkRuns continues r, a partial run of the scenario in the proof of the CAP theorem, in every
+// possible way. The parameter strategy holds the rules by which the two nodes answer the read and
+// the write. The first result says whether all continuations are linearizable. The second says
+// whether both requests are answered in every continuation in which the link between the nodes is
+// cut.
 func (m *CapStrategies) checkRuns(strategy []uint32, r capRun) (linearizable, available bool) {
 	linearizable = r.read != answerOld || !r.readAfterWrite
 	available = !r.writeInvoked || !r.readInvoked || r.ackDelivered || r.writeDone && r.read != wait
@@ -185,8 +192,8 @@ func (m *CapStrategies) DescribeState(strategy []uint32) []string {
 	return lines
 }
 
-// Processes returns the names of the model's processes. There is only a placeholder, because the
-// model has no steps.
+// Processes returns the names of the model's processes. It returns only a placeholder, because this
+// model consists of initial states and has no transitions.
 func (*CapStrategies) Processes() []string { return []string{"cap-strategies"} }
 
 // Actor returns the index of the process that takes a step. It is always 0, because the model has

@@ -90,9 +90,10 @@ func splitPaxosLabel(label explore.Label) (instance, ballot, acceptorOrValue int
 	return int(label >> 8 & 0xff), int(label >> 16 & 0xff), int(label >> 24)
 }
 
-// newPaxosInstance returns a Paxos instance with the acceptors, ballots and quorums that p
-// specifies, which chooses among the named values. The caller must still set the instance's
-// positions in the state vector and the numbers of its processes.
+// newPaxosInstance returns the model of one instance of single-decree Paxos. The parameters p give
+// its acceptors, ballots and quorums, and the second argument names the values that can be
+// proposed. The caller must still set where the instance's variables lie in the encoded state, and
+// which process numbers it uses.
 func newPaxosInstance(p modeldef.Values, values []string) paxosInstance {
 	acceptors := p.Int("acceptors")
 	return paxosInstance{acceptors: acceptors, ballots: p.Int("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
@@ -107,8 +108,9 @@ func (s *paxosInstance) maxBal(state []uint32, acceptor int) int {
 	return int(state[s.word(acceptor)]>>maxBalShift&7) - 1
 }
 
-// msg1b returns 1 plus the vote that an acceptor reported in its 1b message for a ballot, or 0 if
-// it has sent none.
+// msg1b looks up the phase 1b message that an acceptor has sent for a ballot. It returns 0 if there
+// is no such message. Otherwise it returns 1 plus the number that encodes the earlier vote which
+// the message reports.
 func (s *paxosInstance) msg1b(state []uint32, acceptor, ballot int) uint32 {
 	return state[s.word(acceptor)] >> (msg1bShift + 5*ballot) & 31
 }
@@ -134,9 +136,10 @@ func (s *paxosInstance) voters(state []uint32, ballot int) (set uint32) {
 // isMajority reports whether the bit mask set contains a majority of the acceptors.
 func (s *paxosInstance) isMajority(set uint32) bool { return bits.OnesCount32(set) > s.acceptors/2 }
 
-// acceptorsBelow returns the acceptors whose highest promised ballot is below ballot, as a bit mask
-// in two numberings. In byAcceptor, bit i is acceptor i. In byActor, each acceptor has the bit of
-// its process number, which partial-order reduction uses.
+// acceptorsBelow returns the set of acceptors that have promised only ballots lower than the given
+// one. Both results are bit masks of that set. In byAcceptor, bit i stands for acceptor i. In
+// byActor, the bits follow the numbering of all the model's processes that partial-order reduction
+// uses.
 func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (byAcceptor, byActor uint32) {
 	for a := range s.acceptors {
 		if s.maxBal(state, a) < ballot {
@@ -177,12 +180,11 @@ func (s *paxosInstance) expandLeader(state []uint32, ballot int, b *explore.Batc
 	}
 }
 
-// countPhase2a returns, for each value, how many times the model generates the step in which the
-// leader of ballot proposes that value. The duplicates exist only to match the statistics of the
-// TLC model checker.
-//
-// The step is generated once for each quorum whose 1b messages allow the value. In plain Paxos, if
-// several of these messages report the quorum's highest vote, it is generated once for each.
+// countPhase2a returns, for each value, in how many ways the leader of the given ballot can propose
+// that value. The model generates the same successor state that many times, only so that its count
+// of generated states equals that of the TLC model checker. There is one way for each quorum whose
+// 1b messages allow the value. In plain Paxos, a quorum counts once for each of its 1b messages
+// that reports its highest vote.
 func (s *paxosInstance) countPhase2a(state []uint32, ballot int) (ways [maxPaxosValues]int) {
 	for _, quorum := range s.quorums {
 		lowest, highest, votes := ^uint32(0), uint32(0), 0
@@ -236,9 +238,9 @@ func (s *paxosInstance) expandAcceptor(state []uint32, acceptor int, b *explore.
 	}
 }
 
-// canAffectAcceptor reports whether the leader of minBallot or of a higher ballot may still enable
-// a new transition of acceptor, while acceptor does nothing. Partial-order reduction needs to know
-// this.
+// canAffectAcceptor answers a question of partial-order reduction: if the given acceptor takes no
+// step, can a leader still enable a new step for it? Only the leaders of ballots from minBallot up
+// are considered.
 func (s *paxosInstance) canAffectAcceptor(state []uint32, acceptor, minBallot int) bool {
 	promised := s.maxBal(state, acceptor)
 	for ballot := max(promised, minBallot); ballot < s.ballots; ballot++ {
@@ -249,8 +251,9 @@ func (s *paxosInstance) canAffectAcceptor(state []uint32, acceptor, minBallot in
 	return false
 }
 
-// canAffectLeader reports whether the leader of a ballot has not yet proposed, and may still be
-// sent another 1b message while it takes no step. Partial-order reduction needs to know this.
+// canAffectLeader reports whether other processes can still influence what the leader of a ballot
+// proposes. That is so if the leader has not proposed yet, and another 1b message (promise) may be
+// sent to it while it waits. Partial-order reduction needs to know this.
 func (s *paxosInstance) canAffectLeader(state []uint32, ballot int) bool {
 	able, _ := s.acceptorsBelow(state, ballot)
 	return s.msg2a(state, ballot) == 0 && s.hasSent1a(state, ballot) && able != 0

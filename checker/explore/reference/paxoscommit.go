@@ -152,10 +152,11 @@ func (m *PaxosCommit) expandRM(state []uint32, i int, b *explore.Batch) {
 	}
 }
 
-// decide adds to the buffer b the successor states in which Commit or Abort is announced, as often
-// as the TLC model checker generates them. Commit is added once for each way to pick, in every
-// Paxos instance, a ballot and a quorum that chose "prepared". Abort is added once for each ballot
-// and quorum that chose "aborted".
+// decide adds to the buffer b the successor states in which Commit or Abort is announced. It adds
+// duplicates on purpose, so that the count of generated states matches that of the TLC model
+// checker. Commit is added once for each way to pick, in every Paxos instance, a ballot and a
+// quorum that chose "prepared". Abort is added once for each ballot and quorum that chose
+// "aborted".
 func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	commits, aborts := 1, 0
 	for i := range m.instances {
@@ -185,8 +186,9 @@ func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 // announces the decision.
 func (m *PaxosCommit) ActorCount() int { return m.decideActor() + 1 }
 
-// ballotOf takes the number by which partial-order reduction identifies the leader of a ballot. It
-// returns that leader's Paxos instance and ballot.
+// ballotOf returns the Paxos instance and the ballot that a process leads. The argument `actor` is
+// the index of that process; for partial-order reduction, the leader of each ballot is a separate
+// process.
 func (m *PaxosCommit) ballotOf(actor int) (*paxosInstance, int) {
 	s := &m.instances[(actor-m.decisionWord())/(m.ballots-1)]
 	return s, actor - s.leaderActorBase
@@ -211,9 +213,9 @@ func (m *PaxosCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) b
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers reports whether the other processes may still enable a new step of the process
-// numbered actor while it waits. Partial-order reduction needs to know this. The answer follows
-// from the state alone, so no successor states are generated.
+// ExpandOthers answers a question of partial-order reduction: if the process with index actor takes
+// no step, can steps of the other processes enable a new step for it? In this model the answer
+// follows from the state alone, so no successor states are generated.
 func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	switch {
 	case actor < m.rmWord(0):
@@ -228,8 +230,9 @@ func (m *PaxosCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) 
 	return m.canVotesEnableDecide(state)
 }
 
-// canVotesEnableDecide reports whether an acceptor may still send a 2b message that completes a new
-// quorum, and so may give another way to announce Commit or Abort.
+// canVotesEnableDecide reports whether some acceptor may still send a phase 2b message that
+// completes a new quorum. Such a quorum could newly enable the specification's action Decide, which
+// announces Commit or Abort. Partial-order reduction needs to know this.
 func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
 	for i := range m.instances {
 		for s, ballot := &m.instances[i], 0; ballot < m.ballots; ballot++ {
@@ -243,11 +246,10 @@ func (m *PaxosCommit) canVotesEnableDecide(state []uint32) bool {
 	return false
 }
 
-// canDecisionArrive reports whether a new Commit or Abort message may be sent while the resource
-// manager numbered idleRM does nothing.
-//
-// In each Paxos instance, only the resource manager proposes in ballot 0. Leaders of later ballots
-// may propose "aborted" or any value that has a vote.
+// canDecisionArrive reports whether a new Commit or Abort message can still be sent if the resource
+// manager with index idleRM takes no further step. The answer depends on which values can still be
+// chosen in each manager's Paxos instance. Only the manager itself proposes in ballot 0. Leaders of
+// later ballots can propose "aborted", or a value that some acceptor has voted for.
 func (m *PaxosCommit) canDecisionArrive(state []uint32, idleRM int) bool {
 	commits, aborts := true, m.ballots > 1
 	for i := range m.instances {

@@ -76,9 +76,9 @@ func (m *PaxosSpec) Expand(state []uint32, b *explore.Batch) {
 // one for each acceptor, and one for each ballot's leader.
 func (m *PaxosSpec) ActorCount() int { return m.acceptors + m.ballots }
 
-// ExpandActor adds to the buffer b the successors for the enabled steps of one acceptor or leader
-// (actor), for partial-order reduction. It returns false if none of these steps changes the state,
-// as when a message is sent again.
+// ExpandActor adds to the buffer b the successor states for the enabled steps of one process, for
+// partial-order reduction. actor is the index of that process, an acceptor or a leader. The result
+// is false if none of the steps changes the state, as when a message is merely sent again.
 func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor < m.acceptors {
@@ -89,9 +89,10 @@ func (m *PaxosSpec) ExpandActor(state []uint32, actor int, b *explore.Batch) boo
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers reports whether the other processes may still enable a new step of the given
-// acceptor or leader (actor) while it waits. Partial-order reduction needs to know this. The answer
-// follows from the state alone, so it generates no successor states.
+// ExpandOthers tells partial-order reduction whether the other processes can still enable a new
+// step of one process, if that process takes no step itself. actor is the index of that process, an
+// acceptor or a leader. The answer follows from the state alone, so no successor states are
+// generated.
 func (m *PaxosSpec) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.acceptors {
 		return m.canAffectAcceptor(state, actor, 0)

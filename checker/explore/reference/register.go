@@ -27,11 +27,13 @@ type Register struct {
 	envelopes   intern.Set[envelope]
 	actorStates intern.Set[actorState]
 	inboxes     intern.Interner[string, []envelope]
-	// endpoints numbers the pairs of a process's local state and incoming messages. With each pair
-	// it stores where the effects of delivering those messages are in transitions (see
-	// computeTransitions), or 0 until they are computed.
+	// endpoints assigns an ID to each distinct combination of a server's or client's local state
+	// and its inbox. With the ID it stores where, in the field transitions, the results of
+	// delivering the inbox's messages are cached. That location is 0 until computeTransitions has
+	// run.
 	endpoints intern.Interner[endpoint, atomic.Uint64]
-	outcomes  intern.Interner[delivery, outcome]
+	// outcomes caches what a message handler does for a given local state and message.
+	outcomes intern.Interner[delivery, outcome]
 	// histories stores with each history whether it is linearizable.
 	histories intern.Interner[history, bool]
 	// sendCache caches the results of addInFlight, which adds a message to a process's inbox.
@@ -41,7 +43,8 @@ type Register struct {
 
 	// transitionsLock guards additions to transitions.
 	transitionsLock intern.SpinLock
-	transitions     intern.Arena[transition]
+	// transitions holds the cached results of message deliveries.
+	transitions intern.Arena[transition]
 }
 
 // protocol is the algorithm that the servers run in the read/write register model: a single copy
@@ -65,9 +68,10 @@ type protocol interface {
 // shifted left by endpointFlagBits to make room for flags.
 type endpoint struct{ state, inbox uint32 }
 
-// These constants describe the low bits of the number that stands for the set of messages in flight
-// to one server or client. Those bits hold flags about the messages, and endpointFlagBits says how
-// many there are.
+// The model represents the set of messages in flight to one server or client by a number. The low
+// bits of that number hold flags about the messages, so that properties can be checked without
+// looking at them. flagValueChosen is the only flag, and endpointFlagBits is the number of flag
+// bits.
 const (
 	// flagValueChosen says that a reply to a read, carrying a written value, is in flight to the
 	// process.
@@ -101,8 +105,8 @@ type outcome struct {
 	sent  []outgoing
 }
 
-// outgoing is a message that a handler sent: its receiver, and the number under which the message
-// is interned.
+// outgoing is a message that a server or client of the register model has sent. The field `to` is
+// the receiver, and `envelope` is the number under which the model has stored the message.
 type outgoing struct{ to, envelope uint32 }
 
 // newRegister returns a model of a read/write register whose servers run the given protocol. The
@@ -244,10 +248,9 @@ func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 	return m.endpoints.Intern(s, 0, func() (moves atomic.Uint64) { return })
 }
 
-// transitionsAt returns the cached effects of delivering each of the messages that one server or
-// client can receive next. They are the count elements of m.transitions from index first on, and
-// are computed on first use. endpointID is the number of the receiver's local state and inbox in
-// m.endpoints.
+// transitionsAt returns the range m.transitions[first:first+count], which caches the result of
+// delivering each message that one server or client can receive next. The results are computed on
+// first use. endpointID is the ID, in m.endpoints, of that receiver's local state and inbox.
 func (m *Register) transitionsAt(endpointID uint32) (first, count uint32) {
 	known := m.endpoints.Ref(endpointID)
 	moves := known.Load()
@@ -258,10 +261,10 @@ func (m *Register) transitionsAt(endpointID uint32) (first, count uint32) {
 	return uint32(moves>>16 - 1), uint32(moves & 0xffff)
 }
 
-// computeTransitions works out the effect of each message that can be delivered to receiver, a
-// server or client with its inbox, and appends the effects to m.transitions. The result locates the
-// appended effects: the low 16 bits hold their count, and the higher bits hold 1 plus the index of
-// the first.
+// computeTransitions works out what happens when each deliverable message reaches one server or
+// client, and appends these transitions to m.transitions. The argument holds that receiver's state
+// and the messages in flight to it. The result says where the new transitions are: its low 16 bits
+// hold their count, and its higher bits hold 1 plus the index of the first.
 func (m *Register) computeTransitions(receiver endpoint) uint64 {
 	box := m.inboxOf(receiver)
 	var found []transition
@@ -284,8 +287,9 @@ func (m *Register) computeTransitions(receiver endpoint) uint64 {
 	return (first+1)<<16 | uint64(len(found))
 }
 
-// internOutcome returns the ID in m.outcomes of the result of handling the message e. stateID
-// identifies the receiver's interned local state. The message handler runs only on first use.
+// internOutcome works out what a server or client does when it receives the message e, and returns
+// the ID under which m.outcomes stores that result. stateID identifies the receiver's local state.
+// Results are cached, so the message handler runs only once for each state and message.
 func (m *Register) internOutcome(stateID uint32, e envelope) uint32 {
 	envelopeID := m.envelopes.Intern(e)
 	const sentBytes = 16 // bytes
@@ -325,9 +329,10 @@ func (m *Register) internHistory(h history) uint32 {
 	return m.histories.Intern(h, 0, h.isLinearizable)
 }
 
-// record adds a completed operation to the interned history of client operations historyID, and
-// returns the ID of the extended history. event encodes the client, the operation's result, and
-// whether the client then invokes a read.
+// record appends a completed operation to a history of client operations. Each distinct history is
+// stored once under a number: historyID is the number of the old history, and the result is that of
+// the extended one. The argument `event` packs the client, the operation's result, and whether the
+// client then invokes a read.
 func (m *Register) record(historyID, event uint32) uint32 {
 	return m.historyCache.GetOrCompute(historyID, event, func() uint32 {
 		h, client := m.histories.Key(historyID), int(event&0xff)

@@ -31,17 +31,17 @@ const (
 // kinds returns the names of the messages that ABD servers send to each other.
 func (abd) kinds() []string { return []string{"Query", "AckQuery", "Record", "AckRecord"} }
 
-// stampBits is the size of a stamp, a register value packed with its ABD sequence number (clock,
-// server). The sequence number is in the high bits, so a newer stamp is greater. In a message, a
-// stamp takes the place of the plain value.
+// stampBits is the number of bits in a stamp. A stamp packs a register's value together with its
+// timestamp in the ABD algorithm, a pair (clock, server). The timestamp is in the high bits, so a
+// newer stamp is a greater number. Messages carry a stamp in their field for the value.
 const stampBits = 31
 
 // stamp returns the register value that an ABD message carries, packed together with its sequence
 // number.
 func (e envelope) stamp() uint32 { return e.field(requestBits, stampBits) }
 
-// stampOf packs an ABD sequence number (clock, server) and a register value into one number, which
-// is greater for a newer value.
+// stampOf packs a register value and its timestamp in the Attiya, Bar-Noy and Dolev (ABD) algorithm
+// into one number. The timestamp is the pair (clock, server). A newer value gets a greater number.
 func stampOf(clock uint32, server int, value uint32) uint32 {
 	return (clock<<actorBits|uint32(server))<<valueBits | value
 }
@@ -50,9 +50,11 @@ func stampOf(clock uint32, server int, value uint32) uint32 {
 // Paxos ballot.
 func valueOf(stamp uint32) uint32 { return stamp & (1<<valueBits - 1) }
 
-// abdServer is the state of a server of the ABD register. The field newest holds its copy of the
-// value, packed with the sequence number. The other fields belong to the client operation that it
-// is running.
+// abdServer is the state of a server in the ABD algorithm for a replicated register. An operation
+// has a query phase, which reads from a majority, and a record phase, which writes to a majority.
+// The field `newest` holds the server's copy of the value, packed with its sequence number
+// (together called a stamp). The other fields belong to the client operation that the server is
+// running.
 type abdServer struct {
 	newest             uint32 // a stamp
 	request, requester uint32
@@ -65,8 +67,8 @@ type abdServer struct {
 	acked uint32
 }
 
-// start returns the initial state of the ABD server with the given number. It holds no value, and
-// its sequence number is the pair of 0 and the server's number.
+// start returns the initial state of the server with index self in the ABD register protocol
+// (Attiya, Bar-Noy and Dolev). The server holds no value, and its timestamp is the pair (0, self).
 func (abd) start(self int) actorState { return actorState{abd: abdServer{newest: stampOf(0, self, 0)}} }
 
 // handle processes the message e at the ABD server with the number self and the state c. It adds

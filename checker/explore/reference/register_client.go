@@ -8,21 +8,23 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// invokesRead is a flag which says that a client, having completed its write, now begins its read.
-// It is set in the number that encodes the completed operation for the history. Bits 0 to 7 of that
-// number hold the client's index, and bits 8 to 15 the operation's result.
+// invokesRead is a flag in the number with which the register model records that a client's
+// operation has completed. Bits 0 to 7 of that number hold the client's index, and bits 8 to 15 the
+// operation's result. The flag says that the operation was the client's write, and that the client
+// now begins its read.
 const invokesRead = 1 << 16
 
 // event packs a client's index and the encoded result of its completed read or write into one
 // number, for recording in the history of operations.
 func event(client int, answer uint32) uint32 { return uint32(client) | answer<<8 }
 
-// handleClient lets the client with the process number self and the state c handle the reply e. A
-// client writes once, then reads from the next server, and then stops; out receives its read
-// request.
+// handleClient lets one client of the register handle a server's reply. self is the client's
+// process number, c is its state, and e is the reply. A client writes once, then reads from the
+// next server, and then stops. Its read request is added to out.
 //
-// changed says whether c was modified. recorded encodes the completed operation for the history of
-// operations. As in the Stateright model checker, even an unexpected reply is recorded.
+// The first result says whether c was modified. The second encodes the completed operation, to be
+// added to the history of operations. As in the Stateright model checker, even an unexpected reply
+// is added.
 func (m *Register) handleClient(self int, c *actorState, e envelope, out *outbox) (changed bool, recorded uint32) {
 	client := self - m.servers
 	awaited := c.pendingRequest != 0 && e.request() == c.pendingRequest

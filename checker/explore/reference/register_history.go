@@ -74,7 +74,8 @@ func (h *history) isLinearizable() bool {
 }
 
 // linearize reports whether a partial linearization can be completed. The partial linearization
-// contains the first done[c] operations of each client c, and leaves value in the register.
+// contains the first done[c] operations of each client c. The argument `value` is the register's
+// content after those operations.
 func (h *history) linearize(done [maxClients]uint8, value uint8) bool {
 	finished := true
 	for client, n := range done {

@@ -10,8 +10,9 @@ const (
 	// unorderedNonDuplicating keeps the messages in flight as a multiset, from which a delivery
 	// removes one.
 	unorderedNonDuplicating networkKind = iota
-	// unorderedDuplicating keeps the messages in a set that never shrinks. As in Stateright, the
-	// state also includes the envelope that was delivered last.
+	// unorderedDuplicating keeps the messages in a set that never shrinks, so each can be delivered
+	// any number of times. As in the Stateright model checker, the state also includes the message
+	// that was delivered last.
 	unorderedDuplicating
 	// ordered keeps a FIFO queue for each pair of sender and receiver.
 	ordered
@@ -93,8 +94,9 @@ func (e envelope) kind() int { return int(e >> payloadBits & (1<<kindBits - 1)) 
 // shift.
 func (e envelope) field(shift, size int) uint32 { return uint32(e >> shift & (1<<size - 1)) }
 
-// These are the kinds of message between clients and servers, with their payloads. A protocol
-// numbers the messages between its servers from firstProtocolKind.
+// These are the kinds of message between the clients and servers of a register. The comment beside
+// each lists its payload, where "request" is the request's ID. A protocol defines further kinds for
+// the messages between its servers, starting at firstProtocolKind.
 const (
 	putMessage   = iota // request, value
 	getMessage          // request
@@ -125,13 +127,15 @@ type actorState struct {
 	// pendingRequest is the ID of the request that a client waits for, or 0 if the client has
 	// finished.
 	pendingRequest uint32
-	// value is the value of a single-copy server.
+	// value is the register's value at a server of the "single-copy" variant, in which servers do
+	// not replicate.
 	value uint32
 	abd   abdServer
 	paxos paxosServer
 }
 
-// responseSet holds, for each server, 1 plus its response, or 0 if the server has not responded.
+// responseSet collects the servers' responses to one request, indexed by server. An element is 0 if
+// the server has not responded, and otherwise the encoded response plus 1.
 type responseSet [maxServers]uint32
 
 // count returns the number of servers that have responded.

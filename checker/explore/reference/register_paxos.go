@@ -46,6 +46,9 @@ const (
 
 // paxosServer is the state of a server of the Paxos register, which is both proposer and acceptor.
 type paxosServer struct {
+	// ballot is the highest ballot that the server has seen, proposal is the client's write that it
+	// proposes, and vote is the ballot and proposal that it last accepted. Each is encoded as an
+	// integer.
 	ballot, proposal, vote uint32
 	// promises holds the vote that each server reported in its Prepared message.
 	promises responseSet

@@ -41,17 +41,18 @@ func (m *Register) affectedActors(o *outcome) uint32 {
 	return mask
 }
 
-// ExpandActor adds to the buffer b the successors in which one server or client (actor) receives a
-// message. It always returns true, which lets partial-order reduction take these steps ahead of
-// others.
+// ExpandActor adds to the buffer b the successor states in which the server or client with index
+// actor receives a message. The result is always true, which tells partial-order reduction that it
+// may explore these steps alone and postpone those of other processes.
 func (m *Register) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	m.expandActor(state, actor, b)
 	return true
 }
 
-// Project blanks out the parts of a state that do not matter when partial-order reduction looks
-// ahead at what the other processes can do while one (actor) waits. These are the clients' history
-// and, on an unordered network without duplicates, the waiting process's own state and inbox.
+// Project simplifies a state in place for partial-order reduction, which explores what the other
+// processes can do while one process waits. actor is the index of the waiting process. Project
+// erases what does not matter for that question: the history of client operations and, on an
+// unordered network without duplicates, the waiting process's own state and inbox.
 func (m *Register) Project(state []uint32, actor int) {
 	state[m.servers+m.clients] = 0
 	if m.network == unorderedNonDuplicating {
@@ -91,8 +92,9 @@ func (m *Register) ExpandOthers(state []uint32, actor int, b *explore.Batch) (af
 	return false
 }
 
-// hasMessageFrom reports whether a message from sender is in flight to a server or client.
-// endpointID identifies that receiver's local state and incoming messages in m.endpoints.
+// hasMessageFrom reports whether a message from the given sender is in flight to a certain server
+// or client. That receiver is given by endpointID, the number under which its local state and
+// incoming messages are interned in m.endpoints.
 func (m *Register) hasMessageFrom(endpointID uint32, sender int) bool {
 	return slices.ContainsFunc(m.inboxOf(m.endpoints.Key(endpointID)), func(e envelope) bool { return e.from() == sender })
 }

@@ -16,8 +16,9 @@ func newSingle(p modeldef.Values) (explore.Model, error) { return newRegister(p,
 // start returns the initial state of a server, whose copy of the register is empty.
 func (singleCopy) start(int) actorState { return actorState{} }
 
-// handle answers a client's write or read from the server's own copy of the register, which is in
-// c. It returns true for a write.
+// handle answers a client's request e, a write or a read, from the server's own copy of the
+// register. c is the server's state, which holds that copy. The result is true if handle assigned
+// to c, which it does for a write.
 func (singleCopy) handle(_ int, c *actorState, e envelope, out *outbox) bool {
 	switch e.kind() {
 	case putMessage:

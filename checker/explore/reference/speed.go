@@ -9,9 +9,10 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// MeasureSpeed benchmarks the model checker on the model that newModel builds. In each of rounds
-// rounds, it runs copies independent searches at once, each with workers goroutines. It returns the
-// states per second that all copies generate together, and the bytes of memory per distinct state.
+// MeasureSpeed benchmarks the model checker on the model that newModel builds. The argument copies
+// is the number of independent searches that run at once, workers is the number of goroutines per
+// search, and rounds is the number of repetitions. The results are the states per second that all
+// searches generate together, and the bytes of memory per distinct state.
 func MeasureSpeed(ctx context.Context, newModel func() (explore.Model, error), copies, workers, rounds int) (perSecond, bytes float64, err error) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(copies * workers))
 	generated, seconds := make([]float64, copies), make([]float64, copies)

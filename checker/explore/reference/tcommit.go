@@ -132,9 +132,10 @@ func (m *TCommit) DescribeStep(label explore.Label) i18n.Message {
 func (m *TCommit) ActorCount() int { return m.rms }
 
 // affectedActors returns, for partial-order reduction, a bit mask of the resource managers that a
-// transition of manager i affects. These are all the others if the transition changes whether they
-// may commit or abort, and otherwise none. counts holds the number of managers in each state,
-// currentState is the state of manager i, and kind is the kind of transition.
+// transition of manager i affects. If the transition changes whether the other managers may commit
+// or abort, it affects all of them; otherwise it affects none. counts holds the number of managers
+// in each state, currentState is the state of manager i, and kind says whether it prepares, commits
+// or aborts.
 func (m *TCommit) affectedActors(counts [4]int, i, currentState, kind int) uint32 {
 	var changes bool
 	switch ready := counts[prepared]+counts[committed] == m.rms; kind {
@@ -159,9 +160,10 @@ func (m *TCommit) ExpandActor(state []uint32, actor int, b *explore.Batch) bool 
 	return true
 }
 
-// ExpandOthers reports, for partial-order reduction, whether the other resource managers may enable
-// or disable a step of the manager numbered actor while it waits. That is so only if actor has
-// prepared and no manager has decided yet. It generates no successor states.
+// ExpandOthers reports, for partial-order reduction, whether steps of the other resource managers
+// can enable or disable a step of the resource manager with the index actor. That is so only if
+// this manager has prepared and no manager has decided yet. ExpandOthers generates no successor
+// states.
 func (m *TCommit) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	counts := countRMStates(state, m.rms)
 	return rmState(state, actor) == prepared && counts[committed] == 0 && counts[aborted] == 0

@@ -219,9 +219,10 @@ func formatSet(prefix string, mask uint32) string {
 // the resource managers and the transaction manager.
 func (m *TwoPhase) ActorCount() int { return m.rms + 1 }
 
-// ExpandActor adds to the buffer b the successors for the enabled steps of one resource manager or
-// of the transaction manager (actor), for partial-order reduction. It returns false if none of
-// these steps changes the state, as when a message is received again.
+// ExpandActor adds to the buffer b the successor states that the steps of a single process lead to,
+// for partial-order reduction. actor is the index of that process, a resource manager or the
+// transaction manager. The result is false if none of these steps changes the state, as when a
+// message is received again.
 func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor == m.rms {
@@ -232,10 +233,11 @@ func (m *TwoPhase) ExpandActor(state []uint32, actor int, b *explore.Batch) bool
 	return b.HasChange(before, state)
 }
 
-// ExpandOthers reports, for partial-order reduction, whether the other processes may still enable a
-// new step of the process numbered actor while it waits. If actor is a resource manager, they may
-// until the transaction manager decides. If actor is the transaction manager, they may while some
-// resource manager can still prepare. No successor states are generated.
+// ExpandOthers answers a question of partial-order reduction: if the process with the index `actor`
+// does nothing, can the other processes enable a new step for it? For a resource manager, that is
+// possible until the transaction manager decides. For the transaction manager, it is possible while
+// some resource manager can still prepare. Despite its name, this implementation generates no
+// successor states.
 func (m *TwoPhase) ExpandOthers(state []uint32, actor int, _ *explore.Batch) (affected bool) {
 	if actor < m.rms {
 		return state[1]>>tmStateShift&3 == 0

@@ -102,9 +102,9 @@ func (m *ZabSpec) lastZxid(history uint32) zxid {
 	return h[len(h)-1].zxid
 }
 
-// recordProposals adds each transaction of the interned history historyID, which leader i is
-// sending to its followers, to the global set of all proposals ever made (proposalMsgsLog in the
-// specification). Only the invariants read that set.
+// recordProposals adds the transactions that leader i is sending to its followers to the set of all
+// proposals ever made (proposalMsgsLog in Zab.tla). Only the invariants read that set. historyID is
+// the number under which the model stores that list of transactions.
 func (x *zabExpander) recordProposals(i int, historyID uint32) {
 	for _, t := range x.histories.At(historyID) {
 		x.recordProposal(zabProposal{uint8(i), x.next.servers[i].acceptedEpoch, t.zxid, t.value})

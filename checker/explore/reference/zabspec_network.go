@@ -10,7 +10,8 @@ func (x *zabExpander) head(i, j int) (zabMessage, bool) {
 	return channel[0], true
 }
 
-// discard removes the first message from the channel from server j to server i.
+// discard removes the oldest message that server j has sent to server i and that is still in
+// flight.
 func (x *zabExpander) discard(i, j int) {
 	s := &x.next
 	s.channels[j][i] = x.internChannel(x.channels.At(s.channels[j][i])[1:])

@@ -70,8 +70,8 @@ func (x *zabExpander) Matches(words []uint32) (matches uint64) {
 	return matches
 }
 
-// zabView holds the parts of a ZabSpec state that the invariants read. Its methods check an
-// invariant for one server or one pair of servers.
+// zabView holds the parts of a state of the Zab specification's model (ZabSpec) that the invariants
+// read. Each of its methods checks one invariant, for one server or one pair of servers.
 type zabView struct {
 	servers   []zabServer
 	delivered [maxZabServers][]txn // the committed part of each history
@@ -127,7 +127,7 @@ func (v *zabView) agreement(i, j int) bool {
 }
 
 // totalOrder reports whether server j delivers transactions in the same order as server i. As in
-// the specification, it is true if j has delivered fewer than two.
+// Zab's TLA+ specification, the result is true if j has delivered fewer than two transactions.
 func (v *zabView) totalOrder(i, j int) bool {
 	for at, b := range v.delivered[i] {
 		if len(v.delivered[j]) >= 2 && slices.ContainsFunc(v.delivered[i][:at], func(a txn) bool { return !v.inOrder(j, a, b) }) {

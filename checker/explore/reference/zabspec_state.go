@@ -101,17 +101,22 @@ type zabServer struct {
 // zabGlobal holds the variables of the Zab specification that belong to no server or channel: the
 // leader oracle, records for the invariants, and the counters that bound the model.
 type zabGlobal struct {
-	leaderOracle uint8                  // 1 + the server, 0 if none
+	// leaderOracle is 1 plus the index of the server that the election has named as leader, or 0 if
+	// there is none.
+	leaderOracle uint8
 	proposals    uint32                 // the ID of the interned set of all proposals ever made
 	epochLeader  [maxZabEpoch + 1]uint8 // for each epoch, a bit mask of the servers that have led it
-	// violatedInvariants has one bit for each field of the specification's variable of that name.
+	// violatedInvariants encodes the record of the same name in the TLA+ specification, with one
+	// bit for each of its boolean fields.
 	violatedInvariants uint8
 	timeouts           uint8
 	txns               uint8
 	epoch              uint8
 	restarts           uint8
 	requests           uint8
-	pc                 [3]uint8 // the last action: 1 + its kind, and 1 + each of its servers
+	// pc records the last action. It holds 1 plus the action's kind, followed by 1 plus the index
+	// of each server involved.
+	pc [3]uint8
 }
 
 // zabProposal records that a leader (source) proposed a transaction in an epoch. The model keeps
@@ -150,8 +155,9 @@ func (t *zabInterners) bytes() uint64 {
 		t.servers.Bytes() + t.globals.Bytes()
 }
 
-// internSlice returns the number that n assigns to a slice's contents, and stores a copy if they
-// are new. It uses the slice's bytes in memory as the key, so T must have no pointers or padding.
+// internSlice returns the ID that the interning table n assigns to the contents of the given slice.
+// If the contents are new, the table stores a copy. The slice's raw bytes serve as the key, so T
+// must have no pointers or padding.
 func internSlice[T txn | zabProposal | envelope](n *intern.Interner[string, []T], items []T) uint32 {
 	data := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(items))), len(items)*int(unsafe.Sizeof(*new(T))))
 	return intern.Bytes(n, data, len(data), func() []T { return slices.Clone(items) })
@@ -250,8 +256,10 @@ func (m *ZabSpec) permuteHistory(k int, id uint32) uint32 {
 	})
 }
 
-// permuteChannel takes the ID of an interned sequence of messages, renames the servers that the
-// messages mention by m.permutations[k], and returns the ID of the result.
+// permuteChannel renames the servers in the messages of one network channel, for symmetry
+// reduction. It applies the permutation m.permutations[k]. Each distinct sequence of messages is
+// stored once under a number; id is the number of the original sequence, and the result is that of
+// the renamed one.
 func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 	return m.renamedChannels.GetOrCompute(id, uint32(k), func() uint32 {
 		c := slices.Clone(m.channels.At(id))
@@ -262,8 +270,9 @@ func (m *ZabSpec) permuteChannel(k int, id uint32) uint32 {
 	})
 }
 
-// permuteServer takes the ID of one server's interned variables, renames the servers that they
-// mention by m.permutations[k], and returns the ID of the result.
+// permuteServer renames servers for symmetry reduction. id is the number under which one server's
+// variables are interned. Every server ID in those variables is replaced according to
+// m.permutations[k], and the number of the resulting variables is returned.
 func (m *ZabSpec) permuteServer(k int, id uint32) uint32 {
 	return m.renamedServers.GetOrCompute(id, uint32(k), func() uint32 {
 		s := m.servers.At(id)

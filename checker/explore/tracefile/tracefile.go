@@ -28,8 +28,9 @@ type Trace struct {
 	Mutant string `json:"mutant,omitempty"`
 	// Property names the property for which the path is a counterexample or an example.
 	Property string `json:"property"`
-	// Steps identifies each step by the String form of Model.DescribeStep, which does not depend on
-	// a language or on interned numbers.
+	// Steps lists the steps of the path, each as the text Model.DescribeStep(label).String(). That
+	// text is the same in every language and in every search, unlike the numbers that the model
+	// assigns internally.
 	Steps []string `json:"steps"`
 	// Loop is nonzero if the path ends in a cycle, which then begins at the state with index
 	// Loop-1.

@@ -46,9 +46,10 @@ type FileResult struct {
 }
 
 // Check reads a history of client operations from r, and checks its consistency against the data
-// type options.Model. If no response in the history could have been wrong, the status is Unknown
-// rather than Holds. The errors are those of [Decode], [ParseInitial] and history.Check. Unless
-// decoding failed, the result holds the history even after an error.
+// type options.Model. A history that proves nothing, because none of its responses could have been
+// wrong, gets the status Unknown rather than Holds. Check passes on the errors of [Decode],
+// [ParseInitial] and history.Check. Unless decoding failed, the result contains the history even
+// after an error.
 func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
 	model := options.Model
 	ops, report, err := Decode(r, DecodeOptions{Model: model, IgnoreTimes: options.SessionOrder})
@@ -79,9 +80,10 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 	return result, err
 }
 
-// ParseInitial parses the initial values of the keys in ops. The text is either one value for all
-// keys or, if the model has several keys, a list of the form KEY=VALUE,KEY=VALUE. ParseInitial
-// returns an error if the model has no writes, the list is malformed, or a key is not in ops.
+// ParseInitial parses the initial values that a user gives for the keys of the history ops. model
+// is the data type that the history is checked against. The text is either one value for all keys
+// or, if the data type has several keys, a list of the form KEY=VALUE,KEY=VALUE. It is an error if
+// the data type has no write operation, the list is malformed, or a listed key is not in ops.
 func ParseInitial(text string, model history.Model, ops history.History) (map[string]history.Value, error) {
 	if !model.Supports(history.Write) {
 		return nil, fmt.Errorf("the model %s has no initial value; only register, cas and kv do", model.Name)

@@ -22,21 +22,25 @@ type headerJSON struct {
 	Operations int    `json:"operations"`
 }
 
-// eventJSON is one line after the header of a history file in quorumlab's own format. It holds a
-// complete operation or a fault.
+// eventJSON is one line of a history file in quorumlab's own JSON format, other than the header
+// line. It holds a fault, or a client operation with both its invocation and its outcome. Process,
+// Type, F and Value are named as in Jepsen's histories.
 type eventJSON struct {
-	Process any             `json:"process"`
-	Client  string          `json:"client,omitempty"`
-	Node    string          `json:"node,omitempty"`
-	Side    string          `json:"side,omitempty"`
-	Type    history.Outcome `json:"type"`
-	F       history.Kind    `json:"f"`
-	Key     *string         `json:"key,omitempty"`
-	Value   any             `json:"value"`
-	Refused bool            `json:"refused,omitempty"`
-	Invoke  int64           `json:"invoke"`
-	Return  *int64          `json:"return"`
-	Error   string          `json:"error,omitempty"`
+	Process any    `json:"process"`
+	Client  string `json:"client,omitempty"`
+	Node    string `json:"node,omitempty"`
+	// Side names the side of a network partition that the client was on.
+	Side string          `json:"side,omitempty"`
+	Type history.Outcome `json:"type"`
+	// F is the kind of operation, such as read or write.
+	F       history.Kind `json:"f"`
+	Key     *string      `json:"key,omitempty"`
+	Value   any          `json:"value"`
+	Refused bool         `json:"refused,omitempty"`
+	// Invoke and Return are the times at which the operation began and ended.
+	Invoke int64  `json:"invoke"`
+	Return *int64 `json:"return"`
+	Error  string `json:"error,omitempty"`
 }
 
 // transferJSON holds the details of a bank transfer in a history file, where it is the field

@@ -37,9 +37,9 @@ type decoder struct {
 	// firstValueLine is the line of the file's first "value" field, which decides whether all such
 	// fields have the form [KEY VALUE]. It is 0 until that field has been read.
 	firstValueLine int
-	// bareScalarKind keeps scalars with the same text distinct, such as the string "1" and the
-	// number 1. It is whichever of the two types occurred first in the file. Values of that type
-	// keep their plain text, and those of the other get the name of their type appended.
+	// bareScalarKind is the type, string or number, that occurred first among the file's values.
+	// Values of that type are stored as plain text, and those of the other type get the type's name
+	// appended. That keeps the string "1" distinct from the number 1.
 	bareScalarKind formKind
 	// unused counts the occurrences of each unknown field.
 	unused map[string]int
@@ -135,9 +135,10 @@ func (d *decoder) detectTimeField(event form) {
 	}
 }
 
-// advanceClock sets the decoder's current time to that of the given entry of the history file. If
-// the entry's time is not later than the previous one's, it is moved forward, because the order in
-// the file takes precedence. Otherwise equal times would make two ordered operations concurrent.
+// advanceClock sets the decoder's current time to the timestamp of the given entry of the history
+// file. If that timestamp is not later than the previous entry's, a slightly later time is used
+// instead. This preserves the order of the file: with equal times, two consecutive operations would
+// look concurrent.
 func (d *decoder) advanceClock(event form) error {
 	if d.timeField != "" && event.field(d.timeField).kind == noForm || d.timeField == "" && event.field("time").isPresent() {
 		return event.syntaxError("an event with other times", fmt.Sprintf("the same fields as in line %d", d.firstEvent.line))

@@ -26,8 +26,9 @@ type faultTracker struct {
 	pendingIsFault bool
 }
 
-// addEvent processes one entry that Jepsen's fault injector (the nemesis) wrote to the history. The
-// entry begins or completes the named action at the given time.
+// addEvent processes one history entry of Jepsen's fault injector (the nemesis). Jepsen logs an
+// action, such as "start-partition", once when it is invoked and once when it completes, and the
+// entry may be either. details is the entry's value as text.
 func (f *faultTracker) addEvent(action, details string, time int64) {
 	if f.pendingAction == action {
 		if f.pendingAction = ""; f.pendingIsFault {

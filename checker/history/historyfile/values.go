@@ -108,9 +108,10 @@ func isFencingToken(text string) bool {
 	return err == nil && !strings.HasPrefix(text, "+")
 }
 
-// disambiguate keeps a string such as "1" distinct from the number or boolean with the same text.
-// Whichever type occurs first in the history file keeps its plain text, and the other gets its type
-// appended. Maps are left unchanged, because their keys are always strings in JSON.
+// disambiguate returns the parsed value f in a form that keeps a string such as "1" distinct from
+// the number or boolean with the same text. Values of the type that occurred first in the history
+// file keep their plain text, and the others get their type's name appended. Maps are left
+// unchanged, because their keys are always strings in JSON.
 func (d *decoder) disambiguate(f form) form {
 	switch f.kind {
 	case vectorForm, setForm:
@@ -136,11 +137,12 @@ func (d *decoder) disambiguate(f form) form {
 	return f
 }
 
-// extractKey sets op.Key while a history file is decoded. invoked is the file's entry for the
-// invocation of op. in and out are the "value" fields of the invocation and of the completion.
+// extractKey sets op.Key while a history file is decoded. The parameter invoked is the file's entry
+// for the operation's invocation. The parameters in and out are the "value" fields of the
+// invocation and of the completion.
 //
 // The key comes from the entry's field "key", or else from values of the form [KEY VALUE], as
-// jepsen.independent writes them. extractKey returns in and out, each reduced to VALUE if it had
+// jepsen.independent writes them. The results are the two values, each reduced to VALUE if it had
 // that form.
 func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form, form, error) {
 	if key := invoked.field("key"); key.kind != noForm {
@@ -169,9 +171,10 @@ func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form
 	return in.items[1], out, nil
 }
 
-// readUpdate fills in the argument of a write, CAS, append, enqueue or bank transfer from the
-// fields "f" and "value" of its entry in a history file. refused is true if a CAS or transfer was
-// executed but its condition was false. The outcome Fail then becomes OK, with Swapped false.
+// readUpdate fills in the arguments of o, which is a write, CAS, append, enqueue or bank transfer.
+// f and value are the function name and the arguments from o's entry in a history file. refused is
+// true if a CAS or transfer was executed but its condition was false. If the file lists such an
+// operation as failed, o instead gets the outcome OK, with o.Swapped false.
 func readUpdate(o *history.Operation, f, value form, refused bool) error {
 	switch o.Kind {
 	case history.CAS:
@@ -246,10 +249,11 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 	return nil
 }
 
-// singleMicroOps converts an operation on a set, counter or bank to the micro-operations of a
-// transaction. If isAdd is true, the operation adds argument to key. Otherwise it is a read, whose
-// result counts only if succeeded is true. A read of a bank returns a map, which becomes one read
-// per account.
+// singleMicroOps converts one operation of a Jepsen history on a set, counter or bank to a list of
+// micro-operations, the reads and writes of a transaction. If isAdd is true, the operation adds the
+// value `argument` to the given key. Otherwise it is a read that returned `result`, which is
+// ignored unless `succeeded` is true. A read of a bank returns a map of balances, which becomes one
+// read per account.
 func singleMicroOps(key string, isAdd bool, argument, result form, succeeded bool) []history.MicroOp {
 	switch {
 	case isAdd:

@@ -12,8 +12,9 @@ import (
 
 // Sets and counters are eventually consistent: a read may be stale, unless it is final.
 
-// countIfFinal reports whether a read began so long after the last fault that the nodes must have
-// converged. If so, it also counts the read as one that could have revealed a violation.
+// countIfFinal reports whether the given read began so long after the last fault that the nodes
+// must have converged. If so, it also adds the read to the count of checks made, which shows that
+// the test did not pass vacuously.
 func (ch *checker) countIfFinal(read call) bool {
 	is := time.Duration(read.Invoke) >= ch.FaultsEnd+ch.SettleTime
 	if is {
@@ -22,15 +23,16 @@ func (ch *checker) countIfFinal(read call) bool {
 	return is
 }
 
-// mustReflect reports whether read must include an update that was known to have taken effect at
-// the time knownAt. It must if at least ch.SettleTime, the time allowed for convergence, passed
-// before the read began.
+// mustReflect reports whether the given read must include an update that was known to have taken
+// effect at the time knownAt. That is so if the read began at least ch.SettleTime later, which is
+// the time that nodes are allowed for converging.
 func (ch *checker) mustReflect(knownAt int64, read call) bool {
 	return knownAt <= read.Invoke-int64(ch.SettleTime)
 }
 
-// requireFinalRead makes the result inconclusive if no read began late enough after the faults to
-// test convergence, unless a violation was found anyway.
+// requireFinalRead marks the check of an eventually consistent workload as inconclusive if there
+// was no read to show that the nodes converged. Such a read must begin long enough after the last
+// fault. A violation that was already found stands.
 func (ch *checker) requireFinalRead() {
 	if ch.exercised == 0 && ch.offender == nil {
 		ch.explanation = i18n.New("maelstrom.no-final-read", "Time", ch.FaultsEnd+ch.SettleTime, "Settle", ch.SettleTime)
@@ -49,8 +51,8 @@ type element struct {
 	lastReadID int
 }
 
-// recordEvidence records that op showed the element to be in the set, unless an operation that
-// returned earlier did.
+// recordEvidence records op as the earliest proof that this element is in the set. It does nothing
+// if an operation that returned before op has already proved that.
 func (e *element) recordEvidence(op *call) {
 	if e.evidence == nil || op.Return < e.evidence.Return {
 		e.evidence = op
@@ -58,11 +60,13 @@ func (e *element) recordEvidence(op *call) {
 }
 
 // setChecker returns the checker for a Maelstrom workload with a grow-only set (Jepsen's set-full).
-// A request of type addType adds the element in its field elementField. The reply to a read holds
-// the set in its field setField.
+// No read may return an element that was not added. After the last fault and a grace period, a read
+// must return every element whose addition was acknowledged, or that was seen, at least that period
+// earlier.
 //
-// No read may return an element that was not added. A read long after the last fault must return
-// every element that was acknowledged or read long enough before.
+// The arguments give the workload's JSON names. addType is the type of the request that adds an
+// element, and elementField is that request's field with the element. setField is the field of a
+// read's reply that holds the set.
 func setChecker(addType, elementField, setField string) func(*checker) {
 	return func(ch *checker) {
 		var all []*element
@@ -102,9 +106,10 @@ func setChecker(addType, elementField, setField string) func(*checker) {
 	}
 }
 
-// checkNoElementLost checks a read of a set that began after the nodes should have converged. It
-// reports a violation if the read lacks an element that was acknowledged or read long enough
-// before.
+// checkNoElementLost checks one read in a workload whose clients add elements to a replicated set.
+// The read must have begun after the nodes had time to converge. It violates the workload's rules
+// if it lacks an element that was acknowledged, or seen by another read, long enough before. The
+// argument `all` lists the elements to look for.
 func (ch *checker) checkNoElementLost(read call, all []*element) {
 	var lacks []*element
 	for _, e := range all {

@@ -51,7 +51,9 @@ type entry struct {
 
 // partition is the part of one key's log that clients have observed.
 type partition struct {
-	sent      map[string]bool // sent holds the messages of the sends that did not fail.
+	// sent holds the messages that producers sent to this key, except those whose send definitely
+	// failed.
+	sent      map[string]bool
 	byOffset  map[int64]entry
 	byMessage map[string]entry
 	offsets   []int64 // offsets holds the sorted keys of byOffset, once all are known.
@@ -166,8 +168,9 @@ func (kc kafkaChecker) checkSends() {
 	}
 }
 
-// checkPolls records the messages and offsets that all successful polls returned. It returns them
-// as one batch per poll and key.
+// checkPolls parses the replies to all successful polls of Maelstrom's kafka workload, and reports
+// malformed ones as violations. It records which message was seen at each offset, and returns the
+// messages as one batch per poll and key.
 func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 	for _, c := range kc.successfulCalls("poll") {
 		var polled map[string][][2]json.RawMessage
@@ -202,8 +205,8 @@ func requestedOffsets(c call) (offsets map[string]int64) {
 // It reports a violation if a consumer that resumed at a listed offset would skip a message that
 // nobody committed.
 //
-// polls holds the results of all polls. They are needed for a commit that got no reply: its offsets
-// are unknown, so it is assumed to cover everything that its client polled.
+// polls holds the results of all poll requests. If a commit request got no reply, its offsets are
+// unknown, and it is assumed to cover every message that its client polled.
 func (kc kafkaChecker) checkCommits(polls []pollBatch) {
 	uncommitted := map[string]int64{} // the offset after the highest committed one
 	for _, c := range kc.calls {

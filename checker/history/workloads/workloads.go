@@ -65,7 +65,7 @@ type Turn struct {
 	Number int
 	// IsRead is true if the client should read rather than update.
 	IsRead bool
-	// Keys is the number of keys over which the generated requests are spread at any one time.
+	// Keys is how many different keys the generated requests may use at any one time.
 	Keys int
 	// Random is the source of the random choices in generating the requests.
 	Random network.Source

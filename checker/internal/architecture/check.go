@@ -26,6 +26,7 @@ type Finding struct {
 // size.
 type Rule string
 
+// These are the rules that the project's own source code must follow.
 const (
 	// Layout is the rule that limits what the repository's root folder and main.go may hold.
 	Layout Rule = "layout"

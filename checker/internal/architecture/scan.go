@@ -104,9 +104,9 @@ func (s *scan) visitUse(name *ast.Ident) {
 }
 
 // visitCall checks a call in a package that must be deterministic. It reports calls of print and
-// println, and builtins that modify a package variable. It also marks as harmless the arguments of
-// two kinds of call: conversions, as in float64(x*y), and slices.Sorted, as in
-// slices.Sorted(maps.Keys(m)).
+// println, and of builtins that modify a package variable. It also exempts two kinds of argument
+// from the other determinism checks. A conversion, as in float64(x*y), prevents platform-dependent
+// fused arithmetic. Sorting, as in slices.Sorted(maps.Keys(m)), removes the random order of a map.
 func (s *scan) visitCall(call *ast.CallExpr) {
 	if s.info.Types[call.Fun].IsType() {
 		s.settled[ast.Unparen(call.Args[0])] = true

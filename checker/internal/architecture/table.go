@@ -46,8 +46,9 @@ func Rows() []Row {
 	return rows
 }
 
-// rowOf returns the first entry of the table of allowed imports that matches a package, with Folder
-// set to the package's own folder.
+// rowOf looks up the rules for the package in the given folder, such as what it may import. It
+// returns the first matching row of the table of rules, with Row.Folder set to that folder, and
+// reports whether a row matched.
 func (m *module) rowOf(folder string) (Row, bool) {
 	for _, row := range m.rows {
 		if matches(row.Folder, folder) {
@@ -82,8 +83,8 @@ func isThirdParty(path string) bool {
 	return strings.Contains(strings.Trim(first, "."), ".")
 }
 
-// allowed lists, for an error message, what the package of this row may import. It lists only
-// third-party imports if thirdParty is true, and only the others if it is false.
+// allowed lists, for an error message, the packages that r permits one package of this module to
+// import. If thirdParty is true it lists the third-party packages, and otherwise the rest.
 func (r Row) allowed(thirdParty bool) string {
 	names := slices.DeleteFunc(slices.Clone(r.Imports), func(name string) bool { return isThirdParty(name) != thirdParty })
 	return cmp.Or(strings.Join(names, ", "), "nothing")

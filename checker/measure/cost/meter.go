@@ -55,12 +55,13 @@ type openRequest struct {
 	role string
 }
 
-// nodeState holds a node's role, and the client requests that caused its pending disk writes and
-// timers. It is reset when the node restarts.
+// nodeState is what the cost measurement tracks about one node, so that it can attribute messages
+// and fsyncs to the client requests that caused them. It is reset when the node restarts.
 type nodeState struct {
 	role string
 	// known holds the unanswered client requests that have reached this node, directly or through a
-	// chain of messages. Each has the number of message delays that it first took to get here.
+	// chain of messages. Each entry also says after how many message hops the request first got
+	// here.
 	known []chain
 	// writes holds the node's unfinished disk writes that are connected with client requests.
 	writes []pendingWrite
@@ -161,10 +162,10 @@ func (m *Meter) attributeStep(step *sim.Step) {
 	m.mergeKnownRequests(n)
 }
 
-// mergeKnownRequests helps to count each client request's latency in message delays. The event that
-// node n is handling stems from some client requests (m.current.chains), and the node has heard of
-// some before (n.known). mergeKnownRequests makes both lists hold the union of the two, without the
-// requests that have been answered.
+// mergeKnownRequests helps to count each client request's latency in message delays, by tracking
+// which requests causally precede what a node does. The event that node n is handling was caused by
+// the requests in m.current.chains, and the node's earlier events by those in n.known.
+// mergeKnownRequests sets both lists to their union, without the requests that have been answered.
 func (m *Meter) mergeKnownRequests(n *nodeState) {
 	closed := func(d chain) bool { return !m.isOpen(d) }
 	m.current.chains = slices.DeleteFunc(m.current.chains, closed)
@@ -182,8 +183,7 @@ func (m *Meter) mergeKnownRequests(n *nodeState) {
 	}
 }
 
-// isOpen reports whether a client request whose message delays are being counted is still
-// unanswered.
+// isOpen reports whether the client request that c identifies is still unanswered.
 func (m *Meter) isOpen(c chain) bool {
 	_, open := m.open[c.requestID]
 	return open
@@ -241,8 +241,10 @@ func (n *nodeState) setTimer(timer protocols.Timer, causes attribution) {
 	n.timers[timer] = causes
 }
 
-// forEachAccount calls count with each running total that the current simulator step is charged to:
-// that of reads, of writes or of both, or else that of background work.
+// forEachAccount calls the given function for each cost total that the current simulator step
+// should be added to. There are three totals: for reads, for writes and for background work. A step
+// that serves clients counts toward reads, writes or both, and any other step toward background
+// work.
 func (m *Meter) forEachAccount(count func(*Operations)) {
 	if m.current.accounts == 0 {
 		count(&m.accounts[backgroundAccount])
@@ -327,8 +329,9 @@ func (m *Meter) prune(w *sim.World) {
 	m.pruneAt = max(minPruneSize, 2*len(left))
 }
 
-// attribution says which client requests caused a simulator step, so that its cost can be charged
-// to them. The step's messages, disk writes and timers pass it on to the steps that they trigger.
+// attribution says which client requests caused a simulator step, so that the step's cost can be
+// charged to them. The attribution is inherited along causal chains: a step that is triggered by a
+// message, disk write or timer gets that of the step that issued it.
 type attribution struct {
 	// accounts is a bit set that says whether costs are charged to reads, to writes or to both. If
 	// it is 0, they are charged to background work.
@@ -338,8 +341,9 @@ type attribution struct {
 	chains []chain
 }
 
-// chain measures the latency of one client request in message delays. It counts the consecutive
-// messages that have been sent since the request reached the cluster.
+// chain measures the latency of one client request in message delays. delays is the length of a
+// chain of messages, each caused by the one before, that began when the request reached the
+// cluster.
 type chain struct {
 	requestID
 	delays int
@@ -357,9 +361,9 @@ func indexOfChain(chains []chain, request requestID) int {
 	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == request })
 }
 
-// afterMessages returns the causes of an event that lies n message hops after the event that a
-// describes. The result is a deep copy of a, with n added to each client request's count of message
-// delays.
+// afterMessages returns a deep copy of a, with n added to the number of message delays that each
+// client request in it has taken so far. The copy is the attribution of an event that follows n
+// messages later in the causal chain.
 func (a attribution) afterMessages(n int) attribution {
 	if len(a.chains) == 0 {
 		return attribution{accounts: a.accounts}

@@ -80,6 +80,7 @@ func (e aclEntry) decode() tree.ACL {
 	return tree.ACL{Permissions: e.Permissions, Identity: tree.Identity{Scheme: e.Scheme, ID: e.optional()}}
 }
 
+// These constants give sizes in a backup file, which is a sequence of JSON lines.
 const (
 	// partBytes is how many bytes of a backup's lines lie between two checksums. A restore writes
 	// each such part of the backup as one log entry.

@@ -50,7 +50,8 @@ type Value struct {
 	Base64 []byte `json:"base64,omitzero"`
 }
 
-// NewValue returns the JSON form of s.
+// NewValue wraps s, a string of arbitrary bytes, in a Value, the form in which the HTTP API sends
+// such strings in JSON.
 func NewValue(s string) Value {
 	if utf8.ValidString(s) {
 		return Value{Text: (*strictString)(&s)}
@@ -58,7 +59,8 @@ func NewValue(s string) Value {
 	return Value{Base64: []byte(s)}
 }
 
-// optional returns the string that v holds, or "" if neither field is set.
+// optional returns the string that v holds, whether it was sent as plain text or as base64. It
+// returns "" if it was sent as neither.
 func (v Value) optional() string {
 	if v.Text != nil {
 		return string(*v.Text)
@@ -66,7 +68,8 @@ func (v Value) optional() string {
 	return string(v.Base64)
 }
 
-// required returns the string that v holds, or an error unless exactly one field is set.
+// required returns the string that v carries. A Value has alternative fields for different
+// encodings of that string, and it is an error unless exactly one of them is set.
 func (v Value) required() (string, error) {
 	switch {
 	case v.Text != nil && v.Base64 != nil:
@@ -162,7 +165,8 @@ func (c Command) decodeSingle() (command kv.Command, err error) {
 // ProbeKey is a key that no client can write. A node reads it to test whether it can serve.
 const ProbeKey = "\x00probe"
 
-// checkKey returns an error unless clients may use the key.
+// checkKey returns an error if a key for the key-value store is empty, too long or not UTF-8, or if
+// it begins with a zero byte, which is reserved for the server's own keys.
 func checkKey(key string) error {
 	switch {
 	case key == "" || len(key) > maxKeyBytes:
@@ -283,7 +287,8 @@ type Mark struct {
 // Digest is the response to GET /digest: the hash of one node's data at a given log entry. Replicas
 // with equal hashes at the same entry held equal data there.
 type Digest struct {
-	// Mark is the name of the log entry at which the data was hashed.
+	// Mark identifies the point in the log at which the data was hashed. It is the name in a marker
+	// entry that was written to the log for this purpose.
 	Mark string `json:"mark"`
 	// Revision is the node's last zxid, or its number of changes to keys, when the data was hashed.
 	Revision uint64 `json:"revision,omitempty"`
@@ -295,8 +300,8 @@ type Digest struct {
 type RestoreResult struct {
 	// Count is the number of keys or znodes in the backup.
 	Count int `json:"count"`
-	// Written is the number of keys or znodes that this request wrote; an earlier attempt had
-	// written the others.
+	// Written is the number of keys or znodes that this request wrote. It is less than Count if the
+	// request resumed an interrupted restore.
 	Written int `json:"written"`
 }
 
@@ -312,7 +317,8 @@ const (
 	Forbidden = "forbidden"
 	// NotFound means that there is no such endpoint.
 	NotFound = "not-found"
-	// Compacted means that the node no longer has the requested hash of its data.
+	// Compacted means that a hash of the node's data at an earlier point was requested, to compare
+	// replicas, and the node can no longer provide it.
 	Compacted = "compacted"
 	// TooLarge means that the request or its result exceeds a size limit.
 	TooLarge = "too-large"

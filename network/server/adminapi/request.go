@@ -33,8 +33,9 @@ const LoginVariable = "QUORUMLAB_LOGIN"
 // loginKey is the context key under which WithLogin stores the login.
 type loginKey struct{}
 
-// WithLogin returns a context whose requests to nodes carry a login, NAME:PASSWORD, unless that is "".
-// A login can also precede an address, as in NAME:PASSWORD@host:port.
+// WithLogin returns a context that makes requests to a node's admin API authenticate with the given
+// login, in the form NAME:PASSWORD. An empty login adds nothing. Alternatively, a login can be
+// given in the node's address, as in NAME:PASSWORD@host:port.
 func WithLogin(ctx context.Context, login string) context.Context {
 	if login == "" {
 		return ctx
@@ -52,8 +53,9 @@ type request struct {
 	idempotencyKey string
 	// body is sent as JSON, unless it is nil or an io.ReaderAt, whose bytes are sent as they are.
 	body any
-	// response, unless it is nil, is a pointer into which the first JSON object of the response is
-	// decoded. An *io.ReadCloser receives the whole response body instead, which the caller must close.
+	// response says where to store the response. If it is an *io.ReadCloser, it receives the whole
+	// body, which the caller must close. Any other pointer receives the decoded first JSON object
+	// of the body. If it is nil, nothing is stored.
 	response any
 }
 
@@ -156,10 +158,10 @@ type failover struct {
 	singleRound bool
 }
 
-// try calls attempt with one node's address after another, until a call succeeds or fails for a
-// permanent reason, or ctx is canceled. If unsafeToRepeat is true, try also stops at a call whose
-// outcome is unknown. If no call succeeds, outcomeUnknown says whether any of them may have had an
-// effect.
+// try calls the function attempt with one node's address after another, until a call succeeds or
+// fails for a permanent reason, or ctx is canceled. If unsafeToRepeat is true, it also stops after
+// a call whose outcome is unknown. If no call succeeds, outcomeUnknown says whether any of the
+// calls may have had an effect.
 func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(address string) error) (outcomeUnknown bool, err error) {
 	var cause error // A node's own Error explains more than a connection error, so it takes precedence.
 	for attempts, backoff := 1, minBackoff; ; attempts++ {

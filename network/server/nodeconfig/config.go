@@ -103,7 +103,8 @@ type TLS struct {
 type HTTP struct {
 	// Login, if not "", is the NAME:PASSWORD that requests must carry.
 	Login string `yaml:"login,omitempty"`
-	// RootACL lets the digest users who have all permissions on the root znode log in.
+	// RootACL also accepts logins from the ZooKeeper users (of the authentication scheme "digest")
+	// to whom the ACL of the root znode grants all permissions.
 	RootACL bool `yaml:"rootACL,omitempty"`
 	// Hosts lists the host names, besides localhost and IP addresses, that requests without a login
 	// may use in their Host header. Other names are refused to prevent DNS rebinding.

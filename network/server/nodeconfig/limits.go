@@ -80,10 +80,10 @@ func (c *Config) parseLimits() (tcp.Limits, error) {
 	return c.fitLargestRequest(l)
 }
 
-// fitLargestRequest returns limits, adjusted so that the largest possible client request fits into
-// a message and a queue between nodes. A request that did not fit would break the connections
-// between the nodes. Limits that were left at their defaults are raised; a configured limit that is
-// too small is an error.
+// fitLargestRequest adjusts the given limits so that the largest possible client request fits into
+// a message between nodes, and into the queue of such messages. A request that did not fit would
+// break the connections between the nodes. Limits that were left at their defaults are raised; a
+// configured limit that is too small is an error.
 func (c *Config) fitLargestRequest(limits tcp.Limits) (tcp.Limits, error) {
 	const hint = "remove this setting, and the limit follows jute.maxbuffer (zookeeper.packet in YAML)"
 	needed := min(c.ZooKeeper.Packet+frameOverhead, maxLimitBytes)

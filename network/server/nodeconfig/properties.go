@@ -53,6 +53,7 @@ func (p property) problem(hint, format string, args ...any) *Problem {
 	return &Problem{File: p.source, Line: p.line, Column: 1, Message: fmt.Sprintf(format, args...), Hint: hint}
 }
 
+// These patterns parse a Java properties file, which is the format of ZooKeeper's zoo.cfg.
 var (
 	// lineEnd matches the end of a line in a Java properties file.
 	lineEnd = regexp.MustCompile(`\r\n|\r|\n`)

@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Support says what the server does with a setting of a zoo.cfg.
+// Support says how the server treats a setting in ZooKeeper's configuration file, zoo.cfg: for
+// example, whether it applies or ignores the setting.
 type Support string
 
 // The ways in which the server treats a setting of a zoo.cfg.
@@ -30,7 +31,9 @@ const (
 // the server refuses to start.
 type concern string
 
-// These are the things that can be at stake if the server ignores a setting of a zoo.cfg.
+// These values say what could be harmed if the server ignored a setting in ZooKeeper's
+// configuration file, zoo.cfg: nothing, security, the composition of quorums, or the location of
+// the data.
 const (
 	noConcern    concern = ""
 	security     concern = "security"
@@ -41,7 +44,10 @@ const (
 // settingGroup holds some keys of a zoo.cfg that the server treats alike. It is one row of
 // settingsTable, the list of all known keys.
 type settingGroup struct {
+	// support says whether these settings take effect, can safely be ignored, or are unsupported.
 	support Support
+	// concern says what is at stake if these settings are ignored: security, quorums, the location
+	// of data, or nothing.
 	concern concern
 	// keys are the keys of a zoo.cfg that the group covers, without the prefix "zookeeper.". A
 	// final N stands for a number, and a final * for any text.
@@ -91,16 +97,19 @@ func matchesKey(pattern, key string) bool {
 	return key == pattern
 }
 
-// accepts reports whether the server already behaves as the given value of an unsupported setting
-// demands.
+// accepts reports whether a value is harmless for these zoo.cfg settings, which this server does
+// not implement. It is harmless if it asks for what the server does anyway, such as turning off a
+// feature that the server lacks.
 func (g *settingGroup) accepts(value string) bool {
 	value = strings.ReplaceAll(value, ", ", ",")
 	return slices.ContainsFunc(g.accepted, func(accepted string) bool { return strings.EqualFold(accepted, value) })
 }
 
-// An unknown key of a zoo.cfg keeps the server from starting if it may concern security or quorums.
-// That is so if it begins with one of guardedPrefixes or contains one of guardedWords, ignoring
-// case. ZooKeeper itself takes every key that begins with "group" or "weight" for a quorum setting.
+// These variables recognize zoo.cfg keys that may concern security or quorums. The server refuses
+// to start if it does not know such a key. A key is of that kind if it begins with one of
+// guardedPrefixes or contains one of guardedWords, ignoring case. quorumKey matches the keys about
+// quorums; ZooKeeper itself takes every key that begins with "group" or "weight" for a quorum
+// setting.
 var (
 	guardedPrefixes = []string{
 		"ssl", "sasl", "quorum.", "enforce", "auth", "kerberos", "secure", "admin.", "audit.", "client.", "superUser",

@@ -134,8 +134,9 @@ var settingsTable = []settingGroup{
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
 }
 
-// honoured returns a group of zoo.cfg settings that take effect. atStake says what depends on them,
-// such as security. keys lists their keys, separated by spaces, and note documents them.
+// honoured returns an entry for the table of ZooKeeper's zoo.cfg settings. The entry declares that
+// this server supports the given keys, which are separated by spaces. atStake says what these
+// settings affect, such as security, and note is their documentation.
 func honoured(atStake concern, keys, note string) settingGroup {
 	return settingGroup{support: Honoured, concern: atStake, keys: strings.Fields(keys), note: note}
 }
@@ -146,10 +147,10 @@ func harmless(keys, note string) settingGroup {
 	return settingGroup{support: Harmless, keys: strings.Fields(keys), note: note}
 }
 
-// unsupported returns a group of zoo.cfg settings that the server does not implement. atStake says
-// what depends on them, such as security. keys lists their keys, separated by spaces, and note
-// advises the operator. accepted lists the values that are allowed anyway, because the server
-// already behaves that way.
+// unsupported describes a group of settings in ZooKeeper's zoo.cfg that this server does not
+// implement. atStake says what depends on the settings, such as security. The argument `keys` lists
+// their names, separated by spaces, and `note` is advice for the operator. Any further arguments
+// are values that are allowed anyway, because the server already behaves that way.
 func unsupported(atStake concern, keys, note string, accepted ...string) settingGroup {
 	return settingGroup{support: Unsupported, concern: atStake, keys: strings.Fields(keys), note: note, accepted: accepted}
 }

@@ -75,8 +75,9 @@ type zooCfgParser struct {
 	problems   []*Problem
 }
 
-// parseZooCfg reads a configuration of ZooKeeper, with the -D flags, the dynamic configuration and
-// the myid that belong to it.
+// parseZooCfg parses source, the content of the ZooKeeper configuration file (zoo.cfg) with the
+// given name. Like ZooKeeper, it also reads the Java system properties (-D flags), the dynamic
+// configuration file that lists the servers, and the myid file that holds this server's ID.
 func parseZooCfg(name string, source []byte) (*Config, error) {
 	c := &Config{
 		name: name, source: source, Cluster: "zookeeper", Protocol: "zookeeper", Tick: DefaultTick, Parameters: map[string]string{},
@@ -113,7 +114,8 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	return nil, errors.Join(all...)
 }
 
-// readFlags returns the -D flags in the environment that are meant for ZooKeeper.
+// readFlags returns ZooKeeper's Java system properties (-Dname=value), which its start scripts take
+// from environment variables.
 func (p *zooCfgParser) readFlags() []property {
 	var all []property
 	for _, variable := range flagVariables {
@@ -173,11 +175,10 @@ func (c *Config) CheckFlags() error {
 	return errors.Join(problems...)
 }
 
-// add adds the ZooKeeper settings from one source: a file or the environment. They override those
-// that were added earlier. If the source repeats a name, the last value counts, as in Java.
-//
-// Overriding any other value is an error if the setting concerns security, quorums or the location
-// of data, because the operator may be relying on the old value.
+// add merges in the ZooKeeper settings from one source: a file or the environment. If the source
+// repeats a name, the last value counts, as in Java. A setting also overrides a value from an
+// earlier source. That is an error, however, if the setting concerns security, quorums or the
+// location of data, because the operator may be relying on the old value.
 func (p *zooCfgParser) add(properties []property) {
 	last := map[string]property{}
 	for _, entry := range properties {

@@ -266,7 +266,8 @@ func (p *zooCfgParser) readAdmin() {
 }
 
 // readTimes reads the timeouts of a zoo.cfg, which are in milliseconds or in multiples of
-// ZooKeeper's tickTime. It converts them to this server's own unit of time, DefaultTick.
+// ZooKeeper's tickTime. This server counts time in ticks of the fixed length DefaultTick, so
+// readTimes converts them to that unit.
 func (p *zooCfgParser) readTimes() {
 	p.config.Log.FsyncWarning = time.Duration(max(1, p.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
 	tick := p.number("tickTime", 3000, 1)

@@ -94,8 +94,9 @@ func NewSession(serverCount int, timeout time.Duration) zookeeper.Session {
 	return session
 }
 
-// NewApplication returns a runner for a ZooKeeper client program, whose session must come from
-// NewSession. The server with the ID i has the address servers[i-1], as host:port.
+// NewApplication returns an Application, which runs a client program against real ZooKeeper
+// servers. node is that program, written like a simulated node. It must have obtained its ZooKeeper
+// session from NewSession. servers[i-1] is the address, as host:port, of the server with ID i.
 func NewApplication(node protocols.Node, servers []string) *Application {
 	return newApplication(node, func(id protocols.NodeID) string {
 		if id < 1 || int(id) > len(servers) {
@@ -116,8 +117,9 @@ func newApplication(node protocols.Node, addressOf func(protocols.NodeID) string
 	return a
 }
 
-// Run runs the ZooKeeper client program until ctx is canceled. It then closes the session, so that
-// the session's ephemeral znodes disappear at once. Run must be called only once.
+// Run drives the program that this Application hosts, such as a holder of a lock, against real
+// ZooKeeper servers until ctx is canceled. It then closes the program's session, so that its
+// ephemeral znodes disappear at once. Run must be called only once.
 func (a *Application) Run(ctx context.Context) {
 	a.withLock(func() { a.step(protocols.Recovered{}) })
 	<-ctx.Done()
@@ -136,24 +138,25 @@ func (a *Application) Run(ctx context.Context) {
 	a.goroutines.Wait()
 }
 
-// Do calls f between two events of the client program, so that f may use the program's state. It
-// then sends the messages and sets the timers that f has added to out. Do does nothing once the
-// Application has stopped.
+// Do lets another goroutine access the ZooKeeper client program that a runs. It calls f while the
+// program is not handling any event. Afterwards it sends the messages and sets the timers that f
+// has added to out. Do does nothing once the Application has stopped.
 func (a *Application) Do(f func(now time.Duration, out *protocols.Effects)) {
 	a.withLock(func() { a.apply(f) })
 }
 
-// withLock fires overdue timers and calls f, with a.mu held. It then writes the requests that were
-// queued meanwhile. It does nothing once the Application has stopped.
+// withLock fires overdue timers and calls f, with a.mu held. It then sends the ZooKeeper server the
+// requests that the timers or f have queued. It does nothing once the Application has stopped.
 func (a *Application) withLock(f func()) {
 	if a.runLocked(f) {
 		a.flush()
 	}
 }
 
-// runLocked calls f with a.mu held, unless the Application has stopped, and reports whether requests were
-// queued meanwhile. Overdue timers fire first, so a process that was paused learns that its session may be
-// over before it handles new events.
+// runLocked calls f with a.mu held, unless the Application has stopped. It reports whether requests
+// to the ZooKeeper server were queued during the call, which the caller must then flush. Overdue
+// timers fire before f, so that a process that was paused first learns that its ZooKeeper session
+// may have expired.
 func (a *Application) runLocked(f func()) (needsFlush bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -217,8 +220,8 @@ func (a *Application) step(event protocols.Event) {
 	a.apply(func(now time.Duration, out *protocols.Effects) { a.node.Step(now, event, out) })
 }
 
-// apply calls f with the client program's current time, and then sends the messages and sets the
-// timers that f has added to out.
+// apply runs f, one step of a ZooKeeper client program. It passes f the current time and a buffer
+// for actions, and then sends the messages and sets the timers that f has added to that buffer.
 func (a *Application) apply(f func(now time.Duration, out *protocols.Effects)) {
 	a.effects = a.effects[:0]
 	f(a.Clock(), &a.effects)
@@ -266,8 +269,8 @@ func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 	}
 }
 
-// disconnect closes the connection to a server, if there is one, without telling the client
-// program.
+// disconnect closes this ZooKeeper client's connection to a server, if there is one. The code that
+// uses the connection gets no event for the closing.
 func (a *Application) disconnect(server protocols.NodeID) {
 	if c := a.connections[server]; c != nil {
 		c.close()
@@ -318,12 +321,11 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 	}
 }
 
-// decode returns the message in a packet from a ZooKeeper server.
-//
-// The first packet of a connection answers the session handshake. When it arrives, decode stores
-// socket in c, so that requests can be sent. It also copies secret, a value from the client's
-// handshake request, into the response. The client needs that value to match the response with its
-// request, but the wire format does not carry it.
+// decode returns the message in a packet from a ZooKeeper server. A connection's first packet is
+// the response to the session handshake, and has two special effects. First, the given socket is
+// stored in c, so that requests can be sent from now on. Second, the argument secret, which comes
+// from the client's handshake request, is copied into the returned response. The client matches the
+// response to its request by that value, but ZooKeeper's wire format does not carry it.
 func (c *connection) decode(socket net.Conn, packet []byte, secret string) (protocols.Message, error) {
 	if c.socket == nil {
 		c.socket = socket

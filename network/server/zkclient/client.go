@@ -129,8 +129,9 @@ func receive[T any](ctx context.Context, c *Client, channel <-chan T) (value T, 
 	}
 }
 
-// clientNode is the state machine behind a blocking Client. It turns the events of the ZooKeeper
-// session into channel operations for the goroutines that wait in the Client's methods.
+// clientNode connects the event-driven ZooKeeper session to the blocking methods of Client. It
+// receives the session's events, and uses channels to wake the goroutines that wait in those
+// methods.
 type clientNode struct {
 	session        zookeeper.Session
 	reconnectDelay time.Duration

@@ -18,7 +18,7 @@ type Error struct {
 	Code tree.Code
 }
 
-// Error returns a text with the number of the code.
+// Error returns a message that contains the numeric ZooKeeper error code.
 func (e Error) Error() string {
 	return fmt.Sprintf("the server answered with ZooKeeper's error code %d", e.Code)
 }
@@ -109,8 +109,8 @@ func (c *Client) WriteAll(ctx context.Context, write tree.Operation) (conflict b
 	return false, err
 }
 
-// Children returns the names of a znode's children, after a sync. It returns none if the znode does
-// not exist.
+// Children returns the names of a znode's children. It first issues ZooKeeper's sync, so that the
+// server has caught up with the leader. It returns no names if the znode does not exist.
 func (c *Client) Children(ctx context.Context, path string) ([]string, error) {
 	if err := c.sync(ctx, path); err != nil {
 		return nil, err

@@ -43,12 +43,12 @@ func Check(t *testing.T, named ...protocols.Types) {
 	}
 }
 
-// suite holds the codec's property tests, one per method. The field root is the type under test, of
-// which the tests draw random values. Interfaces inside such a value are filled with values of the
-// types listed in the field types.
+// suite holds the codec's property tests, one per method.
 type suite struct {
 	codec *codec.Codec
-	root  reflect.Type
+	// root is the type under test, of which the tests generate random values.
+	root reflect.Type
+	// types lists the concrete types with which interfaces inside a random value are filled.
 	types []reflect.Type
 }
 
@@ -93,8 +93,9 @@ func overwrite(p place) {
 	}
 }
 
-// canonical checks that two values have the same encoding if and only if they are equal, and that
-// codec.Diff agrees. One value is a. The other is random, or a slightly changed copy of a.
+// canonical tests that two values have the same encoding if and only if they are equal, and that
+// codec.Diff finds no difference in exactly that case. It compares the argument a with a random
+// value, or with a slightly changed copy of a.
 func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
 	switch rapid.IntRange(0, 2).Draw(t, "other") {

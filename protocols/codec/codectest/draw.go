@@ -44,7 +44,8 @@ var builtins = []reflect.Type{
 // strings that are prefixes of each other.
 var awkwardStrings = []string{"", "a", "ab", "a\x00", "\xff", "\"\\\n\x01", "é\u2028<\u65e5>"}
 
-// fill assigns a random value to v, which must be settable.
+// fill assigns a random value to v, which must be settable. nesting serves to limit the depth of
+// recursive values.
 func (d *drawer) fill(v reflect.Value, nesting int) {
 	switch v.Kind() {
 	case reflect.Bool:

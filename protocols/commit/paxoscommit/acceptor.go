@@ -27,9 +27,9 @@ type Forgotten struct {
 	Transaction resource.ID
 }
 
-// acceptorFor returns the node's acceptor state for transaction id, and creates it if necessary.
-// managers lists the participants that write in the transaction. It returns nil if the node is not
-// one of the transaction's acceptors.
+// acceptorFor returns this node's acceptor state for the transaction with the given ID, and creates
+// that state if necessary. The result is nil if the node is not one of the transaction's acceptors.
+// managers lists the participants that write in the transaction.
 func (n *Node) acceptorFor(id resource.ID, managers []protocols.NodeID, out *protocols.Effects) *Acceptor {
 	if !slices.Contains(n.Settings.acceptors(id), n.Self) {
 		return nil
@@ -42,7 +42,8 @@ func (n *Node) acceptorFor(id resource.ID, managers []protocols.NodeID, out *pro
 	return known
 }
 
-// setForgetTimer sets the timer at which the acceptor asks whether it may forget a transaction.
+// setForgetTimer starts a timer for the given transaction. When it fires, this acceptor asks the
+// participants whether the transaction has finished, so that it can discard its state for it.
 func (n *Node) setForgetTimer(id resource.ID, out *protocols.Effects) {
 	delay := 4 * n.Settings.Timeout()
 	out.SetTimer(txnmanager.TimerOf(timerForget, id), delay, delay+n.Settings.Timeout())
@@ -141,9 +142,9 @@ func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effect
 	n.sendPhase2b(a, out)
 }
 
-// forceAcceptorRecord starts to write and fsync record, a promise or an acceptance of acceptor a,
-// and remembers to report it in the trace when it is durable. reason is reasonPromised or
-// reasonAccepted, accordingly.
+// forceAcceptorRecord starts to write and fsync a log record of the acceptor a. The record is a
+// promise or an acceptance, and the argument `reason` says which: reasonPromised or reasonAccepted.
+// Once the record is durable, the node reports it in the trace.
 func (n *Node) forceAcceptorRecord(a *Acceptor, record protocols.Record, reason string, out *protocols.Effects) {
 	n.Force(&a.Outbox, a.Transaction, record, reason, out)
 	u := AcceptorWrite{Ballot: a.Promised, Mark: a.Mark}
@@ -163,9 +164,9 @@ func (n *Node) onAcceptorRecordForced(a *Acceptor, out *protocols.Effects) {
 	n.FlushOutbox(&a.Outbox, out)
 }
 
-// emitNotes reports to the trace and the checkers that a has accepted values in ballot or, if
-// values is nil, has promised ballot. It reports once for each participant that writes, because
-// each has its own instance of Paxos.
+// emitNotes reports to the trace and the checkers that this acceptor has accepted the given values
+// in the given ballot. If there are no values (nil), it reports a promise of that ballot instead.
+// There is one report for each participant that writes, because each has its own instance of Paxos.
 func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
 		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
@@ -187,9 +188,9 @@ func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 	}
 }
 
-// forgetBelow makes the acceptor discard its state for the transactions of coordinator with
-// sequence numbers from firstSeq up to, but excluding, watermark. The caller must know that those
-// transactions have finished at all participants that write.
+// forgetBelow makes the acceptor discard its state for the given coordinator's transactions with
+// sequence numbers in the range [firstSeq, watermark). The caller must know that those transactions
+// have finished at all participants that write.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uint64, out *protocols.Effects) {
 	from, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
 	to, _ := n.Acceptors.Search(resource.NewID(coordinator, max(watermark, 1)))
@@ -212,10 +213,10 @@ func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	out.CancelTimer(txnmanager.TimerOf(timerForget, a.Transaction))
 }
 
-// raiseFloor keeps the promise in a in force after the acceptor has discarded a, its state for one
-// transaction. n.Floors holds, for each coordinator, the lowest ballot that the acceptor still
-// takes part in for discarded transactions. raiseFloor raises that entry to at least the ballot
-// that a promised, so that a late message from an old leader is rejected.
+// raiseFloor keeps an acceptor's promise in force when the acceptor discards its state for a
+// transaction. The parameter a is that state. n.Floors holds, for each coordinator, the lowest
+// ballot that the acceptor still accepts for discarded transactions. raiseFloor raises that entry
+// to at least the promised ballot, so that a late message from an old leader is rejected.
 func (n *Node) raiseFloor(a *Acceptor) {
 	if a.minBallot() == 0 {
 		return
@@ -230,9 +231,9 @@ func (n *Node) raiseFloor(a *Acceptor) {
 	f.MaxSeq, f.Ballot = max(f.MaxSeq, a.Transaction.Seq()), max(f.Ballot, a.minBallot())
 }
 
-// floorBallot returns an upper bound on the ballots that this acceptor may have promised in
-// transaction id before it discarded its state for that transaction. It returns 0 if no discarded
-// promise can concern id.
+// floorBallot protects promises that this acceptor has forgotten by discarding its state for old
+// transactions. It returns an upper bound on the ballots that the acceptor may have promised in the
+// given transaction, or 0 if the transaction cannot be among the discarded ones.
 func (n *Node) floorBallot(id resource.ID) Ballot {
 	for _, f := range n.Floors {
 		if f.Coordinator == id.Coordinator() && id.Seq() <= f.MaxSeq {
@@ -245,8 +246,8 @@ func (n *Node) floorBallot(id resource.ID) Ballot {
 // minBallot returns the lowest ballot that the acceptor may take part in.
 func (a *Acceptor) minBallot() Ballot { return max(a.Promised, a.Floor) }
 
-// nack returns the message that rejects a ballot lower than one that the acceptor has, or may have,
-// promised.
+// nack returns the message with which the acceptor rejects a ballot as too low. That happens if the
+// acceptor has promised a higher ballot, or cannot rule out that it has.
 func (a *Acceptor) nack() Nack {
 	return Nack{Transaction: a.Transaction, Ballot: a.minBallot(), IsFloor: a.Floor > a.Promised}
 }
@@ -279,9 +280,9 @@ func (a *Acceptor) possibleLeaders() []protocols.NodeID {
 	return txnmanager.Union(a.Managers, a.Transaction.Coordinator())
 }
 
-// onFinished records, at an acceptor, that a transaction has finished at the sender. The acceptor
-// forgets the transaction once it has finished at every node that could lead a ballot: the
-// coordinator and the participants that write.
+// onFinished records, at an acceptor, that the sender of m is done with a transaction. The acceptor
+// forgets the transaction once every node that could lead a ballot for it is done. Those nodes are
+// the coordinator and the participants that write.
 func (n *Node) onFinished(from protocols.NodeID, m Finished, out *protocols.Effects) {
 	a := n.Acceptors.Find(m.Transaction)
 	if a == nil || slices.Contains(a.FinishedAt, from) || !slices.Contains(a.possibleLeaders(), from) {

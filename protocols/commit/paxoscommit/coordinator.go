@@ -40,8 +40,9 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	}
 }
 
-// enterPhase moves l, this node's state as the leader of a transaction, to phase. It sends that
-// phase's request to the nodes in awaited, and then waits for their answers.
+// enterPhase starts the given phase of a transaction that this node leads; l is the node's state
+// for that transaction. It sends the phase's request to the nodes listed in awaited, whose answers
+// the leader then waits for.
 func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	l.Responders = nil
@@ -78,18 +79,18 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 	}
 }
 
-// readOnlyParticipants returns the participants that only read in l's transaction. Their votes go
-// straight to the coordinator, without Paxos.
+// readOnlyParticipants returns the participants that make no writes in the transaction that l
+// coordinates. Their votes go straight to the coordinator, without Paxos.
 func (l *Leader) readOnlyParticipants() []protocols.NodeID {
 	return slices.DeleteFunc(resource.Nodes(l.ClientRequest.Parts), func(node protocols.NodeID) bool {
 		return slices.Contains(l.Managers, node)
 	})
 }
 
-// onRetryTimer repeats this node's unanswered requests as the leader of transaction id, unless the
-// current phase has timed out. After a timeout, the node aborts if no participant has been asked to
-// prepare yet. Otherwise it starts a higher Paxos ballot, or abandons its ballot if it is not the
-// coordinator.
+// onRetryTimer resends the unanswered requests that this node has made as the leader of the given
+// transaction. If the current phase has timed out, the node does one of three things instead. If no
+// participant has been asked to prepare yet, it aborts. Otherwise the transaction's coordinator
+// starts a higher Paxos ballot, and any other leader abandons its ballot.
 func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil {
@@ -160,8 +161,9 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	}
 }
 
-// announce sends the decision to the client and the participants. Only the coordinator waits for
-// acknowledgements; another leader also informs the coordinator, and then stops.
+// announce sends a transaction's decision to the client and the participants. The original
+// coordinator then waits for acknowledgements. A node that has taken over as the transaction's
+// leader does not wait: it also informs the original coordinator, and is then done.
 func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = decision

@@ -12,7 +12,8 @@ import (
 type Prepare struct {
 	// Request holds the participant's commands.
 	Request resource.Request
-	// Watermark is a sequence number below which the coordinator runs no transaction any more.
+	// Watermark is a transaction sequence number. The coordinator is no longer running any
+	// transaction with a lower number.
 	Watermark uint64
 	// FirstSeq is the sequence number of the coordinator's first transaction since its latest
 	// restart. The transactions from there up to Watermark have finished at all participants that
@@ -49,8 +50,8 @@ type ProposePrepared struct {
 	Managers []protocols.NodeID
 	// Answer holds the results of the sender's commands.
 	Answer txnmanager.Answer
-	// Watermark is the coordinator's sequence number below which its transactions, from FirstSeq
-	// on, have finished. It lets the acceptor forget them.
+	// Watermark tells the acceptor which transactions it may forget. All of this coordinator's
+	// transactions with FirstSeq <= sequence number < Watermark have finished.
 	Watermark uint64
 	// FirstSeq is the sequence number of the coordinator's first transaction since its latest
 	// restart. The acceptor may forget the transactions from there up to Watermark.
@@ -129,7 +130,8 @@ type Decide struct {
 	Transaction resource.ID
 	// Decision is Commit or Abort.
 	Decision resource.Decision
-	// NeedsDone is true if the sender is the coordinator and waits for an acknowledgement.
+	// NeedsDone is true if the sender is the coordinator and wants the receiver to acknowledge the
+	// decision.
 	NeedsDone bool
 }
 
@@ -177,9 +179,10 @@ func (m ProposePrepared) CheckDurable(durable protocols.Disk) i18n.Message {
 	return txnmanager.CheckPrepared(durable, m.Transaction)
 }
 
-// CheckDurable verifies that durable, the fsynced part of the sender's disk, holds m.Ballot, so
-// that the sender cannot reuse that ballot after a restart. This is required only of a participant
-// that is in doubt. It returns a description of what is missing, or an empty text.
+// CheckDurable verifies that the sender has saved m.Ballot, so that it cannot reuse that ballot
+// after a restart. The argument `durable` is the fsynced part of the sender's disk. The check
+// applies only if the sender has prepared the transaction and does not know the outcome. It returns
+// a description of what is missing, or an empty text.
 func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
 	inDoubt := resource.IsPrepared(durable, id) &&

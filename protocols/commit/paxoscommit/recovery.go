@@ -74,9 +74,9 @@ func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 	n.enterPhase(l, Waiting, nil, out)
 }
 
-// onBallotForced runs when a participant that is taking over p's transaction has written its new
-// ballot number to disk. It starts Paxos phase 1 in that ballot, unless the participant has learned
-// the decision in the meantime.
+// onBallotForced continues this participant's takeover of a transaction from its coordinator, once
+// the participant's new ballot number is on disk. p is the participant's state for the transaction.
+// Paxos phase 1 now starts in that ballot, unless the decision has arrived in the meantime.
 func (n *Node) onBallotForced(p *Process, out *protocols.Effects) {
 	if l := n.Leaders.Find(p.Transaction); l != nil && l.Phase == Waiting && l.Ballot == p.Ballot && p.State == StatePrepared && p.Mark <= n.DurableMark {
 		n.enterPhase(l, Promising, n.Settings.acceptors(l.Transaction), out)
@@ -98,10 +98,10 @@ func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// onNack handles an acceptor's rejection of this leader's ballot. Normally the leader yields to the
-// node that leads the higher ballot m.Ballot. But if m.IsFloor is true, m.Ballot is only the lowest
-// ballot that the acceptor allows, and no node leads it. The leader then retries at once with a
-// higher one.
+// onNack handles an acceptor's rejection of this leader's ballot. Normally m.Ballot is a higher
+// ballot that another node leads, and this leader yields to that node. If m.IsFloor is true, there
+// is no rival: m.Ballot is merely the lowest ballot that the acceptor allows. This leader then
+// retries at once with a higher ballot.
 func (n *Node) onNack(m Nack, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
@@ -122,8 +122,9 @@ func (n *Node) onNack(m Nack, out *protocols.Effects) {
 	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 }
 
-// onLateAnswer handles an answer to a ballot that the node no longer leads. If that ballot timed
-// out, the next one gets a longer timeout.
+// onLateAnswer handles an acceptor's reply that arrives after this node has abandoned the given
+// ballot of the transaction with the given ID. If the node abandoned that ballot because of a
+// timeout, the timeout was too short, so the next ballot gets a longer one.
 func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 	if l := n.Leaders.Find(id); l != nil {
 		l.Backoff.RecordLateAnswer(ballot)
@@ -185,10 +186,10 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 	}
 }
 
-// learnChosen returns the decision on transaction id, once a quorum of acceptors has accepted the
-// votes in m.Values. The decision is Commit if all votes are Prepared, and Abort otherwise.
-// managers lists the participants that the votes belong to; each vote is reported in the trace as
-// chosen.
+// learnChosen returns the decision on the transaction with the given ID, once a quorum of acceptors
+// has accepted the participants' votes in m.Values. The decision is Commit if all votes are
+// Prepared, and Abort otherwise. The argument `managers` lists the participants that cast the
+// votes. Each vote is reported in the trace as chosen by Paxos.
 func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{

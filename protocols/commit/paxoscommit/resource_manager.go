@@ -11,8 +11,8 @@ import (
 // instance, after forcing its prepared record, or votes NO, after making sure that it will not
 // prepare even if it restarts.
 
-// participant returns an adapter through which the code shared with three-phase commit runs this
-// node's role as a participant, up to its vote.
+// participant wraps this node in a txnmanager.Participant. That type executes a transaction's
+// commands and votes on it, and is shared with three-phase commit.
 func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
@@ -30,8 +30,8 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 }
 
 // RepeatVote answers a repeated request to prepare. If this participant is durably prepared, it
-// sends its YES vote to all acceptors. The first time it sent the vote only to a quorum of them,
-// and some of those may have failed. It implements txnmanager.Voter.
+// sends its YES vote to all acceptors. The original vote went only to a quorum of the acceptors,
+// and some of those may have failed. RepeatVote implements txnmanager.Voter.
 func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == StatePrepared && p.Mark <= n.DurableMark {
 		n.proposePrepared(p, n.Settings.acceptors(p.Transaction), out)
@@ -62,9 +62,10 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 	}
 }
 
-// Refuse aborts transaction id at this participant and answers NO, with the reason in answer. task
-// says what the coordinator asked for: a one-phase commit, execution only, or a vote. A NO vote is
-// sent only after the abort is on disk, unless the coordinator is the only acceptor. It implements
+// Refuse aborts the transaction with the given ID at this participant, and sends a negative
+// response. The argument `answer` holds the reason. The argument `task` says what the coordinator
+// had requested: a one-phase commit, execution without a vote, or a vote. A NO vote is sent only
+// after the abort is on disk, unless the coordinator is the only acceptor. Refuse implements
 // txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	first, votes := n.Processes.Find(id) != nil, task == txnmanager.TaskVote
@@ -163,9 +164,10 @@ func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects)
 	}
 }
 
-// onDecideWithoutProcess handles the decision m on a transaction that has finished at this node or
-// never began here. If m asks for an acknowledgement, it replies with done. An abort is written to
-// disk first.
+// onDecideWithoutProcess handles the decision m on a transaction for which this node has no
+// participant state, because the transaction has finished here or never began here. If m asks for
+// an acknowledgement, the node replies with the given Done message. If the decision is to abort, it
+// is written to disk before that reply.
 func (n *Node) onDecideWithoutProcess(from protocols.NodeID, m Decide, done Done, out *protocols.Effects) {
 	known, finished := n.Store.IsFinished(m.Transaction)
 	switch {

@@ -13,8 +13,10 @@ import (
 
 // watermark returns the sequence number of the oldest transaction that this node still coordinates,
 // or the next unused number if there is none. Participants may forget this coordinator's
-// transactions below that number. That is safe even for a transaction that the node lost in a
-// crash: its own YES was not on disk, so no participant can have precommitted.
+// transactions below that number.
+//
+// Forgetting is safe even for a transaction that the coordinator lost in a crash. The coordinator's
+// own YES vote was then not on disk, so no participant can have precommitted.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
 	if at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction) {
@@ -39,9 +41,10 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	}
 }
 
-// enterPhase moves l, this node's state as a transaction's coordinator or backup coordinator, to
-// phase. It sends that phase's request to the nodes in awaited, and then waits for their answers.
-// For the phase Idle it only cancels the retry timer.
+// enterPhase starts the given phase of a transaction for which this node is the coordinator or
+// backup coordinator; l is the node's state for that transaction. It sends the phase's request to
+// the nodes listed in awaited, whose answers the node then waits for. For the phase Idle it only
+// cancels the retry timer.
 func (n *Node) enterPhase(l *Leader, phase txnmanager.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	if phase == Idle {
@@ -89,9 +92,10 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 	}
 }
 
-// onRetryTimer resends this node's unanswered requests as the coordinator or backup coordinator of
-// transaction id. After a timeout it stops waiting instead: it aborts if votes are missing, and in
-// later phases tries to decide with the answers that it has.
+// onRetryTimer resends the unanswered requests for the transaction with the given ID, of which this
+// node is the coordinator or backup coordinator. Once the participants have timed out, the node
+// stops resending. If votes are missing it then aborts; in later phases it tries to decide from the
+// answers that it has.
 func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil {
@@ -123,8 +127,9 @@ func (n *Node) onPerformed(from protocols.NodeID, m txnmanager.Performed, out *p
 	}
 }
 
-// onExecuted requests the votes once all participants have executed and hold their locks. It aborts
-// if one could not execute.
+// onExecuted handles a participant's report that it has executed its part of a transaction. Once
+// all participants have done so and hold their locks, the coordinator requests their votes. If one
+// could not execute its part, the coordinator aborts the transaction.
 func (n *Node) onExecuted(from protocols.NodeID, m txnmanager.Executed, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil {
@@ -175,9 +180,10 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	n.decideIfReady(l, out)
 }
 
-// decideIfReady commits l's transaction once enough participants have precommitted, or aborts it
-// once enough have preaborted. Under Skeen's original termination protocol, all that were asked
-// must have done so. Under the quorum-based protocols a quorum suffices.
+// decideIfReady commits a transaction once enough participants have precommitted, or aborts it once
+// enough have preaborted. l is this node's state as the transaction's coordinator. Under Skeen's
+// original termination protocol, "enough" means every participant that was asked. Under the
+// quorum-based protocols it means a quorum.
 func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 	switch {
 	case n.Settings.Termination == terminationSimple && len(l.Unanswered) > 0:
@@ -189,8 +195,9 @@ func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 	}
 }
 
-// decide starts to write the leader's decision on a transaction to its own disk. The other nodes
-// are told only when the record is durable.
+// decide starts to write the decision on a transaction to this node's disk. l is the node's state
+// as the transaction's coordinator or backup coordinator. The other nodes are told only when the
+// record is durable.
 func (n *Node) decide(l *Leader, decision resource.Decision, out *protocols.Effects) {
 	id := l.Transaction
 	n.enterPhase(l, Idle, nil, out)
@@ -215,8 +222,9 @@ func (n *Node) forceAbortWithoutVote(id resource.ID, decision resource.Decision,
 	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, txnmanager.ReasonResolved, out)
 }
 
-// announce sends a durable decision to the client and the other nodes, if this node leads the
-// transaction. Only the original coordinator waits for acknowledgements.
+// announce sends a durable decision to the client and the other nodes, if this node is the
+// transaction's coordinator or backup coordinator. Only the original coordinator waits for
+// acknowledgements.
 func (n *Node) announce(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil || l.Phase == Announcing {
@@ -237,9 +245,10 @@ func (n *Node) announce(id resource.ID, decision resource.Decision, out *protoco
 	}
 }
 
-// stopAnnouncing stops sending the decision on a transaction, and discards this node's state as its
-// leader. The original coordinator also logs an End record, so that it does not announce the
-// decision again after a restart.
+// stopAnnouncing stops sending the decision on a transaction, and discards l, the state that this
+// node kept in order to coordinate that transaction. If this node is the transaction's original
+// coordinator, it also logs an End record, so that it does not announce the decision again after a
+// restart.
 func (n *Node) stopAnnouncing(l *Leader, out *protocols.Effects) {
 	id := l.Transaction
 	if n.Coordinates(id) && len(l.Cohort) > 0 {

@@ -33,7 +33,8 @@ func (*Node) VoteMessage(vote txnmanager.Response) protocols.Message { return Vo
 type PreCommit struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Ballot is the sender's ballot.
+	// Ballot numbers the sender's attempt to decide the transaction. A node that takes over from a
+	// failed coordinator uses a higher one.
 	Ballot Ballot
 	// Up lists the participants, including the coordinator, that the sender has not seen fail.
 	Up []protocols.NodeID
@@ -190,9 +191,10 @@ func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Me
 	return i18n.New("commit.missing.preabort", "Transaction", id)
 }
 
-// readDurableState reads a participant's progress in transaction id from disk. votedYes is true if
-// the participant has voted YES, and reached is true if it has reached state. lastElected is the
-// highest ballot that it has durably agreed to take part in.
+// readDurableState reads from disk how far a participant has got in the given transaction. votedYes
+// is true if the participant has voted YES. reached is true if it has reached the state that the
+// last argument names. lastElected is the highest ballot in which it has durably agreed to take
+// part.
 func readDurableState(disk protocols.Disk, id resource.ID, state State) (votedYes, reached bool, lastElected Ballot) {
 	votedYes = resource.IsPrepared(disk, id)
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)

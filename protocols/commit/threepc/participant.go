@@ -13,8 +13,8 @@ import (
 // Precommitted, so no state is adjacent to both decisions (Skeen, "Nonblocking Commit Protocols",
 // 1981).
 
-// participant returns an adapter through which the code shared with Paxos Commit runs this node's
-// role as a participant, up to its vote.
+// participant returns this node wrapped in txnmanager.Participant. That type implements what a
+// participant does until it votes, which is the same in three-phase commit and Paxos Commit.
 func (n *Node) participant() txnmanager.Participant[Process] {
 	return txnmanager.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
@@ -61,9 +61,9 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 	}
 }
 
-// Refuse aborts transaction id at this participant, without a log record, and answers NO, with the
-// reason in answer. task says what the coordinator asked for: a one-phase commit, execution only,
-// or a vote. It implements txnmanager.Voter.
+// Refuse aborts the transaction with the given ID at this participant, without a log record, and
+// votes NO. The argument `answer` holds the reason. The argument `task` says what the coordinator
+// asked for: a one-phase commit, execution only, or a vote. Refuse implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
 	if n.Processes.Find(id) != nil {
 		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
@@ -111,10 +111,10 @@ func (n *Node) onPreAbort(from protocols.NodeID, m PreAbort, out *protocols.Effe
 	n.predecide(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
-// predecide handles a coordinator's request to move transaction id to target, which is Precommitted
-// or Preaborted. It acknowledges the request once the new state is durable. up lists the
-// participants that the coordinator has not seen fail. The request is ignored if this node has
-// since joined a ballot higher than ballot.
+// predecide handles a coordinator's PreCommit or PreAbort for the transaction with the given ID. It
+// moves this participant to the state target, Precommitted or Preaborted, and acknowledges once
+// that state is durable. The request is ignored if this node has joined a higher ballot than the
+// request's. The argument up lists the participants that the coordinator has not seen fail.
 func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
@@ -147,11 +147,13 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	}
 }
 
-// shouldPredecide reports whether participant p must write a new state to disk when the leader of
-// ballot asks it to move to target (Precommitted or Preaborted). In enhanced three-phase commit
-// (E3PC) it must unless it has already done so in this ballot. In the other variants it moves only
-// from the state Waiting. Skeen's original variant also writes if up, the leader's list of nodes
-// that have not failed, differs from the list that p has stored.
+// shouldPredecide reports whether participant p must write a new state to disk when a coordinator
+// asks it to precommit or preabort. target is the requested state, and ballot is the coordinator's
+// ballot. The argument `up` is the coordinator's list of nodes that have not failed.
+//
+// In enhanced three-phase commit (E3PC), p writes unless it has already done so in this ballot. In
+// the other variants, p writes if it is in the state Waiting. In Skeen's original variant, p also
+// writes if `up` differs from the list that it has stored.
 func (n *Node) shouldPredecide(p *Process, ballot Ballot, target State, up []protocols.NodeID) bool {
 	switch n.Settings.Termination {
 	case terminationE3PC:
@@ -201,8 +203,9 @@ func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resour
 	}
 }
 
-// onDecisionWithoutProcess handles a decision on a transaction that has finished at this node or
-// never began here.
+// onDecisionWithoutProcess handles a commit or abort message for a transaction for which this
+// participant has no in-progress state, because the transaction has finished here or never began.
+// needsDone is true if the sender wants an acknowledgement.
 func (n *Node) onDecisionWithoutProcess(from protocols.NodeID, id resource.ID, decision resource.Decision, needsDone bool, out *protocols.Effects) {
 	known, finished := n.Store.IsFinished(id)
 	if known != resource.Undecided && known != decision {
@@ -217,8 +220,9 @@ func (n *Node) onDecisionWithoutProcess(from protocols.NodeID, id resource.ID, d
 	}
 }
 
-// onResolvedForced applies a decision that has become durable, releases the locks, and announces
-// the decision if this node leads the transaction.
+// onResolvedForced is called when the log record with a transaction's decision has been fsynced. It
+// applies the decision and releases the locks. If this node is the transaction's coordinator or
+// backup coordinator, it also announces the decision.
 func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 	decision := resource.Abort
 	if p := n.Processes.Find(id); p != nil {

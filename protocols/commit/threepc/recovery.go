@@ -12,8 +12,9 @@ import (
 // its own state, because the others may have decided without it, so it asks them. After a total
 // failure, the recovered processes wait until the last process to fail is among them.
 
-// Joined is the log record that the node is one of those that must agree on a transaction's
-// decision. It is written together with the prepared record, or alone if the node has no writes.
+// Joined is a log record. It says that this node takes part in the decision on a transaction. A
+// node that changes keys writes it together with its prepared record, and any other node writes it
+// alone.
 type Joined struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -24,7 +25,9 @@ type Joined struct {
 	NoWrites bool
 }
 
-// StateChange is the log record that a participant has precommitted, preaborted or joined a ballot.
+// StateChange is the log record with which a participant in three-phase commit saves its progress
+// on a transaction. It is written when the participant precommits, preaborts, or agrees to take
+// part in a new attempt to decide the transaction.
 type StateChange struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
@@ -94,9 +97,9 @@ func (n *Node) restoreProcess(p Process) {
 	n.restoreCoordinator(p.Transaction, p.Cohort)
 }
 
-// restoreCoordinator runs during recovery. If this node is the coordinator of transaction id, it
-// recreates the state that it needs to announce the decision to the nodes in cohort, unless that
-// state exists already.
+// restoreCoordinator runs during crash recovery, for the transaction with the given ID. If this
+// node is that transaction's coordinator, it recreates the state needed to announce the decision to
+// the participants, which `cohort` lists. It does nothing if that state exists already.
 func (n *Node) restoreCoordinator(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leaders.Find(id) == nil {
 		n.Leaders.Add(Leader{LeaderState: txnmanager.LeaderState{Transaction: id, Phase: Idle}, Cohort: cohort})
@@ -121,10 +124,10 @@ func (n *Node) replay(record protocols.Record) {
 	}
 }
 
-// dropFinished runs during recovery. It drops the node's participant state for transactions that
-// are not in doubt, and its coordinator state for those with nothing left to announce. It reports
-// votes and decisions in the trace again, because the node may have crashed between writing a
-// record and reporting it.
+// dropFinished cleans up after the log has been replayed at a restart. It drops the node's
+// participant state for transactions that are not in doubt, and its coordinator state for those
+// with nothing left to announce. It also reports the logged votes and decisions to the checkers
+// again, because the node may have crashed between writing a record and reporting it.
 func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
 		if decision := txnmanager.LoggedDecision(disk.Log, p.Transaction); decision != resource.Undecided {

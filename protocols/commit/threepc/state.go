@@ -80,8 +80,8 @@ type Process struct {
 	// LastAttempt is the ballot in which the participant last precommitted or preaborted, or 0
 	// (Keidar and Dolev's Last_Attempt).
 	LastAttempt Ballot
-	// Up lists the participants, including the coordinator, that were not known to have failed when
-	// the participant last precommitted (Skeen's UP set).
+	// Up lists the nodes, including the coordinator, that this participant did not know to have
+	// failed when it last precommitted (Skeen's UP set).
 	Up []protocols.NodeID
 	// NoWrites is true if the participant is a coordinator that writes none of the transaction's
 	// keys.
@@ -99,14 +99,15 @@ const (
 	Executing = txnmanager.Executing
 	// Voting means that the coordinator has sent CanCommit.
 	Voting txnmanager.Phase = "voting"
-	// Polling means that the leader is collecting the states of the participants.
+	// Polling means that the node is collecting the states of the participants, in order to decide
+	// a stalled transaction.
 	Polling txnmanager.Phase = "polling"
-	// Predeciding means that the leader has sent PreCommit or PreAbort.
+	// Predeciding means that the node has sent PreCommit or PreAbort.
 	Predeciding txnmanager.Phase = "predeciding"
 	// Announcing means that the transaction is decided, but not all nodes have acknowledged that.
 	Announcing = txnmanager.Announcing
-	// Idle means that the node is not running a ballot. It waits for its own decision to become
-	// durable, or for another leader to decide.
+	// Idle means that the node is not trying to decide the transaction. It waits for its own
+	// decision to become durable, or for another coordinator to decide.
 	Idle txnmanager.Phase = "idle"
 )
 
@@ -149,7 +150,8 @@ const (
 	reasonPrecommit = "precommit"
 	// reasonPreabort tags the disk write of a participant's move to Preaborted.
 	reasonPreabort = "preabort"
-	// reasonElected tags the disk write that records that a participant has joined a higher ballot.
+	// reasonElected tags the disk write with which a participant promises to follow a backup
+	// coordinator that has a higher ballot.
 	reasonElected = "elected"
 )
 
@@ -261,8 +263,8 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 	}
 }
 
-// noteSplit reports in the trace that peerDecision, another node's decision on transaction id,
-// contradicts this node's.
+// noteSplit reports in the trace that two nodes have decided the transaction with the given ID
+// differently. peerDecision is the other node's decision, which contradicts this node's.
 func noteSplit(id resource.ID, peerDecision resource.Decision, out *protocols.Effects) {
 	text := "another process aborted"
 	if peerDecision == resource.Commit {

@@ -39,8 +39,9 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	n.poll(p, ballot, out)
 }
 
-// poll makes the node a backup coordinator of p's transaction in the given ballot, and asks all
-// nodes that must agree on the decision for their states.
+// poll starts the termination protocol for the transaction of p, with this node as the backup
+// coordinator in the given ballot. It asks the transaction's other nodes (p.Cohort) for their
+// states.
 func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	l := n.Leaders.Find(p.Transaction)
 	if l == nil {
@@ -52,8 +53,9 @@ func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 }
 
 // onPoll answers a backup coordinator's request for this participant's state in a transaction. The
-// participant joins the sender's ballot, and ignores the request if it has joined a higher one. If
-// it has not voted, it aborts first.
+// participant adopts the sender's ballot, like a Paxos acceptor making a promise, and ignores the
+// request if it has adopted a higher one. If the participant has not voted yet, it aborts before it
+// answers.
 func (n *Node) onPoll(from protocols.NodeID, m Poll, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
 	switch {
@@ -82,9 +84,10 @@ func (n *Node) onPoll(from protocols.NodeID, m Poll, out *protocols.Effects) {
 	n.SendWhenDurable(&p.Outbox, from, report, out)
 }
 
-// joinBallot makes this participant join ballot, which leader runs for p's transaction. From then
-// on it ignores lower ballots, and it stops any that this node leads. Enhanced three-phase commit
-// (E3PC) also writes ballot to disk.
+// joinBallot makes this participant take part in the given ballot, an attempt by the node leader to
+// decide a transaction. p is the participant's state for that transaction. From now on the
+// participant ignores lower ballots, and abandons any lower ballot that it leads itself. In
+// enhanced three-phase commit (E3PC) it also writes the ballot to disk.
 func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, out *protocols.Effects) {
 	p.LastElected = ballot
 	n.ResetTimeout(p, out)
@@ -100,8 +103,8 @@ func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, ou
 
 // reportWithoutProcess answers m, a backup coordinator's request for this node's state in a
 // transaction that is not in progress here. If the node has aborted the transaction or has never
-// seen it, it writes an abort to disk before it answers. That keeps a late request for its vote
-// from getting a YES.
+// seen it, the node writes an abort to disk before it answers. This ensures that it cannot vote YES
+// if a delayed vote request arrives later.
 func (n *Node) reportWithoutProcess(to protocols.NodeID, m Poll, out *protocols.Effects) {
 	id := m.Transaction
 	report := Report{Transaction: id, Ballot: m.Ballot, State: Aborted}
@@ -142,8 +145,9 @@ func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects)
 	}
 }
 
-// onLateAnswer handles an answer to a ballot that the node no longer leads. If that ballot timed
-// out, the next one gets a longer timeout.
+// onLateAnswer handles a reply that arrives for a ballot which this node, as a coordinator of the
+// transaction, has already given up. If it gave up because of a timeout, its next ballot gets a
+// longer timeout.
 func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 	if p := n.Processes.Find(id); p != nil {
 		p.Backoff.RecordLateAnswer(ballot)
@@ -217,11 +221,11 @@ func (n *Node) terminateByQuorum(l *Leader, out *protocols.Effects) {
 	n.startPredeciding(l, waiting, out)
 }
 
-// terminateE3PC applies the termination rule of enhanced three-phase commit, if a majority of the
-// participants has reported its state. It finds the highest ballot in which any of them
-// precommitted or preaborted, and moves them all to that state. If none has done either, it moves
-// them to Preaborted. A participant may switch between the two states, because a later ballot
-// overrides earlier ones (Keidar and Dolev, 1998).
+// terminateE3PC applies the termination rule of enhanced three-phase commit (Keidar and Dolev,
+// 1998), once a majority of the participants has reported its state to the backup coordinator l. If
+// the report with the highest ballot says Precommitted or Preaborted, all participants are asked to
+// enter that state. If no participant has been in either state, they are asked to enter Preaborted.
+// A participant may switch between the two states, because a later ballot overrides earlier ones.
 func (n *Node) terminateE3PC(l *Leader, out *protocols.Effects) {
 	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
 		n.abandonBallot(l, noQuorum, out)
@@ -249,9 +253,9 @@ func (n *Node) startPredeciding(l *Leader, nodes []protocols.NodeID, out *protoc
 	n.decideIfReady(l, out)
 }
 
-// quorum returns how many participants must be in the state target (Precommitted or Preaborted)
-// before the leader may commit or abort, respectively. cohortSize is the number of nodes that must
-// agree on the decision.
+// quorum returns the size of the commit quorum if target is Precommitted, and of the abort quorum
+// if target is Preaborted. That many participants must be in the state target before the
+// transaction may be decided. cohortSize is the number of nodes that must agree on the decision.
 func (s *Settings) quorum(target State, cohortSize int) int {
 	commit := cohortSize/2 + 1
 	if s.CommitQuorum > 0 && s.Termination == terminationQuorum {

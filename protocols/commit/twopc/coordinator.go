@@ -15,13 +15,14 @@ import (
 // inquire and get a different answer from the presumption.
 
 // HandleDuplicate reports whether the client's request r is a retry that needs no new transaction,
-// because it is in progress or has committed. For a committed request it repeats the reply. If r is
-// new, the client has given up its previous request, so the coordinator drops that request's
-// transaction if it has a single participant. It implements txnmanager.Protocol.
+// because it is in progress or has committed. It implements txnmanager.Protocol.
 //
-// The repeated reply comes from n.Replies, which the coordinator logs with each commit, so it
-// survives a restart. The participants could not supply it: they keep only the answer to a client's
-// last request, and none if they only read.
+// For a committed request, the coordinator repeats the reply from n.Replies. That table is logged
+// with each commit, so it survives a restart. The participants could not supply the reply: they
+// keep only the answer to a client's last request, and none if they only read.
+//
+// If r is new, the client has given up its previous request. The coordinator then forgets that
+// request's transaction, if the transaction has a single participant.
 func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
 	active, busy := n.ActiveRequests[r.Client]
 	switch {
@@ -60,8 +61,9 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 	n.startVoting(t, out)
 }
 
-// startVoting starts the vote timeout and asks the participants to prepare. If one of them is
-// read-only, it first asks them only to execute.
+// startVoting starts the vote timeout and asks the participants of t to prepare. If any participant
+// is read-only, a round comes first in which the participants only execute their commands, without
+// voting.
 func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageVoting
 	if t.ClientRequest.NeedsExecuteRound() {
@@ -88,9 +90,9 @@ func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
-// requestFor returns the request that asks the participant node to execute its commands of t. The
-// request also lists the participants that write, whom node can ask for the decision if the
-// coordinator fails.
+// requestFor returns the request that asks the given participant to execute its part of transaction
+// t. The request also lists all participants that write, so that the receiver can ask them for the
+// decision if the coordinator fails.
 func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
 	r := t.ClientRequest.RequestFor(t.ID, node)
 	r.Writers = resource.Writers(t.ClientRequest.Parts)
@@ -112,8 +114,9 @@ func (n *Node) setTimer(name string, id resource.ID, minDelay time.Duration, out
 	out.SetTimer(txnmanager.TimerOf(name, id), minDelay, 2*minDelay)
 }
 
-// findParticipant returns this coordinator's state for transaction id, and the status of node as
-// one of its participants. It returns two nils if either is unknown.
+// findParticipant returns this coordinator's state for the given transaction, and what the
+// coordinator knows about one of its participants, the given node. It returns two nils if the
+// transaction or the participant is unknown.
 func (n *Node) findParticipant(id resource.ID, node protocols.NodeID) (*Transaction, *ParticipantStatus) {
 	t := n.Transactions.Find(id)
 	for i := 0; t != nil && i < len(t.Participants); i++ {
@@ -217,10 +220,12 @@ func (s *Settings) mustLog(decision resource.Decision) bool {
 	return true
 }
 
-// decide makes decision the outcome of t and writes it to disk; it is announced when the record is
-// durable. An abort is announced without a record under presumed abort, or if no participant needs
-// it. A commit must be written even under presumed commit, because recovery would otherwise find
-// only the list of participants and abort.
+// decide sets the outcome of transaction t and writes it to the coordinator's log. The participants
+// are told once the record is durable.
+//
+// An abort is announced without a log record in the variant presumed abort, or if no participant
+// needs to be told. A commit is logged even in the variant presumed commit, because recovery would
+// otherwise find only the list of participants, and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
 	var recipients []protocols.NodeID
@@ -244,9 +249,11 @@ func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols
 }
 
 // needsDecision reports whether the coordinator must send its decision to participant p. A
-// read-only participant never needs it. One that voted NO needs it only under presumed commit,
-// where it must log the abort. Without that record, a late copy of Prepare could make it vote YES,
-// and it would later be told to presume a commit.
+// read-only participant never needs the decision.
+//
+// A participant that voted NO needs it only in the variant presumed commit, so that it logs the
+// abort. Without that record, a late duplicate of Prepare could make the participant vote YES. The
+// coordinator, having forgotten the transaction, would then tell it to commit.
 func (n *Node) needsDecision(p *ParticipantStatus) bool {
 	switch p.Vote {
 	case resource.ReadOnly:

@@ -73,8 +73,8 @@ func (set *ReportSet) add(report Report) {
 }
 
 // globalDecision returns the transaction's real outcome, as opposed to a participant's unilateral
-// (heuristic) decision. The outcome is taken from a node that decided regularly, or from a report
-// that a unilateral decision was wrong. It returns "" if there is neither.
+// (heuristic) decision. It takes the outcome from a node that decided by the normal protocol, or
+// infers it from a report that a unilateral decision was wrong. It returns "" if there is neither.
 func (t *TransactionReports) globalDecision() string {
 	for _, s := range t.Decisions {
 		if !slices.Contains(t.Heuristics, s) { // A heuristic decision also emits Decided, in the same step.
@@ -87,10 +87,10 @@ func (t *TransactionReports) globalDecision() string {
 	return ""
 }
 
-// Observe records note, an event that a node reported about a transaction. It returns a violation
-// if note falsely claims heuristic damage: a unilateral decision that contradicts the
-// coordinator's. tested is true if note exercised the invariant, by claiming damage or by showing
-// that a unilateral decision was right.
+// Observe checks a node's report about a transaction. Heuristic damage means that a participant's
+// unilateral decision contradicts the coordinator's. Observe returns a violation if the report
+// claims such damage although there is none. The first result is true if the report tested the
+// invariant, by claiming damage or by showing that a unilateral decision was right.
 func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	f, known := d.Transactions[note.Slot]
 	if !known {
@@ -112,9 +112,10 @@ func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violatio
 	return slices.ContainsFunc(f.Heuristics, func(s Report) bool { return s.Decision == global }), i18n.Message{}
 }
 
-// checkDamageReport checks report, in which a node says that a heuristic (unilateral) decision on
-// transaction id was wrong. It returns a violation if report misstates the real decision, or if no
-// heuristic decision contradicts that decision. Otherwise it returns the zero Message.
+// checkDamageReport verifies a node's claim of heuristic damage: that a participant decided
+// transaction id on its own, and differently from the coordinator. It returns a violation if the
+// claim misstates the coordinator's decision, or if no participant decided differently. Otherwise
+// it returns the zero Message.
 func (t *TransactionReports) checkDamageReport(id uint64, report Report) i18n.Message {
 	if global := t.globalDecision(); global != "" && global != report.Decision {
 		return i18n.New("commit.damage.wrong-decision", "Node", report.Node, "Transaction", resource.ID(id),
@@ -134,9 +135,10 @@ func decisionName(decision string) i18n.Message {
 	return i18n.New("commit.decision.abort")
 }
 
-// Pending describes a wrong heuristic decision that its participant has not reported yet, and
-// returns the time at which the transaction began. It returns the zero Message if there is none. It
-// implements protocols.LivenessWatcher.
+// Pending looks for unreported heuristic damage: a participant that committed or aborted on its
+// own, contrary to the coordinator's decision, and has not reported the conflict yet. It returns a
+// description of the case and the time at which the transaction began, or the zero Message if there
+// is none. It implements protocols.LivenessWatcher.
 func (d *DamageWatcher) Pending() (missing i18n.Message, since time.Duration) {
 	for _, number := range slices.Sorted(maps.Keys(d.Transactions)) {
 		f := d.Transactions[number]

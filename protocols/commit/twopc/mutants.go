@@ -9,7 +9,8 @@ import (
 	"quorumlab/protocols/mutant"
 )
 
-// mutantSet gives package mutant access to the known bugs that can be planted in two-phase commit.
+// mutantSet supplies the list of known bugs of two-phase commit to package mutant, which plants
+// them in nodes to test that the checkers detect them.
 type mutantSet struct{}
 
 // Mutants returns the known bugs that can be planted in two-phase commit to test that the checkers

@@ -14,8 +14,9 @@ import (
 // YES. From then on it must keep its locks and must not decide unilaterally, however long it waits.
 // The only exception is a heuristic decision: see onHeuristicTimeout.
 
-// execute executes this participant's part of a transaction, r, which arrived in message m. If it
-// has to wait for locks, the message is stored and handled again when they are released.
+// execute runs r, this participant's part of a transaction, against the local store. m is the
+// message that carried r. If r has to wait for locks, m is kept and handled again when the locks
+// are released.
 func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.ExecResult {
 	waited := n.Store.IsWaiting(r.Transaction)
 	outcome := n.Store.Execute(*r)
@@ -40,9 +41,10 @@ func (n *Node) resume(requests []resource.Request) {
 	}
 }
 
-// advanceWatermark discards this participant's state for the transactions of coordinator with a
-// sequence number below watermark, which the coordinator has forgotten. A unilateral (heuristic)
-// decision is kept until the real decision is durable.
+// advanceWatermark discards this participant's state for old transactions. The given coordinator
+// has forgotten all of its transactions whose sequence numbers are below watermark, so the
+// participant can forget them too. A unilateral (heuristic) decision is kept until the real
+// decision is durable.
 func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	n.Store.AdvanceWatermark(coordinator, watermark)
 	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Seq() < watermark }
@@ -216,9 +218,10 @@ func (n *Node) isForcing(id resource.ID, reason string) bool {
 	})
 }
 
-// onResolvedForced acknowledges a decision that has become durable, and passes it to the
-// participants that have inquired. It sends nothing if the coordinator has meanwhile said that the
-// transaction may be forgotten, because then no node is in doubt.
+// onResolvedForced runs when this participant's commit or abort record for a transaction has been
+// fsynced. It acknowledges the decision to the coordinator, and passes the decision on to any
+// participants that have asked for it. Nothing is sent if the coordinator has meanwhile said that
+// the transaction may be forgotten, because then no node is in doubt.
 func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 	decision, _ := n.Store.IsFinished(id)
 	inquirers := n.Inquirers[id]
@@ -248,8 +251,9 @@ func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
 	}
 }
 
-// onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
-// transaction.
+// onPerformed handles the reply of a transaction's only participant, which has executed and decided
+// the transaction in one phase. The coordinator passes the outcome on to the client, and forgets
+// the transaction.
 func (n *Node) onPerformed(m txnmanager.Performed, out *protocols.Effects) {
 	t := n.Transactions.Find(m.Transaction)
 	if t == nil || t.Stage != StagePerforming {

@@ -65,10 +65,10 @@ func (n *Node) recoverCoordinator(found resource.Recovered, out *protocols.Effec
 	}
 }
 
-// restoreTransaction recreates the coordinator's state for transaction id during recovery, so that
-// it can send decision to the participants in recipients. It keeps no state if decision is the
-// presumed outcome (an abort under presumed abort, a commit under presumed commit), because a
-// participant that asks gets that answer anyway.
+// restoreTransaction recreates the coordinator's state for a decided transaction after a restart.
+// recipients lists the participants that must still be told the decision. No state is kept if the
+// decision is the presumed outcome (an abort under presumed abort, a commit under presumed commit),
+// because a participant that asks gets that answer anyway.
 func (n *Node) restoreTransaction(id resource.ID, decision resource.Decision, recipients []protocols.NodeID) {
 	n.Transactions.Remove(id)
 	if decision == resource.Undecided || n.Settings.mustLog(decision) {
@@ -202,7 +202,8 @@ type Heuristic struct {
 	Global resource.Decision
 }
 
-// isDamaged reports whether the coordinator's decision is known and differs from the participant's.
+// isDamaged reports whether the participant's unilateral decision has turned out wrong (heuristic
+// damage): the coordinator's decision is now known, and differs from it.
 func (h *Heuristic) isDamaged() bool { return h.Global != resource.Undecided && h.Global != h.Local }
 
 // startHeuristicTimer starts the timeout after which a participant in doubt decides unilaterally,
@@ -225,8 +226,9 @@ func (n *Node) onHeuristicTimeout(id resource.ID, out *protocols.Effects) {
 	n.Journal.Force(record, id, reasonHeuristic, out)
 }
 
-// onHeuristicForced applies a heuristic decision that has become durable, and keeps inquiring about
-// the real one.
+// onHeuristicForced commits or aborts an in-doubt transaction at this participant, once its
+// unilateral (heuristic) decision is on disk. The participant keeps asking for the coordinator's
+// decision, to find out whether the two agree.
 func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
 	decision := n.Settings.Heuristic
 	txnmanager.Note(notes.Heuristic, id, string(decision), out)
@@ -236,8 +238,9 @@ func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
 }
 
 // learnGlobalDecision handles the coordinator's decision on a transaction that this participant had
-// already decided unilaterally; h is the record of that unilateral decision. It starts to write and
-// fsync decision or, if decision is on disk already, acknowledges it again.
+// already decided unilaterally; h is the record of that unilateral decision. The participant starts
+// to write and fsync the coordinator's decision. If that is on disk already, the participant
+// acknowledges it again.
 func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out *protocols.Effects) {
 	id := h.Transaction
 	if h.Global != resource.Undecided {
@@ -251,9 +254,10 @@ func (n *Node) learnGlobalDecision(h Heuristic, decision resource.Decision, out 
 	n.Journal.Force(HeuristicResolved{Transaction: id, Decision: decision}, id, reasonHeuristicResolved, out)
 }
 
-// onHeuristicResolvedForced runs when a participant that had decided transaction id unilaterally
-// has fsynced the coordinator's real decision. The participant stops asking for the decision, and
-// reports heuristic damage if the two decisions differ.
+// onHeuristicResolvedForced runs at a participant that had committed or aborted a transaction
+// unilaterally (a heuristic decision), once the coordinator's real decision has arrived and been
+// fsynced. The participant stops asking for the decision. If the two decisions differ, it reports
+// the conflict as heuristic damage.
 func (n *Node) onHeuristicResolvedForced(id resource.ID, out *protocols.Effects) {
 	h := n.Heuristics[id]
 	out.CancelTimer(txnmanager.TimerOf(timerDoubt, id))
@@ -263,9 +267,9 @@ func (n *Node) onHeuristicResolvedForced(id resource.ID, out *protocols.Effects)
 	n.ackHeuristic(&h, out)
 }
 
-// ackHeuristic sends the coordinator an Ack for a transaction that this participant decided
-// unilaterally (heuristically). It does so if that decision contradicts the coordinator's, or if
-// the coordinator expects an acknowledgement.
+// ackHeuristic answers the coordinator's decision on a transaction that this participant had
+// already committed or aborted on its own (a heuristic decision). It sends an Ack if the two
+// decisions differ, or if the coordinator expects an acknowledgement.
 func (n *Node) ackHeuristic(h *Heuristic, out *protocols.Effects) {
 	if h.isDamaged() || n.Settings.mustLog(h.Global) {
 		n.Send(h.Transaction.Coordinator(), Ack{Transaction: h.Transaction, Decision: h.Local, Global: h.Global}, out)

@@ -42,8 +42,8 @@ type Node struct {
 	Inquirers map[resource.ID][]protocols.NodeID
 }
 
-// Settings holds the parameters of two-phase commit. A timer fires after one to two times its
-// duration.
+// Settings holds the parameters of two-phase commit. The durations are minimums: the actual wait
+// may be up to twice as long.
 type Settings struct {
 	// Presume is the answer that a coordinator gives about a transaction that it does not know,
 	// which saves logging that outcome: "abort", "commit", or "nothing" for basic two-phase commit.

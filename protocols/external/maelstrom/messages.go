@@ -78,8 +78,9 @@ func (m Message) Line(id uint64) string {
 	return `{"id":` + strconv.FormatUint(id, 10) + `,"src":"` + m.Src + `","dest":"` + m.Dest + `","body":` + m.Body + "}\n"
 }
 
-// WithField returns object, the text of a non-empty JSON object, with the field name added at the
-// end. value must be JSON text.
+// WithField adds a field with the given name and value at the end of a JSON object, and returns the
+// new text. The object must have at least one field. Both the object and the value are given as
+// JSON text.
 func WithField(object, name, value string) string {
 	return object[:len(object)-1] + `,"` + name + `":` + value + "}"
 }

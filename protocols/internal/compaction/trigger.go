@@ -32,24 +32,26 @@ type Trigger struct {
 // Add adds the size of an applied command to the bytes counted since the last snapshot.
 func (t *Trigger) Add(command protocols.Command) { t.Bytes += kv.SizeOf(command) }
 
-// Full reports whether the commands applied since the last snapshot have reached the log's size
-// limit multiplied by factor. A node that would rather postpone its snapshot passes a factor above
-// 1.
+// Full reports whether the log has grown enough for a new snapshot: the commands applied since the
+// last snapshot have reached the configured size limit, multiplied by factor. A node that would
+// rather postpone its snapshot passes a factor above 1.
 func (t *Trigger) Full(factor uint64) bool {
 	return t.Bytes >= defaultLimit && uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit))
 }
 
-// Due reports whether the node should take a snapshot now. It should if the commands applied since
-// the last snapshot exceed the limit on their total size. The caller may have its own limit on
-// their number, and passes enoughCommands as true once that is reached. A snapshot is then due too,
-// unless the last snapshot was very large and the commands are small in comparison.
+// Due reports whether the node should take a snapshot now. A snapshot is due if the commands
+// applied since the last one exceed a limit on their total size.
+//
+// The caller may also limit the number of such commands, and sets enoughCommands once that number
+// is reached. That makes a snapshot due as well, unless the last snapshot was very large compared
+// with these commands.
 func (t *Trigger) Due(enoughCommands bool) bool {
 	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
 }
 
 // Reset restarts the count of logged bytes after the node has taken the given snapshot. A large
-// snapshot takes long to write, so the log may then grow to the snapshot's size before the next
-// one.
+// snapshot takes long to write, so after one the log may grow as large as that snapshot before the
+// next snapshot is due.
 func (t *Trigger) Reset(snapshot protocols.Record) {
 	*t = Trigger{}
 	size := kv.SizeOf(snapshot)

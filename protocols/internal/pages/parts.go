@@ -72,8 +72,9 @@ func (p *Map) Split(maxBytes int) []Part {
 	return parts
 }
 
-// Join rebuilds a Map's packed entries, the value of its field Groups, from the parts that Split
-// returned, given in order. It returns an error if the last part is missing.
+// Join reverses Split, which cuts a Map's content into parts for sending. Given those parts in
+// order, it returns the content in the form that Map.Groups holds. It returns an error if the last
+// part is missing.
 func Join(parts []Part) ([][]string, error) {
 	var groups [][]string
 	var piece []byte // piece collects a page that spans several parts.

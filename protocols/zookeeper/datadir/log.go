@@ -94,8 +94,8 @@ func (d *Data) execute(in *input) error {
 	return t.err
 }
 
-// parts reads the parts of a Multi transaction. It returns nil if a part failed, because the Multi
-// then had no effect.
+// parts decodes the individual operations of a ZooKeeper Multi, an atomic batch. It returns nil if
+// one of them failed, because the whole Multi then had no effect.
 func (t transaction) parts() (parts []transaction) {
 	for range t.items {
 		part := t
@@ -168,7 +168,8 @@ func (d *Data) create(t transaction) {
 	}
 }
 
-// delete removes the znode at path, if it exists, and advances its parent's Pzxid to zxid.
+// delete removes the znode at path, if it exists. It also advances the parent's Pzxid, the zxid of
+// the last change to the parent's list of children, to zxid.
 func (d *Data) delete(path string, zxid int64) {
 	if parent := d.parent(path); parent != nil {
 		parent.Pzxid = max(parent.Pzxid, zxid)

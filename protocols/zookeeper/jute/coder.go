@@ -229,7 +229,8 @@ func (c *coder) identities(v *[]tree.Identity) {
 	}
 }
 
-// identity encodes or decodes a scheme and an ID.
+// identity encodes or decodes a ZooKeeper identity, such as world:anyone, as two strings: the
+// authentication scheme and the ID.
 func (c *coder) identity(i *tree.Identity) {
 	c.nullable(&i.Scheme) // As in ZooKeeper, null makes the ACL invalid, not the packet.
 	c.nullable(&i.ID)     // The kazoo client writes "" as null.

@@ -211,7 +211,9 @@ func (c *coder) multiHeader(op *tree.Op, code tree.Code, done bool) (last bool) 
 	return done || c.err != nil
 }
 
-// noOp is the opcode in the final header of a Multi, and in the header of a part that failed.
+// noOp is a placeholder opcode in the wire format of a Multi, ZooKeeper's atomic batch of
+// operations. Each operation has a header with its opcode. noOp appears in the header of a failed
+// operation, and in the extra header that ends the batch.
 const noOp tree.Op = -1
 
 // parts encodes or decodes the operations of a Multi or MultiRead request.

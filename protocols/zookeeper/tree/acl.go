@@ -52,9 +52,9 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return network, err == nil
 }
 
-// isAuthenticated reports whether a client must present credentials to get this identity, as for a
-// user name but not for an IP address. When a client sets an ACL with the scheme "auth", that
-// stands for all its authenticated identities.
+// isAuthenticated reports whether a client must present credentials to get this identity. That is
+// true of a user name, but not of an IP address. In an ACL that a client sets, the scheme "auth"
+// stands for all such identities of that client.
 func (i Identity) isAuthenticated() bool {
 	return i.Scheme == "digest" || i.Scheme == "x509" || i.Scheme == "sasl"
 }

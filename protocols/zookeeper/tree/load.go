@@ -67,7 +67,7 @@ type Load struct {
 // restored.
 const maxBackupNameBytes = 32
 
-// Size returns the approximate size in bytes of this part of the backup.
+// Size returns the approximate size in bytes of this command, which restores one part of a backup.
 func (l Load) Size() int {
 	bytes := 0
 	for i := range l.Nodes {
@@ -76,7 +76,8 @@ func (l Load) Size() int {
 	return bytes
 }
 
-// LoadStatus says how much of a backup a tree has loaded. It is also the result of a Load.
+// LoadStatus says how much of a backup has been restored into the tree of znodes. A backup is
+// restored in parts, each by a replicated Load command, which returns a LoadStatus.
 type LoadStatus struct {
 	// Backup identifies the backup, and is "" if none has been loaded.
 	Backup string
@@ -250,8 +251,8 @@ type Mark struct {
 	Name string
 }
 
-// MarkedSnapshot is a snapshot that every replica took at the same log position, on a Mark command,
-// so that the replicas can be compared.
+// MarkedSnapshot is a snapshot that is taken in order to compare the replicas' data. A replicated
+// command, Mark, makes every replica take one at the same log position.
 type MarkedSnapshot struct {
 	// Name is the name given in the command that requested the snapshot, or "" if there is no
 	// snapshot.
@@ -260,8 +261,9 @@ type MarkedSnapshot struct {
 	Snapshot Snapshot
 }
 
-// maxMarkAge is the number of operations after which a snapshot that was taken for comparing
-// replicas is dropped to save memory.
+// maxMarkAge limits how long a server keeps the snapshot that it took so that its data can be
+// compared with other replicas. After this many further operations, the snapshot is dropped to save
+// memory.
 const maxMarkAge = 1024
 
 // Entries returns the snapshot's contents as pairs of strings. Two snapshots yield the same pairs

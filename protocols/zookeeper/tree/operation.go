@@ -71,15 +71,17 @@ type Operation struct {
 	Session int64
 	// Password is the password of the session to reopen.
 	Password string
-	// Attachment is the number of the latest connection of the session to reopen or expire. The
-	// operation fails if the session has moved to a newer connection.
+	// Attachment is the sequence number of the session's latest client connection, as far as the
+	// sender knows, when a session is reopened or expired. The operation fails if the session has
+	// since moved to a newer connection.
 	Attachment uint64
 	// Timeout is the session timeout in milliseconds, for CreateSession and ReopenSession.
 	Timeout int32
 	// Secret identifies the connection that requests a CreateSession or ReopenSession. For
 	// CreateSession it also becomes the session's password.
 	Secret string
-	// Identities are the initial identities of a connection, or those that Authenticate adds.
+	// Identities are the authenticated users that ACLs are checked against: those with which a
+	// connection starts, or those that an Authenticate operation adds.
 	Identities []Identity
 }
 
@@ -211,7 +213,8 @@ type Result struct {
 	Attachment uint64
 }
 
-// Failed reports whether the result, or one of its parts, has an error code.
+// Failed reports whether the result has an error code or, for a Multi, whether the result of any of
+// its operations has one.
 func (r *Result) Failed() bool {
 	return r.Code != OK || slices.ContainsFunc(r.Parts, func(part Result) bool { return part.Code != OK })
 }
@@ -248,7 +251,8 @@ type Change struct {
 	Kind ChangeKind
 	// Path is the path of the znode.
 	Path string
-	// ACL is the znode's ACL, or nil if it is open. Tree.MaySee uses it; clients must not get it.
+	// ACL is the znode's access control list, or nil if everyone has access. Tree.MaySee uses it to
+	// decide which watchers may learn of the change. It must not be sent to clients.
 	ACL []ACL
 }
 
@@ -275,7 +279,8 @@ type Batch struct {
 	EnforceQuotas bool
 }
 
-// Probe is a query that reads nothing. A reply to it proves that there is a leader with a quorum.
+// Probe is a linearizable read that returns no data. It serves as a health check: a reply proves
+// that there is a leader with a quorum.
 type Probe struct{}
 
 // Entry is one ZooKeeper operation in a replicated batch, with the session, connection and sequence

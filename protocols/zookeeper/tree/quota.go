@@ -94,8 +94,9 @@ func (c *txn) recountUsage(path string) {
 	c.setUsage(path, n, int64(nodes), int64(bytes))
 }
 
-// setUsage stores nodeCount znodes and byteCount bytes as the usage of the quota on path. stats is
-// the quota's zookeeper_stats znode, which holds the usage.
+// setUsage records how much of a ZooKeeper quota is in use: the subtree at the given path has
+// nodeCount znodes and byteCount bytes. The numbers are written to stats, which is the quota's
+// zookeeper_stats znode.
 func (c *txn) setUsage(path string, stats node, nodeCount, byteCount int64) {
 	stats.Data, stats.NoData = fmt.Sprintf("count=%d,bytes=%d", nodeCount, byteCount), false
 	c.update(quotaRoot+path+statsNode, stats)

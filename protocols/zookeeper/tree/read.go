@@ -25,8 +25,9 @@ func (t *Tree) Read(session int64, o Operation) Result {
 	return result
 }
 
-// read executes a read-only operation for a session with the given identities. It does not set
-// Result.Op.
+// read executes the read-only operation o for a client session. identities are the session's
+// authenticated users, which are checked against the znode's ACL. The field Op of the result is
+// left unset.
 func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	switch o.Op {
 	case WhoAmI:
@@ -81,8 +82,8 @@ func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 // the sorted map that stores the znodes (Tree.Nodes).
 func childPrefix(path string) string { return strings.TrimSuffix(path, "/") + "\x00" }
 
-// maxNameBlockBytes is the maximum size of a block of memory that the names in a list of children
-// share.
+// maxNameBlockBytes limits a buffer that is used when a znode's children are listed. To save
+// allocations, many child names are substrings of one such buffer.
 const maxNameBlockBytes = 16 << 10
 
 // children returns the sorted names of the children of the znode at path. childCount is how many
@@ -166,7 +167,8 @@ func (t *Tree) multiRead(session int64, identities []Identity, o Operation) Resu
 	return Result{Parts: results}
 }
 
-// stringBytes is the size of a Go string header.
+// stringBytes is the memory that a Go string takes apart from its text. It is used to estimate the
+// size of a list of znode names.
 const stringBytes = 16
 
 // Size returns the approximate size in bytes of the result's data, ACL, children and parts.

@@ -77,8 +77,8 @@ func (c *txn) reopenSession(o Operation) Result {
 	return sessionResult(o.Session, s)
 }
 
-// expireSession ends a session, unless it has moved to a new connection since the leader decided to
-// expire it.
+// expireSession ends a session. It does nothing if the session's client has reconnected since the
+// leader decided to expire the session.
 func (c *txn) expireSession(o Operation) Result {
 	s, open := c.Sessions[o.Session]
 	switch {

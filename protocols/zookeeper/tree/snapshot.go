@@ -22,7 +22,8 @@ type Snapshot struct {
 	Nodes pages.Map
 	// Owned is the index of the ephemeral, container and TTL znodes, keyed by owner and path.
 	Owned pages.Map
-	// LoadStatus says how much of a backup the tree had loaded.
+	// LoadStatus says how far the restore of a backup had got, if one was being loaded into the
+	// tree.
 	LoadStatus LoadStatus
 }
 

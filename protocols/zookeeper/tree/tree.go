@@ -15,8 +15,8 @@ type Tree struct {
 	// Zxid is the zxid of the last operation. Every operation gets the next zxid, even if it fails.
 	// Loading a backup makes it jump (see zxidsPerCluster).
 	Zxid int64
-	// Time is the time of the latest Batch in Unix milliseconds. It does not go back for small
-	// differences between leaders' clocks.
+	// Time is the timestamp, in Unix milliseconds, of the latest batch of operations. It does not
+	// decrease when a new leader's clock is slightly behind the previous leader's.
 	Time int64
 	// Nodes holds all znodes, each encoded as a string and keyed by its parent's path and its name.
 	Nodes pages.Map
@@ -26,7 +26,8 @@ type Tree struct {
 	Sessions map[int64]Session
 	// LoadStatus says how much of a backup has been loaded.
 	LoadStatus LoadStatus
-	// Marked is the last snapshot that all replicas took at the same log position for comparison.
+	// Marked is the latest snapshot that was taken to compare the replicas. A special log entry
+	// makes all replicas take it at the same position.
 	Marked MarkedSnapshot
 }
 
@@ -56,9 +57,10 @@ func isBuiltin(path string) bool {
 	return path == "/" || path == "/zookeeper" || path == quotaRoot || path == configPath
 }
 
-// Apply executes a committed log entry on the tree of znodes. For a batch of operations it returns
-// their outcomes. For a part of a backup it returns the progress of the restore. For a Mark, the
-// command that takes a snapshot for comparing replicas, it returns nil. It ignores other commands.
+// Apply executes a committed log entry on the tree of znodes. If the entry is a batch of
+// operations, Apply returns their outcomes. If it is one part of a backup that is being restored,
+// Apply returns the progress of the restore. If it is a Mark, Apply keeps a snapshot for comparing
+// replicas and returns nil. Other commands are ignored.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
@@ -259,8 +261,9 @@ func (c *txn) update(path string, n node) {
 	c.large[normalizeRoot(path)] = n
 }
 
-// flush encodes and stores the large znodes that the operation has changed. Their encoding was
-// deferred because one operation may change them many times.
+// flush encodes the large znodes that this transaction has changed, and stores them in the tree.
+// Large znodes are encoded only once, at the end, because a transaction may change the same znode
+// many times.
 func (c *txn) flush() {
 	if len(c.large) == 0 {
 		return

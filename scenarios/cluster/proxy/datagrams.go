@@ -78,9 +78,9 @@ func (m *Mesh) copyPackets(ctx context.Context, direction network.Pair, from, to
 	}
 }
 
-// drawDelays decides at random what happens to a packet of the given size on the one-way link
-// direction. It returns one delay for each copy that arrives: normally one, none if the packet is
-// lost, and two if it is duplicated.
+// drawDelays decides at random what happens to a packet of the given size on the given one-way
+// link. It returns one delay for each copy that arrives: normally one, none if the packet is lost,
+// and two if it is duplicated.
 func (m *Mesh) drawDelays(direction network.Pair, bytes int) []time.Duration {
 	transit := m.drawTransit(direction, bytes)
 	switch {

@@ -111,7 +111,8 @@ func (m *Mesh) Cut(pairs ...network.Pair) {
 	}
 }
 
-// Heal ends the cuts of the given directions, or of all directions if none is given.
+// Heal lets traffic flow again on the given one-way links, which a partition has cut. Without
+// arguments it heals all links.
 func (m *Mesh) Heal(pairs ...network.Pair) {
 	m.forEachLink(pairs, func(w *link) {
 		if w.healed != nil {
@@ -288,8 +289,9 @@ type unseededSource struct{}
 // Uint64 returns a random number.
 func (unseededSource) Uint64() uint64 { return rand.Uint64() }
 
-// awaitDelivery holds back data on the one-way link direction until the time due, and then for as
-// long as the link is cut. It reports false if ctx is canceled meanwhile.
+// awaitDelivery delays data that travels on a one-way link, which the argument `direction`
+// identifies. It blocks until the time `due`, and then for as long as the link is cut. It returns
+// false if ctx is canceled meanwhile.
 func (m *Mesh) awaitDelivery(ctx context.Context, direction network.Pair, due time.Time) bool {
 	if delay := time.Until(due); delay > 0 {
 		tcp.Sleep(ctx, delay)

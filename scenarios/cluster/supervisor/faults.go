@@ -83,9 +83,9 @@ func (s *Supervisor) copyDisk(id protocols.NodeID) error {
 	return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(disk)))
 }
 
-// replaceDisk injects a fault that replaces the disk of a stopped node. The node gets an empty
-// disk, or swaps disks with another node, or gets an older copy of its own. That copy is always the
-// one made at the node's last start, whatever age the fault asks for.
+// replaceDisk injects the fault f, which replaces the disk of a stopped node. The node gets an
+// empty disk, swaps disks with another node, or has its disk rolled back. A rollback always
+// restores the data from the node's last start, even if f asks for another point in time.
 func (s *Supervisor) replaceDisk(f sim.Fault) error {
 	disk, copied := s.dataDirs(f.Node)
 	if f.Kind == sim.ExchangeDisks {
@@ -113,8 +113,9 @@ func renameIfExists(from, to string) error {
 var errDirect = fmt.Errorf("%w: the nodes reach one another directly, and not through a proxy\n"+
 	"  hint: cluster up without --direct", ErrImpossible)
 
-// injectLinkFault cuts, heals or resets the fault's links, or changes their conditions. It ignores
-// pairs that name a nonexistent node, unless the fault has no others.
+// injectLinkFault applies the network fault f to the links in f.Pairs: it cuts, heals or resets
+// them, or changes conditions such as their delay. Links to nonexistent nodes are skipped. If all
+// listed links are of that kind, it returns an error.
 func (s *Supervisor) injectLinkFault(f sim.Fault) error {
 	pairs := network.All(len(s.Layout().Nodes))
 	if f.Pairs != nil || f.Kind == sim.CutLinks {

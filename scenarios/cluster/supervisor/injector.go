@@ -128,10 +128,10 @@ func (i *Injector) AfterSync() {
 	i.crashIfDue(false, 0)
 }
 
-// crashIfDue kills this process with SIGKILL if an injected crash is scheduled for this moment.
-// Such a crash waits for a certain fsync, and counts down as fsyncs complete. beforeFsync says
-// whether the caller is just before or just after an fsync, and remaining is the value of the
-// countdown at which a crash is due there.
+// crashIfDue kills this process with SIGKILL if a test has asked for a crash at this point. A test
+// asks for a crash just before or just after the n-th fsync from now, and the injector counts n
+// down as fsyncs complete. The crash is due if beforeFsync matches the requested side of the fsync,
+// and the countdown equals the parameter remaining.
 func (i *Injector) crashIfDue(beforeFsync bool, remaining uint64) {
 	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == beforeFsync && f.Count == remaining }) {
 		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)

@@ -133,9 +133,9 @@ type activeFault struct {
 	fault sim.Fault
 }
 
-// injectTemporary injects startFault at the target node now, and schedules endFault, which undoes
-// it, for duration later. If several faults of one kind overlap at a node, the latest applies. When
-// the latest ends, the one before it applies again.
+// injectTemporary injects startFault at the target node now. It schedules endFault, which undoes
+// startFault, to follow after the given duration. If several faults of one kind overlap at a node,
+// the latest applies. When the latest ends, the previous one applies again.
 func (n *Nemesis) injectTemporary(target spec.Target, duration time.Duration, startFault, endFault sim.Fault) error {
 	node := n.resolve(target)
 	if node == 0 {
@@ -176,9 +176,10 @@ func (n *Nemesis) crash(c spec.Crash) error {
 	return n.backend.InjectFault(fault)
 }
 
-// drawSurvivingWrites returns a random number of node's unsynced writes that are to survive its
-// crash. A snapshot that is being written counts as one write. isDelayed means that the crash waits
-// for a later fsync, so the number allows for writes that the node may have issued by then.
+// drawSurvivingWrites chooses at random how many of a node's unsynced disk writes survive its
+// crash. A snapshot that is being written counts as one write. isDelayed is true if the crash will
+// happen only at a later fsync. The result may then exceed the current number of unsynced writes,
+// because the node may issue more before it crashes.
 func (n *Nemesis) drawSurvivingWrites(node protocols.NodeID, isDelayed bool) int {
 	const typicalUnsynced = 3 // A node rarely has more unsynced writes than this.
 	disk := &n.world.Nodes[node-1].Disk
@@ -228,11 +229,13 @@ func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 	return err
 }
 
-// scheduleDiskReplacement schedules fault f, which replaces a node's disk with an empty one or an
-// older copy, for time at. entryNumber is f's position in the scenario's list of faults, from 1.
+// scheduleDiskReplacement schedules fault f for the given time. The fault replaces a node's disk
+// with an empty one, or with a backup of itself. entryNumber is the position of f in the scenario's
+// list of faults, from 1.
 //
-// If f needs an older copy, all disks are backed up f.Older earlier. All are needed because f may
-// name a role such as "leader", whose node is not known until f is due.
+// If f needs a backup, the disks of all nodes are copied ahead of time; f.Older says how long
+// before the fault. All are copied because f may name a role such as "leader", whose node is not
+// known until f is due.
 func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entryNumber int) {
 	backups := make([]protocols.Disk, len(n.world.Nodes))
 	if f.Older > 0 {
@@ -287,8 +290,9 @@ func (n *Nemesis) canLoseDisk(node protocols.NodeID) bool {
 	})
 }
 
-// editConfig changes the configuration with which a node boots next, and immediately cuts the
-// node off from the peers that the new configuration omits.
+// editConfig simulates an operator who edits a node's configuration file. The node reads the new
+// configuration at its next start. If the edit omits some peers, the node's links to them are cut
+// at once.
 func (n *Nemesis) editConfig(e spec.Edit) error {
 	node := n.resolve(e.Node)
 	if node == 0 {

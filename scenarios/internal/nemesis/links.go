@@ -49,9 +49,9 @@ func waitsForMessage(entry spec.Entry) bool {
 // of a certain type is delivered.
 type cutTrigger struct{ *Nemesis }
 
-// Observe checks whether the given simulator step delivers a message that some partitions are
-// waiting for, and schedules those partitions. The time that a partition has waited counts towards
-// its duration.
+// Observe starts the network partitions that a scenario triggers by the delivery of a certain
+// message, if the given simulator step delivers that message. A partition's duration is measured
+// from when it began to wait for the message, not from now.
 func (n cutTrigger) Observe(w *sim.World, step *sim.Step) {
 	received, ok := step.Event.(protocols.Received)
 	if len(n.waitingCuts) == 0 || !ok {
@@ -143,8 +143,9 @@ func (n *Nemesis) changeLinks(c spec.LinksChange) error {
 	return n.updateLinks(pairs)
 }
 
-// updateLinks sets the delay, loss and other conditions of the given links to their initial values
-// with all active changes applied. Links that get equal conditions are updated by a single fault.
+// updateLinks recomputes the delay, loss and other conditions of the given links, from their
+// initial values and all faults that currently affect them. It applies the result by injecting one
+// fault for each group of links with equal conditions.
 func (n *Nemesis) updateLinks(pairs []network.Pair) error {
 	pairs = slices.Clone(pairs)
 	for len(pairs) > 0 {

@@ -36,9 +36,9 @@ func NewMembership(run *spec.Run) *Membership {
 	return &Membership{configurations: slices.Repeat([]configuration{{members: voters}}, nodes), delivered: make([]uint64, nodes)}
 }
 
-// Heard updates m from note, a milestone that a node reported in the given simulator step. The
-// relevant milestones are adopting a set of voters, delivering a log entry and restoring a
-// snapshot.
+// Heard keeps track of the cluster's membership. It is called with each report (note) that a node
+// makes in a simulator step. It uses the reports that a node has adopted a set of voters, delivered
+// a log entry or restored a snapshot.
 func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
@@ -69,13 +69,14 @@ func (m *Membership) Latest() []protocols.NodeID {
 	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) }).members
 }
 
-// Unconfirmed returns the memberships that were requested without getting a confirmation. Each may
-// still take effect, because a leader may have proposed it.
+// Unconfirmed returns the target sets of nodes of all membership changes that were requested but
+// never acknowledged. Each change may still take effect, because a leader may have proposed it.
 func (m *Membership) Unconfirmed() [][]protocols.NodeID { return m.unconfirmed }
 
-// Possible returns every set of voters that may be in effect now or later. That is the newest set,
-// any older set that a member of the newest one still uses, and the sets that were requested but
-// not confirmed. A set that only a removed node still uses is left out.
+// Possible returns every set of voters that may be in effect now or later, given the membership
+// changes so far. The result has the newest confirmed set, the sets that were requested but not
+// confirmed, and any older set that a current member still believes in. An older set that only a
+// removed node believes in is left out.
 func (m *Membership) Possible() [][]protocols.NodeID {
 	latest := m.Latest()
 	all := [][]protocols.NodeID{latest}
@@ -125,9 +126,9 @@ func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 	n.operator.changeMembers(members)
 }
 
-// keepOnlyCore tests liveness: it leaves one group of nodes healthy, and crashes or cuts off all
-// others. Nodes join the group in the order of c.Order, until it has at least c.Size nodes and
-// those with intact disks form a quorum.
+// keepOnlyCore injects a fault that the cluster must survive, to test liveness. It leaves one group
+// of nodes (the core) healthy, and crashes or disconnects all others. The core is the shortest
+// prefix of c.Order that has at least c.Size nodes and contains a quorum with intact disks.
 func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	if n.operator != nil {
 		n.operator.wanted = nil
@@ -158,9 +159,9 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	return nil
 }
 
-// restartUntilQuorum goes through nodes in order and restarts those that are down, until the
-// running ones form a quorum of every set of voters in memberships. It restarts even a node that
-// the scenario meant to stay down.
+// restartUntilQuorum restarts crashed nodes, in the given order, until the running nodes include a
+// quorum of each set of voters in the argument `memberships`. It restarts even a node that the
+// scenario meant to stay down.
 func (n *Nemesis) restartUntilQuorum(nodes []protocols.NodeID, memberships [][]protocols.NodeID) error {
 	isDown := func(id protocols.NodeID) bool { return !n.world.Nodes[id-1].Up }
 	running := slices.DeleteFunc(slices.Clone(nodes), isDown)
@@ -175,8 +176,9 @@ func (n *Nemesis) restartUntilQuorum(nodes []protocols.NodeID, memberships [][]p
 	return nil
 }
 
-// canMakeProgress reports whether the protocol guarantees progress with only the given nodes,
-// whichever of the memberships is in effect.
+// canMakeProgress reports whether the protocol guarantees progress if only the given nodes are
+// working. memberships lists the sets of voters that might be in effect, and the guarantee must
+// hold for each of them.
 func (n *Nemesis) canMakeProgress(nodes []protocols.NodeID, memberships [][]protocols.NodeID) bool {
 	setup := n.world.Setup()
 	return !slices.ContainsFunc(memberships, func(members []protocols.NodeID) bool {

@@ -76,12 +76,13 @@ type Config struct {
 	// Simulator is the simulator behind Backend, or nil for real processes. Interventions, and
 	// timeline entries that control single messages, timers or fsyncs, need a simulator.
 	Simulator *sim.Simulator
-	// Membership tracks which nodes vote. The caller must pass it the nodes' notes, the milestones
-	// that they report.
+	// Membership tracks which nodes vote. The caller must keep it up to date, by passing it the
+	// events (notes) that the nodes report.
 	Membership *Membership
 	// Faults records the faults that took effect.
 	Faults FaultLog
-	// Interventions are the user's manual actions, sorted by the step that they follow.
+	// Interventions are actions that a user made by hand in the debugger, such as crashing a node.
+	// They are sorted by the step after which they apply.
 	Interventions []trace.Intervention
 	// Log adds an event to the event log of the run.
 	Log func(Event)
@@ -131,7 +132,8 @@ type task struct {
 	needsLeader bool
 	// endsFault is true if the task ends a temporary fault.
 	endsFault bool
-	// entry is the number, from 1, of the timeline entry that the task starts, or 0 if none.
+	// entry is the position, from 1, in the scenario's list of scheduled faults of the fault that
+	// this task starts. It is 0 if the task starts none of them.
 	entry int
 }
 
@@ -172,8 +174,9 @@ func needsSimulator(entry spec.Entry) bool {
 	return waitsForMessage(entry)
 }
 
-// Observers returns the observers that the caller must attach to the run, for faults that react to
-// its steps. Most runs need none.
+// Observers returns the observers that the caller must attach to the simulation so that faults can
+// be triggered by its events, such as a partition that starts when a certain message arrives. Most
+// runs need none.
 func (n *Nemesis) Observers() []sim.Observer {
 	var observers []sim.Observer
 	if n.config.Simulator != nil && slices.ContainsFunc(n.run.Timeline, waitsForMessage) {

@@ -38,9 +38,10 @@ func OperatorClients(run *spec.Run) []sim.Client {
 	return clients
 }
 
-// operator requests membership changes and leadership transfers, as a human operator would. It
-// retries a membership change until the change succeeds or the timeline calls for a newer one.
-// The operator's requests are not part of the client history.
+// operator requests the membership changes and leadership transfers that a scenario schedules (in
+// its timeline), as a human operator would. It retries a membership change until the change
+// succeeds or the next one is due. Its requests are not part of the history that is checked for
+// consistency.
 type operator struct {
 	nemesis *Nemesis
 	// client is the session for membership changes. Leadership transfers use the next ID.
@@ -77,8 +78,8 @@ func (o *operator) transferLeadership(to protocols.NodeID) {
 	n.backend.SendAdminRequest(o.client+1, []protocols.NodeID{leader}, o.nextOperationNumber(), protocols.TransferLeadership{To: to})
 }
 
-// nextOperationNumber returns a number for the next membership change or leadership transfer. No
-// client operation or earlier such request of the run has it.
+// nextOperationNumber returns a unique number for the next request to change the membership or to
+// transfer leadership. These requests are numbered together with the run's client operations.
 func (o *operator) nextOperationNumber() int {
 	o.requestCount++
 	return len(o.nemesis.run.Script) + o.requestCount
@@ -91,8 +92,9 @@ func (o *operator) changeMembers(members []protocols.NodeID) {
 	o.logRequest(i18n.New("nemesis.members.requested", "Members", o.listNames(members)))
 }
 
-// continueWork sends the request for a membership change that is waiting to be sent, if there is
-// one. If the previous attempt failed, it schedules the request for one tick later instead.
+// continueWork sends the simulated administrator's pending request for a membership change, if
+// there is one. If the previous attempt failed, the request is instead scheduled for one clock tick
+// later.
 func (o *operator) continueWork() {
 	if !o.hasWork {
 		return

@@ -23,10 +23,10 @@ type SearchPlan struct {
 	MaxDrift int64
 	// Omitted describes the faults that the model checker does not inject.
 	Omitted []i18n.Message
-	// Timeline is the schedule of faults for simulating the whole run with a path of the model
-	// checker inserted into it. It lacks the faults that the model checker injects itself. It heals
-	// all links and restarts the nodes at the time of the original schedule's last repair, except
-	// for nodes that the original leaves down.
+	// Timeline is the schedule of faults for simulating the whole run when a sequence of steps that
+	// the model checker found is inserted into it. The schedule omits the faults that the model
+	// checker injects itself. At the time of the original schedule's last repair, it heals all
+	// links and restarts the nodes, except those that the original leaves down.
 	Timeline []spec.Entry
 }
 
@@ -54,8 +54,9 @@ func DefaultSearchStart(run *spec.Run) time.Duration {
 	return max(0, first-time.Millisecond)
 }
 
-// PlanSearch divides the faults of a run between the simulator and the model checker, for a search
-// that starts at the given time.
+// PlanSearch prepares to model-check a scenario's run from the given time on. It decides which
+// scheduled faults the simulator injects before that time, and how many of each kind the model
+// checker may inject afterwards.
 func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 	p := &SearchPlan{Budgets: map[string]int{}}
 	for _, name := range budgetNames {
@@ -102,10 +103,13 @@ func recursAfter(entry spec.Entry, at time.Duration) bool {
 	return false
 }
 
-// addLaterEntry accounts for entry, a scheduled fault of run that begins or recurs after model
-// checking starts. A crash, for example, allows the model checker one more crash. A fault that the
-// search cannot cover is listed in p.Omitted. The result is true if the simulator must still inject
-// the fault when it continues the run from a state that the model checker reached.
+// addLaterEntry adds one of a scenario's scheduled faults to the plan for a model-checking search.
+// The search starts partway through the simulated run, and the fault begins or recurs after that
+// point. A scheduled crash, for example, allows the search one more crash. A fault that the search
+// cannot cover is listed in p.Omitted.
+//
+// The result is true if the simulator must still inject the fault when it later continues the run
+// from a state that the search reached.
 func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated bool) {
 	isOmitted := false
 	switch a := entry.Action.(type) {
@@ -148,9 +152,10 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 	return isSimulated
 }
 
-// addLinkFaults allows the model checker one more fault of each kind that the link conditions c can
-// cause: a lost message, a duplicate or a broken connection. The model checker cannot imitate an
-// MTU, so if c sets one, a remark is added to p.Omitted. startTime, the time from which c applies,
+// addLinkFaults translates a scenario's unreliable links into faults for the model checker. For
+// each kind of fault that the link conditions c can cause (a lost message, a duplicate or a broken
+// connection), it raises the model checker's limit by one. The model checker cannot imitate an MTU,
+// so if c sets one, a remark is added to p.Omitted. startTime, the time from which c applies,
 // appears in that remark.
 func (p *SearchPlan) addLinkFaults(run *spec.Run, startTime time.Duration, c spec.ConditionsChange) {
 	countIfPossible := func(budget string, chances ...*network.Probability) {
@@ -169,10 +174,10 @@ func (p *SearchPlan) addLinkFaults(run *spec.Run, startTime time.Duration, c spe
 	}
 }
 
-// addRepairs appends to p.Timeline the restarts and the healing of links that undo any faults that
-// the model checker injected. They come at the time of the last heal or restart in run's own
-// schedule. Nothing is appended unless that time is after searchStart, when the model checker takes
-// over.
+// addRepairs schedules the end of any faults that the model checker may inject, by appending node
+// restarts and the healing of links to p.Timeline. These repairs get the time of the last heal or
+// restart that the given run schedules. searchStart is the simulated time at which the model
+// checker takes over the run; nothing is appended unless the repairs would come later.
 func (p *SearchPlan) addRepairs(run *spec.Run, searchStart time.Duration) {
 	var lastRepair time.Duration
 	staysDown := map[spec.Target]bool{}

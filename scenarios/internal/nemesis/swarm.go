@@ -61,10 +61,13 @@ type swarm struct {
 	cutStream   sim.Random // draws the partitions that a message triggers
 	grayStream  sim.Random // draws gray failures
 
-	cutsAfterMessages   bool // this seed has partitions that a message triggers
+	// cutsAfterMessages is true if this seed's schedule may have partitions that begin right after
+	// a certain type of message.
+	cutsAfterMessages   bool
 	transfersLeadership bool // this seed has leadership transfers if the scenario allows crashes
-	// exploresExtremes is true for half of the seeds. They may have other parameters, a node that
-	// never returns, faults from time 0, and faults that are much shorter or longer than usual.
+	// exploresExtremes is true for half of the seeds. A run with such a seed may use non-default
+	// protocol parameters, crash a node for good, have faults from time 0, and have faults that are
+	// much shorter or longer than usual.
 	exploresExtremes bool
 
 	until time.Duration    // the end of the period whose faults are being generated
@@ -78,7 +81,8 @@ type swarm struct {
 	victimLostData bool
 	// victimStaysDown is true if the victim has crashed and is not restarted.
 	victimStaysDown bool
-	// needNewDisk lists the nodes whose metadata is corrupt, so that they halt until repairAll.
+	// needNewDisk lists the nodes whose metadata, such as their term and vote, has been corrupted.
+	// They stay halted until the repairs at the end of the period of faults give them new disks.
 	needNewDisk []protocols.NodeID
 	// grayUntil is the time at which the latest temporary gray failure ends.
 	grayUntil time.Duration
@@ -100,9 +104,9 @@ func (s *swarm) drawTimeline() {
 	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
-// drawGap returns a random time between two faults, from the range that the scenario gives divided
-// by speedup. Some seeds occasionally get a very short gap, so that a second fault hits the
-// recovery from the first.
+// drawGap returns a random time between two faults. It is drawn from the range that the scenario
+// gives, divided by the factor speedup. With some seeds the gap is occasionally very short instead,
+// so that the second fault hits while the cluster is recovering from the first.
 func (s *swarm) drawGap(speedup time.Duration) time.Duration {
 	every := s.run.Swarm.Every
 	if s.exploresExtremes && s.below(4) == 0 {
@@ -111,9 +115,9 @@ func (s *swarm) drawGap(speedup time.Duration) time.Duration {
 	return s.between(every.Min/speedup, every.Max/speedup)
 }
 
-// drawPhase generates the random faults for one period of the run, from time at until s.until.
-// isLong is true if the run has several such periods. In that case the period also gets each kind
-// of maintenance job, such as a rolling restart, once.
+// drawPhase generates the random faults for one period of the run, from the given time until
+// s.until. isLong is true if the run is so long that it has several such periods. In that case each
+// kind of maintenance, such as a rolling restart, is also scheduled once in the period.
 func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	settings := s.run.Swarm
 	s.victim = s.toServer(s.drawNode())
@@ -169,10 +173,10 @@ func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
 	return chosen
 }
 
-// endFaults schedules the end of a run's random faults for time at. It heals the network and
-// restarts the nodes, which also cancels any crash that is waiting for an fsync. To test liveness,
-// it may then leave a minority of the nodes cut off, down or with a gray failure for the rest of
-// the run.
+// endFaults schedules the end of a run's random faults for the given time. At that time the network
+// heals, stopped nodes restart, and any crash that was set to happen at a future fsync is
+// cancelled. To test liveness, a minority of the nodes may then stay cut off, down or affected by a
+// gray failure for the rest of the run.
 func (s *swarm) endFaults(at time.Duration) {
 	order := s.shuffleNodes()
 	if i := slices.Index(order, s.victim); s.victimLostData || s.victimStaysDown {
@@ -290,10 +294,10 @@ func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration)
 	return true
 }
 
-// drawDiskFault schedules a random disk fault of node for time at: the disk becomes slow or full,
-// fails an fsync, or loses data. If the fault stops the node, a restart follows after duration. A
-// loss of data that the protocol cannot repair hits s.victim instead of node, so that only one node
-// loses data for good.
+// drawDiskFault schedules a random disk fault for the given node and time: the disk becomes slow or
+// full, fails an fsync, or loses data. If the fault stops the node, the node restarts after the
+// given duration. A loss of data that the protocol cannot repair always hits the same node,
+// s.victim, so that only one node loses data for good.
 func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
 	switch kind := s.below(4); kind {
 	case 0:

@@ -15,9 +15,10 @@ import (
 // Before any fault, a swarm draws the workload, the number of nodes, the protocol's parameters, and
 // the speed of links and disks.
 
-// extendWorkload adds random client operations to a run that has only scripted ones, because a
-// fault shows little while no request is in flight. Each client keeps issuing operations like its
-// scripted ones until the faults end. For half of the seeds, clients that write also delete.
+// extendWorkload adds random client operations to a run whose scenario lists only fixed ones,
+// because faults rarely expose a bug while no request is in flight. Each client keeps issuing
+// operations similar to its listed ones until the faults end. For half of the seeds, clients that
+// write also delete keys.
 func (s *swarm) extendWorkload() {
 	run := s.run
 	if run.Program != nil {
@@ -157,17 +158,17 @@ func (s *swarm) progressesWithout(node protocols.NodeID) bool {
 	return s.othersGuarantee(node, protocols.Protocol.GuaranteesProgress)
 }
 
-// othersCanRepair reports whether the protocol guarantees that the other nodes restore what the
-// given node's disk loses.
+// othersCanRepair reports whether the protocol guarantees that, if the given node loses data from
+// its disk, the node recovers that data from the others.
 func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
 	return s.othersGuarantee(node, func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool {
 		return p.GuaranteesRepair(parameters, members, append(slices.Clone(others), node), others)
 	})
 }
 
-// othersGuarantee reports whether the nodes other than node are enough for one of the protocol's
-// guarantees, such as making progress. The function guarantee decides that, given the protocol, its
-// parameters, the voters (members) and those other nodes.
+// othersGuarantee reports whether the cluster keeps one of the protocol's guarantees, such as
+// making progress, without the given node. The callback decides that. It gets the protocol, its
+// parameters, the voters (members) and the remaining nodes (others).
 func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)

@@ -78,10 +78,10 @@ func (s *swarm) cutAfterMessage(at, duration time.Duration) {
 	}
 }
 
-// transferToLostNode schedules a leadership transfer to node just after failureTime, when node
-// fails for good, and before the leader has noticed. The transfer can never finish, so this exposes
-// a leader that waits for it forever. It does nothing unless leadership transfers are among the
-// kinds of fault that this run may draw.
+// transferToLostNode schedules a leadership transfer to a node that has just failed for good,
+// before the leader has noticed. failureTime is when that node fails. The transfer can never
+// finish, which exposes a leader that waits for it forever. Nothing is scheduled unless leadership
+// transfers are among the kinds of fault enabled for this run.
 func (s *swarm) transferToLostNode(node protocols.NodeID, failureTime time.Duration) {
 	if slices.Contains(s.kinds, spec.FaultHandover) {
 		later := network.Between(&s.extraStream, 0, maxTransferDelayTicks*s.run.Cluster.Tick).Truncate(time.Microsecond)
@@ -89,6 +89,7 @@ func (s *swarm) transferToLostNode(node protocols.NodeID, failureTime time.Durat
 	}
 }
 
-// maxTransferDelayTicks is the longest time, in ticks, between the permanent loss of a node and a
-// generated request to transfer leadership to that node.
+// maxTransferDelayTicks applies to a random fault in which a node fails for good and the leader is
+// then asked to hand over to that node. It is the longest time between the two events, in ticks of
+// the protocol's timer.
 const maxTransferDelayTicks = 5

@@ -30,9 +30,9 @@ func (s *swarm) drawEpisodes() {
 	}
 }
 
-// drawEpisode generates one episode, a short period of random faults, from time from until s.until.
-// The episode starts with a maintenance job, such as a rolling restart. episodeNumber selects that
-// job, so that consecutive episodes get different ones.
+// drawEpisode generates one episode, a short period of random faults that begins at the given time
+// and ends at s.until. The episode starts with a maintenance job, such as a rolling restart.
+// episodeNumber selects that job, so that consecutive episodes get different ones.
 func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 	settings := &s.run.Swarm
 	s.victim, s.kinds = s.toServer(s.drawNode()), s.drawKinds(settings.Faults)
@@ -58,8 +58,8 @@ func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 
 // isSimulatorOnly reports whether a randomly generated fault must be left out of a run on real
 // processes. That applies to edits of a configuration file, to faults that depend on a single
-// message, timer or fsync, and to swapped disks. A swap is not reliably detected, because a real
-// disk is labeled only when its node first meets a peer.
+// message, timer or fsync, and to swapping two nodes' disks. Real nodes do not reliably detect such
+// a swap, because a disk gets its identifying record only when its node first meets a peer.
 func isSimulatorOnly(entry spec.Entry) bool {
 	disk, _ := entry.Action.(spec.DiskFault)
 	return disk.Exchanged != spec.Target{} || needsSimulator(entry) || entry.Action.Kind() == spec.FaultEdit

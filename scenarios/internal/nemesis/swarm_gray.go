@@ -17,8 +17,9 @@ import (
 const swarmMTU = 1500
 
 // grayRecoveryTicks is the time, in ticks, that a cluster may need to recover from a permanent gray
-// failure, such as a hung disk. Nodes need several timeouts in a row to detect one. A scenario that
-// demands faster recovery gets no such failures among its random faults.
+// failure, such as a hung disk. Nodes need several timeouts in a row to detect such a failure. If a
+// scenario demands that the cluster recover faster than this, its random faults include no gray
+// failures that last.
 const grayRecoveryTicks = 60
 
 // grayBelow returns a random number from 0 to n-1. It uses a separate random stream for gray

@@ -62,8 +62,9 @@ func (s *swarm) recoveryTime() time.Duration {
 	return usual
 }
 
-// repairAll heals all partitions and restarts all nodes at the given time. A node with corrupt
-// metadata first gets an empty disk, because it cannot boot otherwise.
+// repairAll adds to the random fault schedule that all partitions heal and all nodes restart at the
+// given time. A node with corrupt metadata first gets an empty disk, because it cannot boot
+// otherwise.
 func (s *swarm) repairAll(at time.Duration) {
 	s.add(at, spec.Heal{All: true})
 	for _, id := range s.needNewDisk {
@@ -80,9 +81,9 @@ func (s *swarm) repairAll(at time.Duration) {
 // with the given start and duration. It reports false if the task is not possible at that time.
 type maintenanceJob func(at, duration time.Duration) bool
 
-// maintenanceJobs returns the maintenance tasks that are possible with the kinds of fault that the
-// scenario allows. The disk rollback and the rolling restart come first, because they need all
-// nodes to be up.
+// maintenanceJobs returns the operator's tasks, such as a rolling restart, that a randomized run
+// may simulate, given the kinds of fault that the scenario allows. Restoring a disk from a backup
+// and the rolling restart come first in the list, because they need all nodes to be up.
 func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 	if s.allows(spec.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool {
@@ -122,10 +123,10 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 	return all
 }
 
-// replaceDisk schedules a disk replacement for time at, and a restart of the node after duration.
-// The node is s.victim, the only one that is allowed to lose data. It gets a backup that is
-// backupAge old, or an empty disk if backupAge is 0. replaceDisk returns false if the node cannot
-// be stopped at that time.
+// replaceDisk adds a disk replacement to the random fault schedule. It affects s.victim, the only
+// node that is allowed to lose data. The node stops at the given time, and restarts after the given
+// duration. Its new disk is a backup of the age backupAge, or is empty if backupAge is 0. The
+// result is false if the node cannot be stopped at that time.
 func (s *swarm) replaceDisk(at, duration, backupAge time.Duration) bool {
 	if !s.reserveDowntime(s.victim, at, duration) {
 		return false
@@ -137,8 +138,10 @@ func (s *swarm) replaceDisk(at, duration, backupAge time.Duration) bool {
 	return true
 }
 
-// restartAll schedules a rolling restart that begins as soon as all nodes are up. It reports false
-// if the restart would not finish before the current period of faults ends.
+// restartAll schedules a rolling restart of all nodes, in random order. The restart begins at time
+// `at`, or later if some node is still down then. The turn of each node takes the given duration,
+// but at most a second. restartAll schedules nothing and returns false if no node may be down, or
+// if too little time for faults is left.
 func (s *swarm) restartAll(at, duration time.Duration) bool {
 	begin, turn := max(at, slices.Max(s.downUntil)+time.Millisecond), min(duration, time.Second)
 	end := begin + time.Duration(s.nodes)*turn
@@ -154,9 +157,9 @@ func (s *swarm) restartAll(at, duration time.Duration) bool {
 	return true
 }
 
-// swapDisks schedules a swap of the disks of nodes a and b for time at. Both refuse to boot with
-// the wrong disk. After half of duration the disks are swapped back, and after all of it the nodes
-// restart.
+// swapDisks schedules an operator's mistake: at the given time, nodes a and b get each other's
+// disks. Both nodes then refuse to boot. Halfway through the given duration the disks are swapped
+// back, and at its end the nodes restart.
 func (s *swarm) swapDisks(a, b protocols.NodeID, at, duration time.Duration) {
 	node, other := spec.Target{Node: a}, spec.Target{Node: b}
 	for _, at := range []time.Duration{at, at + duration/2} {
@@ -166,9 +169,9 @@ func (s *swarm) swapDisks(a, b protocols.NodeID, at, duration time.Duration) {
 	}
 }
 
-// drawMembershipChange draws a change in which one member joins or leaves, or up to two are
-// replaced. The cluster keeps at least three members, unless it began with fewer, because a smaller
-// one tolerates no loss.
+// drawMembershipChange returns a random membership change: one node joins, one leaves, or up to two
+// are replaced. A cluster that began with at least three members never shrinks below three, because
+// it could then not survive the failure of a node.
 func (s *swarm) drawMembershipChange() spec.Reconfigure {
 	change := spec.Reconfigure{MinMembers: min(3, len(s.run.Cluster.Voters()))}
 	out := []spec.Role{spec.Leader, spec.Follower, spec.AnyNode}[s.below(3)]
@@ -186,14 +189,15 @@ func (s *swarm) drawMembershipChange() spec.Reconfigure {
 	return change
 }
 
-// drawEdit schedules, for time at, a restart of node with a randomly edited configuration file. The
-// edit may give the node a newer software version, fewer peers, another tick length, or other
-// protocol parameters. If the node then lacks peers or would refuse to boot, the edit is undone
-// after duration.
+// drawEdit adds a configuration change to the random fault schedule: at the given time, the node
+// restarts with a randomly edited configuration file. The edit may give the node a newer software
+// version, fewer peers, other protocol parameters, or another length of a tick (the unit of its
+// timeouts). If the node then lacks peers or would refuse to boot, the edit is undone after the
+// given duration.
 //
-// The tick length changes only if the scenario lists `edit` among its random faults, because the
-// scenario's time limits depend on it. Parameters do not change if the run has application nodes,
-// which rely on them.
+// The scenario's time limits depend on the tick, so the tick changes only if the scenario
+// explicitly lists `edit` among its random faults. Parameters do not change if the run also
+// simulates client applications, which rely on them.
 func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	if !s.reserveDowntime(node.Node, at, duration) {
 		return

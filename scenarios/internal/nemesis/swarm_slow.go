@@ -26,9 +26,9 @@ const (
 	maxRoundTrip = 300 * time.Millisecond
 	// maxFsync is the longest fsync in a run with slow disks.
 	maxFsync = time.Second
-	// slowPhaseLatencies is the length of each half of a run with slow links and disks, as a
-	// multiple of the commit latency. With slow disks nearly half of Raft's elections end in a
-	// split vote, and this leaves time for twenty.
+	// slowPhaseLatencies sets the length of a run with slow links and disks: half of the run lasts
+	// at least this many times as long as one commit takes. With slow disks nearly half of Raft's
+	// elections end in a split vote, and this leaves time for twenty elections.
 	slowPhaseLatencies = 60
 	// slowOperations is roughly the most operations that each client starts in a run with slow
 	// links and disks.

@@ -53,9 +53,10 @@ func (s *Subject) mutantDefaults() map[string]string {
 	return map[string]string{"refine": "off"}
 }
 
-// ProtocolModel returns the model checker's model of a small cluster with generated clients. Its
-// default bounds are those that the protocol declares and, if a bug of that protocol is planted,
-// those that expose the bug.
+// ProtocolModel defines a model for the model checker: a small cluster that runs the protocol in s,
+// with generated clients. The protocol supplies the default limits of the search, such as the
+// number of crashes. If s plants a deliberate bug in the protocol, the limits that are known to
+// expose the bug apply as well.
 func ProtocolModel(s Subject) *modeldef.Definition {
 	name := s.Protocol.Name
 	if s.Protocol.NewMachine != nil { // A coordination service does nothing unless applications use it.
@@ -136,8 +137,9 @@ func oneKeyPerNode(nodeCount int) string {
 // keyName returns the name of the key with index i, which is "k1" for 0.
 func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 
-// newClient returns client number i, counted from 0, of a model-checked cluster. The settings in
-// values determine which nodes it contacts and which operations it issues.
+// newClient returns the client with index i, counted from 0, for a model-checked cluster. The
+// second argument holds the model's settings, which determine which nodes the client contacts and
+// which operations it issues.
 func newClient(i int, values modeldef.Values) nodes.Client {
 	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {
@@ -158,9 +160,9 @@ func newClient(i int, values modeldef.Values) nodes.Client {
 	return c
 }
 
-// newCommand returns the n-th operation of the client with index client, for model checking. Both
-// numbers count from 0. workload names the mix of operations: for example, "writes" gives only
-// writes, and "swaps" only compare-and-swaps.
+// newCommand returns the n-th command that a client sends during model checking. Both n and the
+// client's number count from 0. workload names the mix of commands: for example, "writes" gives
+// only writes, and "swaps" only compare-and-swaps.
 func newCommand(workload string, client, n int) protocols.Command {
 	value := fmt.Sprintf("c%d.%d", client+1, n+1)
 	isReader := client%2 == 1
@@ -173,9 +175,9 @@ func newCommand(workload string, client, n int) protocols.Command {
 	return kv.Command{Op: kv.Put, Key: "x", Value: value}
 }
 
-// useTransactions replaces each command of c, a client in a model-checked cluster, with a
-// transaction that writes the keys k1, k2 and so on, keyCount in all. This makes an atomic commit
-// protocol involve several participants.
+// useTransactions turns each command of c, a client in a model-checked cluster, into a transaction
+// that writes keyCount keys, named k1, k2 and so on. With several keys, an atomic commit protocol
+// has to involve several participants.
 func useTransactions(c *nodes.Client, keyCount int) {
 	for n := range c.Commands {
 		var writes []kv.Command

@@ -87,9 +87,9 @@ func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	}
 }
 
-// newModel returns the model checker's model of s.Run with the settings in values. It completes
-// config with the scenario's cluster, and with functions that simulate the run before and after the
-// explored steps.
+// newModel builds a model for the model checker from the scenario's run s.Run and the model
+// parameters in values. It fills in the rest of config: the scenario's cluster, and functions that
+// use the simulator to reach the search's initial state and to continue from explored states.
 func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	from, err := time.ParseDuration(values["from"])
 	if err != nil || from < 0 || from > s.Run.Until {
@@ -119,9 +119,9 @@ func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explor
 	return model, err
 }
 
-// timelineDefaults derives default settings for model-checking run, such as the number of crashes,
-// from its scheduled faults. from is the virtual time at which the search starts; faults that are
-// over by then do not count.
+// timelineDefaults derives the model checker's default settings, such as the maximum number of
+// crashes, from the faults that the given run schedules. The search starts at the simulated time
+// `from`; faults that are over by then do not count.
 func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	plan, defaults := nemesis.PlanSearch(run, from), map[string]string{"clients": "2", "operations": "1"}
 	// Without faults, the search starts just before the first request, so it must include that client.
@@ -141,9 +141,10 @@ func timelineDefaults(run *spec.Run, from time.Duration) map[string]string {
 	return defaults
 }
 
-// defaultSuffixCount returns the default limit on the number of explored states from which the
-// model checker simulates the rest of a run. The limit is chosen so that these simulations take a
-// few seconds in all, assuming one simulator step per node and tick, and ten per client operation.
+// defaultSuffixCount returns how many simulations the model checker may run by default. Each such
+// simulation starts from an explored state and continues to the end of the scenario. The number is
+// chosen so that all of them together take a few seconds. The estimate assumes one simulator step
+// per node and tick, and ten per client operation.
 func defaultSuffixCount(run *spec.Run) int {
 	const totalSteps, minSuffixes = 5_000_000, 100
 	steps := len(run.Cluster.Nodes)*int(run.Until/run.Cluster.Tick) + 10*(len(run.Script)+workload.EstimateOperations(run.Random))

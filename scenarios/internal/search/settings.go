@@ -31,8 +31,9 @@ const (
 	maxSuffixes   = 1_000_000
 )
 
-// defaultLimits holds the default settings that make the model checker's search smaller. A
-// protocol, a planted bug or a scenario may override them.
+// defaultLimits holds the default values of those settings that limit the size of the model
+// checker's search, by the setting's name. The definition of a protocol, of a deliberately planted
+// bug or of a scenario may override them.
 var defaultLimits = map[string]string{
 	"start": "rest", "disks": "prompt", "calls": "prompt", "hints": "prompt", "effectless": "skipped",
 }
@@ -145,8 +146,9 @@ func hasSetting(settings []modeldef.Parameter, name string) bool {
 	return slices.ContainsFunc(settings, func(p modeldef.Parameter) bool { return p.Name == name })
 }
 
-// ValidateCheckBounds returns an error if the default model-checking bounds that a protocol
-// declares name an unknown setting.
+// ValidateCheckBounds checks the default limits for model checking that the given protocol
+// declares, such as the number of crashes. It returns an error if one of them is not a known
+// setting of the model checker.
 func ValidateCheckBounds(protocol protocols.Protocol) error {
 	var names []string
 	for _, p := range AllSettings(protocol) {

@@ -33,7 +33,7 @@ type MutantResult struct {
 	Mutant string `json:"mutant"`
 	// Property is the property that the mutant is meant to violate.
 	Property string `json:"property"`
-	// Scenario is the name of the scenario that was swept.
+	// Scenario is the name of the scenario that was run with many seeds.
 	Scenario string `json:"scenario"`
 	// Budget is the number of seeds, starting at 1, within which the mutant must be detected.
 	Budget int `json:"budget"`
@@ -48,7 +48,8 @@ type MutantResult struct {
 	Mode Mode `json:"mode"`
 	// Seed is the seed of the failing run, or the last seed that was tried if none failed.
 	Seed uint64 `json:"seed"`
-	// Counterexample explains the violation in the shrunk run.
+	// Counterexample explains the violation in the shrunk run: the failing run without the faults
+	// and operations that are not needed for it to fail.
 	Counterexample i18n.Message `json:"counterexample,omitzero"`
 	// Faults is the number of faults in the shrunk run.
 	Faults int `json:"faults"`
@@ -56,13 +57,13 @@ type MutantResult struct {
 	Operations int `json:"operations"`
 	// Minimal is true if no single fault or operation can be removed from the shrunk run.
 	Minimal bool `json:"minimal"`
-	// ControlFailure describes a failure that the seeds up to Seed have without the mutant. It is
-	// empty if they all pass.
+	// ControlFailure is the result of a control experiment, which runs the seeds up to Seed without
+	// the planted bug. It describes a failure among those runs, and is empty if they all pass.
 	ControlFailure i18n.Message `json:"control_failure,omitzero"`
 }
 
-// Steps returns the size of the minimized counterexample, as the number of its faults and client
-// operations.
+// Steps returns the number of faults and client operations in the shrunk run that exposes this
+// planted bug.
 func (m *MutantResult) Steps() int { return m.Faults + m.Operations }
 
 // MaxShrunkSteps is the most faults and operations that the minimized counterexample for a planted
@@ -117,9 +118,10 @@ func TestMutants(ctx context.Context, r *runner.Runner, options MutationOptions)
 	return report, err
 }
 
-// runControl is the control experiment of mutation testing. It runs the built-in scenario called
-// name without a planted bug, with the seeds in options. If a seed fails anyway, it records that
-// failure in r for each bug that was detected in this scenario with the same seed or a later one.
+// runControl is the control experiment of mutation testing: it verifies that failures are due to
+// the planted bugs. It runs the named built-in scenario without any bug, with the seeds in options.
+// If some seed fails anyway, a bug that this scenario detected with that seed or a higher one may
+// not have been the cause. runControl records the failure in r for each such bug.
 func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, name string, options Options) error {
 	scenario, err := lab.LoadBuiltin(name)
 	if err != nil {

@@ -85,15 +85,17 @@ type Report struct {
 	Schema int `json:"schema"`
 	// Scenarios lists the names of the scenarios.
 	Scenarios []string `json:"scenario"`
-	// Range holds the seeds of the sweep, including those of other shards.
+	// Range is the full range of seeds, even if this report covers only a part of it (see Shard).
 	Range SeedRange `json:"range"`
-	// Shard is the part of Range that this report covers.
+	// Shard says which part of Range this report covers, if the seeds were divided among several
+	// processes or machines.
 	Shard Shard `json:"shard"`
-	// Mode says which faults were injected.
+	// Mode says whether the scenarios' scripted faults, random faults or both were injected.
 	Mode Mode `json:"mode"`
 	// Mutant is the name of the planted bug, or "" if there was none.
 	Mutant string `json:"mutant,omitempty"`
-	// Refine is true if steps were compared with the protocol's specification.
+	// Refine is true if each step of a node was checked against the protocol's formal
+	// specification.
 	Refine bool `json:"refine,omitempty"`
 	// Done is the number of finished seeds.
 	Done uint64 `json:"seeds"`
@@ -101,9 +103,9 @@ type Report struct {
 	Complete bool `json:"complete"`
 	// Failed holds the first unexpected verdict of each failing run, sorted by seed, scenario, run and mode.
 	Failed []Failure `json:"failed"`
-	// Undecided lists the required properties whose verdicts were unknown, sorted like Failed. A
-	// property that was unknown because nothing exercised it is listed once, and only if no other
-	// run exercised it.
+	// Undecided lists the properties that a scenario expects a verdict on but that the checkers
+	// could not decide, sorted like Failed. If the reason is that the run gave the check nothing to
+	// examine, the property is listed only once, and only if that was so in every run.
 	Undecided []Failure `json:"undecided"`
 	// Unknown is the length of Undecided.
 	Unknown int `json:"unknown"`
@@ -214,8 +216,9 @@ func (r *Report) addVirtualSeconds(seconds float64) {
 	r.VirtualSeconds = (math.Round(r.VirtualSeconds*perSecond) + math.Round(seconds*perSecond)) / perSecond
 }
 
-// addUnchecked appends to r.Unchecked those of the unchecked expectations that it does not list
-// yet. It prepends runPrefix to each one's run name.
+// addUnchecked records in r.Unchecked that the given expectations of a scenario were not checked,
+// skipping duplicates. runPrefix is prepended to the name of the run to which each expectation
+// belongs.
 func (r *Report) addUnchecked(runPrefix string, unchecked []spec.Unchecked) {
 	for _, u := range unchecked {
 		u.Run = runPrefix + u.Run

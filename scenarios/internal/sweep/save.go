@@ -18,16 +18,18 @@ import (
 // others can be reproduced from their seeds.
 const maxSavedFailures = 10
 
-// SaveOptions says where the traces of failing runs are saved, and who is told of the progress.
+// SaveOptions says where the traces of failing simulations are saved. It also holds callbacks that
+// report on the minimizing of each failure before it is saved.
 type SaveOptions struct {
-	// Folder is the folder that the names of the trace files begin with.
+	// Folder is the folder for the trace files. It is prepended to the names that are passed to
+	// CreateFile.
 	Folder string
 	// CreateFile creates the named file, and calls write to fill it. It must not be nil.
 	CreateFile func(name string, write func(io.Writer) error) error
 	// Progress, if not nil, is called with status lines while the failure f is minimized.
 	Progress func(f *Failure, text i18n.Message)
-	// OnUnshrunk, if not nil, is called if the failure f is saved as it is because minimizing it
-	// returned err.
+	// OnUnshrunk, if not nil, is called if minimizing the failure f ends with the error err. The
+	// failure is then saved without being minimized.
 	OnUnshrunk func(f *Failure, err error)
 }
 

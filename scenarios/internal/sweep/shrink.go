@@ -22,9 +22,10 @@ import (
 type ShrinkResult struct {
 	// Failure is the original failure, with the smaller run as its Document and that run's verdict.
 	Failure Failure `json:"-"`
-	// Faults is the number of timeline entries that remain.
+	// Faults is the number of scheduled faults and actions that remain.
 	Faults int `json:"faults"`
-	// FaultsBefore is the original number of timeline entries, not counting narration.
+	// FaultsBefore is the original number of scheduled faults and actions. Scheduled commentary for
+	// the reader does not count.
 	FaultsBefore int `json:"faults_before"`
 	// Operations is the number of client operations that remain.
 	Operations int `json:"operations"`
@@ -75,7 +76,8 @@ type shrinker struct {
 	runner  *runner.Runner
 	ctx     context.Context
 	failure *Failure
-	// run is the failing run. Each test replaces its timeline and script with a subset.
+	// run is the failing run. Each attempt to shrink it executes the run with a subset of its
+	// faults and client operations.
 	run     spec.Run
 	options shrink.Options
 	// tests counts the runs executed so far.
@@ -98,9 +100,10 @@ func (s *shrinker) minimize(items []item) shrink.Result[item] {
 	return result
 }
 
-// shortenRun makes the failing run s.run end as early as possible. It tries 10%, 20% and so on of
-// the run's length, skipping ends that would cut off one of items, the run's faults and operations.
-// It keeps the first end at which the run still fails.
+// shortenRun cuts the duration of s.run, the failing run that is being minimized. It tries 10%, 20%
+// and so on of the current duration, and keeps the first with which the run still fails. items
+// holds the run's faults and client operations; a duration that would cut one of them off is not
+// tried.
 func (s *shrinker) shortenRun(items []item) {
 	original := s.run.Until
 	for tenths := time.Duration(1); tenths < 10; tenths++ {

@@ -73,7 +73,8 @@ type Options struct {
 type Progress struct {
 	// Done is the number of finished seeds.
 	Done uint64
-	// Total is the number of seeds in the shard.
+	// Total is the number of seeds that this process has to run. If the sweep is split among
+	// several machines, it counts only this machine's share.
 	Total uint64
 	// Failed is the number of runs that have failed so far.
 	Failed int
@@ -143,8 +144,9 @@ func (o *Options) normalize() error {
 	return nil
 }
 
-// seeds returns the first seed and the number of seeds that this machine must run: those from
-// o.From to o.To that belong to o.Shard.
+// seeds returns the first random seed and the number of seeds that this machine must simulate. The
+// range from o.From to o.To may be split among several machines; o.Shard says which part is this
+// machine's.
 func (o *Options) seeds() (first, count uint64) {
 	shards := uint64(o.Shard.Of)
 	first = o.From + (uint64(o.Shard.Index-1)+shards-o.From%shards)%shards
@@ -222,8 +224,9 @@ type variant struct {
 	mode Mode
 }
 
-// variantsOf returns the versions of run to execute with one seed. Depending on mode, these are the
-// run as written, the run with random faults and, for some seeds, the run on slow links and disks.
+// variantsOf returns the variants of a scenario's run that are simulated with one seed. Depending
+// on mode, they are the run as written, the run with random faults and, for some seeds, the run on
+// slow links and disks.
 func variantsOf(r *runner.Runner, run spec.Run, mode Mode, seed uint64) []variant {
 	var variants []variant
 	if mode != Swarm {

@@ -131,8 +131,9 @@ func uniqueValue(client protocols.ClientID, generatorIndex, operationCount int) 
 	return string(strconv.AppendInt(value, int64(operationCount)+1, 10))
 }
 
-// kindAt makes a weighted choice of a kind of operation. number is at least 0 and less than the sum
-// of the weights in mix. The result is the kind into whose share number falls.
+// kindAt makes a weighted choice of a kind of operation. The caller supplies a random number that
+// is at least 0 and less than the sum of the weights in mix. For example, with the weights read 50
+// and write 40, the numbers 0 to 49 select a read, and 50 to 89 a write.
 func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	for _, w := range mix {
 		if number < w.Weight {
@@ -143,9 +144,9 @@ func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	panic("scenarios: a number beyond all weights")
 }
 
-// drawListSteps generates the random reads and appends of a list-append transaction. The first step
-// uses key, and the others use random elements of keys. The appended elements begin with
-// elementPrefix, which no other transaction of the run may use.
+// drawListSteps generates the random reads and appends of a list-append transaction. The first of
+// them accesses the given key, and the others access random elements of the slice keys. The
+// appended elements begin with elementPrefix, which no other transaction of the run may use.
 func drawListSteps(keys []string, key, elementPrefix string, random network.Source) []spec.ListStep {
 	steps := make([]spec.ListStep, 1+network.Below(random, maxListSteps))
 	for i := range steps {

@@ -18,7 +18,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// parse reads a scenario for a built-in protocol, and returns it with a lab that can run it.
+// parse parses document, a YAML scenario for a built-in protocol, with the given overrides of its
+// settings. It returns a scenarios.Lab, which runs scenarios, and the parsed scenario.
 func parse(t testing.TB, document string, overrides []string) (*scenarios.Lab, *spec.Scenario) {
 	t.Helper()
 	lab, err := scenarios.NewLab()
@@ -55,7 +56,8 @@ func Cost(t testing.TB, document string, overrides ...string) cost.Cost {
 	return report.Cost[0].Cost
 }
 
-// Transactions is the number of operations in the scenarios that the function Banking returns.
+// Transactions is the number of client operations in each of the bank-transfer test scenarios that
+// the function Banking returns.
 const Transactions = 10
 
 // Banking returns a YAML scenario without faults, in which one client repeats one operation on bank
@@ -82,9 +84,9 @@ type Price struct {
 	Delays int
 }
 
-// Check fails the test unless the measured costs in o are exactly those of the given number of
-// operations at the price p each. It compares messages and fsyncs and, if any operation was
-// answered, message delays.
+// Check fails the test unless the measured costs o match p, the expected cost of one operation. The
+// argument `operations` says how many operations were measured. Check compares the numbers of
+// messages and fsyncs and, if any operation was answered, of message delays.
 func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	t.Helper()
 	if sent := o.MessageCount(); sent != p.Messages*operations {
@@ -107,11 +109,13 @@ func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	}
 }
 
-// Bench makes one client, located at the node clientNode, send commands to a three-node cluster
-// that stores bank accounts (see Banking). It is for commands that YAML cannot express, and takes
-// at most ten. The run ends one second after the last command. Bench returns the cost in messages
-// and fsyncs, and a line for each message and each fsync in order, such as "1.002s n1→n2" and
-// "1.003s n2".
+// Bench measures what the given commands cost in a simulated three-node cluster that stores bank
+// accounts (see Banking). One client, located at the node clientNode, sends the commands, of which
+// there may be at most ten. Use Bench for commands that a YAML scenario cannot express. The run
+// ends one second after the last command.
+//
+// The results are the total cost in messages and fsyncs, and a log with one line for each message
+// ("1.002s n1→n2") and each fsync ("1.003s n2").
 func Bench(t testing.TB, protocol, clientNode string, commands []protocols.Command, overrides ...string) (cost.Cost, []string) {
 	t.Helper()
 	lab, scenario := parse(t, Banking(protocol, clientNode, "read: ann"), overrides)

@@ -22,9 +22,10 @@ import (
 	"quorumlab/sim/render"
 )
 
-// anyArgument matches the value of a placeholder that a pattern leaves free. The value may continue
-// on two more indented lines. The expression has no literal space, which Compile would replace
-// in a nested reference.
+// anyArgument is a regular expression for tests that compare output with a translatable message. It
+// matches whatever text fills one of the message's placeholders, when the test does not care about
+// that text. The text may continue on two more indented lines. Spaces are written as \x20, because
+// Compile would replace a literal space when one message is nested in another.
 const anyArgument = `.*?(?:\n\x20+.*?){0,2}?`
 
 var (
@@ -34,8 +35,10 @@ var (
 	argumentName = regexp.MustCompile(` ([A-Z]\w*)=`)
 )
 
-// Says reports whether English text contains a match of pattern. A message is rendered first. Says
-// panics if the pattern is malformed, so that a mistyped ID also fails a test that expects no match.
+// Says lets a test check user-facing text. It reports whether the text matches the pattern, a
+// regular expression in which <ID> stands for the English wording of the translatable message with
+// that ID. If the text is an i18n.Message, it is first rendered in English. Says panics if the
+// pattern is malformed, so that a mistyped ID also fails a test that expects no match.
 func Says[T string | i18n.Message](text T, pattern string) bool { return SaysIn("en", text, pattern) }
 
 // SaysIn is like [Says] for the language lang, such as "zh".
@@ -47,7 +50,8 @@ func SaysIn[T string | i18n.Message](lang string, text T, pattern string) bool {
 	return compiled.MatchString(any(text).(string))
 }
 
-// NamesMessage reports whether pattern contains a reference to a message.
+// NamesMessage reports whether a test's pattern for expected output refers to a translatable
+// message by its ID, in the syntax that [Compile] accepts.
 func NamesMessage(pattern string) bool { return messageReference.MatchString(pattern) }
 
 // MustCompile is like [Compile], but panics on an error.
@@ -59,8 +63,10 @@ func MustCompile(lang, pattern string) *regexp.Regexp {
 	return compiled
 }
 
-// Compile returns the regular expression for pattern in the language lang. It replaces the
-// references to messages from the innermost outwards. An unknown ID or argument is an error.
+// Compile converts a test's pattern for expected output into a regular expression for the language
+// lang. The pattern may refer to translatable messages by their IDs. Compile replaces each such
+// reference with the message's text, nested references first. An unknown message ID or argument is
+// an error.
 func Compile(lang, pattern string) (*regexp.Regexp, error) {
 	for messageReference.MatchString(pattern) {
 		reference := messageReference.FindStringSubmatch(pattern)

@@ -20,7 +20,8 @@ import (
 // parsedCatalogues maps the path of each catalogue file that has been read to its entries.
 var parsedCatalogues sync.Map
 
-// readCatalogue returns the entries of a catalogue file, such as "en/list.yaml", by ID.
+// readCatalogue reads a file of translated message templates, such as "en/list.yaml", and returns
+// the templates by message ID.
 func readCatalogue(path string) (map[string]any, error) {
 	if entries, ok := parsedCatalogues.Load(path); ok {
 		return entries.(map[string]any), nil
@@ -84,8 +85,9 @@ func messagePattern(lang, id string, args map[string]string) (string, error) {
 	return "(?:" + strings.Join(alternatives, "|") + ")", nil
 }
 
-// templatePattern returns a regular expression for a parsed template whose placeholders match args.
-// It deletes from unused each argument that the template refers to.
+// templatePattern returns a regular expression that matches the text which a parsed message
+// template produces. args gives the pattern for each placeholder, by name. Every placeholder that
+// the template uses is deleted from the map unused.
 func templatePattern(list *parse.ListNode, args, unused map[string]string) string {
 	if list == nil {
 		return ""

@@ -14,8 +14,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// serveBackup serves GET /backup: it streams a copy of all the node's data. The copy has every
-// acknowledged write, unless the query local=yes asks for a backup without a quorum.
+// serveBackup serves GET /backup: it streams a copy of all the node's data. By default the copy has
+// every acknowledged write, which needs a quorum. With the URL parameter local=yes no quorum is
+// needed, but the copy may be stale.
 func (s *Service) serveBackup(r *request) (any, error) {
 	local := r.URL.Query().Get("local") == "yes"
 	if !local {
@@ -70,10 +71,11 @@ func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeade
 	return header, machine, nil
 }
 
-// captureState takes a cheap snapshot of node, which must not be handling an event. The returned
-// function, which may run outside the event loop, builds a backup header and a state machine from
-// the snapshot. If local is true, that state machine also includes the readable uncommitted entries
-// of the node's log.
+// captureState takes a cheap snapshot of the given node for a backup. The node must not be handling
+// an event. The returned function builds the backup's header and a state machine from the snapshot,
+// and may run outside the event loop. The argument `local` is true for a backup taken without a
+// quorum; the state machine then also includes the node's uncommitted log entries, as far as they
+// are readable.
 func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi.BackupHeader, protocols.StateMachine) {
 	header := adminapi.BackupHeader{
 		Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(),
@@ -139,8 +141,9 @@ func (s *Service) serveRestore(r *request) (any, error) {
 }
 
 // restoreKeys writes the keys of the backup in r's body to the cluster, with one transaction for
-// each checksummed part of the backup. existing holds the keys that the cluster already has from an
-// earlier attempt. Those keys are skipped, and must be the first keys of the backup.
+// each checksummed part of the backup. The second parameter holds the keys that the cluster already
+// has from an earlier, interrupted restore. They must be the first keys of the backup, and are
+// skipped.
 func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi.RestoreResult, err error) {
 	const foreignKeys = "the cluster has keys that are not from this backup"
 	nextExisting, stop := iter.Pull2(existing.Values.All())

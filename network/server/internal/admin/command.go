@@ -41,9 +41,10 @@ func (s *Service) serveCommand(r *request) (any, error) {
 // ctx is canceled. The implementations differ in when they retry.
 type submitFunc func(ctx context.Context, command protocols.Command) tcp.Response
 
-// execute passes command to the consensus node by calling submit, and waits for at most the timeout
-// of the HTTP request r. It returns the result, or the error to send to the client. operation is
-// the label under which a successful command's latency is recorded for Prometheus.
+// execute runs a client's command for the HTTP request r, and waits at most for that request's
+// timeout. The callback submit passes the command to the consensus node. execute returns the
+// command's result, or the error to send to the client. The parameter operation is the Prometheus
+// label under which a successful command's latency is recorded.
 func (s *Service) execute(r *request, operation string, submit submitFunc, command protocols.Command) (protocols.Result, error) {
 	ctx, cancel, err := r.withTimeout()
 	if err != nil {
@@ -65,8 +66,8 @@ func (s *Service) execute(r *request, operation string, submit submitFunc, comma
 	return answer.Result, nil
 }
 
-// answerError converts the consensus node's answer to a request into the error for the HTTP client.
-// It returns nil if the answer holds a result.
+// answerError converts the consensus node's answer to a request into an error for the HTTP client.
+// It returns nil if the node executed the request and returned a result.
 func answerError(answer tcp.Response) error {
 	const checkOutcome = "check whether the request took effect before you send it again"
 	switch {

@@ -39,10 +39,10 @@ func (s *Service) serveMark(r *request) (any, error) {
 // newMarkName returns a unique name for a mark, a log entry at which every node hashes its data.
 func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
 
-// markCommand returns a command that makes every node hash its data when it applies the command, so
-// that the replicas can be compared. Such a log entry is called a mark. text is the mark's name. It
-// may be followed by " NAME=SHA256", the leader's hash at the earlier mark NAME, which each node
-// compares with its own.
+// markCommand returns a replicated command that makes every node hash its data at the same log
+// position, so that the replicas can be compared. Such a log entry is called a mark. The argument
+// `text` gives the mark's name. The name may be followed by " NAME=SHA256", which is the leader's
+// hash at the earlier mark NAME; each node compares that hash with its own.
 func (s *Service) markCommand(text string) protocols.Command {
 	if s.config.Store == TreeStore {
 		return tree.Mark{Name: text}
@@ -70,9 +70,9 @@ func (s *Service) CompareReplicas(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// digestNewMark starts to hash the node's data if machine has applied a new mark since the last
-// call. A mark is a log entry at which every node hashes its data, so that the replicas can be
-// compared.
+// digestNewMark starts to hash the node's data if the state machine has applied a new mark since
+// the last call. A mark is a special log entry at which every node hashes its data, so that the
+// replicas can be compared.
 func (s *Service) digestNewMark(machine protocols.StateMachine) {
 	switch m := machine.(type) {
 	case *kv.Journal:
@@ -89,9 +89,11 @@ func (s *Service) digestNewMark(machine protocols.StateMachine) {
 }
 
 // startDigest hashes the node's data in a new goroutine, so that replicas can be compared. entries
-// is a snapshot of the keys or znodes, taken at the given revision. markText comes from the log
-// entry that requested the hash. It holds a name for the new hash and, optionally, the leader's
-// previous hash, which the goroutine compares with this node's previous one.
+// is a snapshot of the keys or znodes, taken at the given revision.
+//
+// Hashing is requested through the replicated log, and markText is the text of that request. The
+// text names the new hash. It may also carry the leader's hash from the previous request, which is
+// then compared with this node's hash from the same request.
 func (s *Service) startDigest(markText string, revision uint64, entries iter.Seq2[string, string]) {
 	mark, leaderDigest, _ := strings.Cut(markText, " ")
 	digest := &pendingDigest{Digest: adminapi.Digest{Mark: mark, Revision: revision}, done: make(chan struct{})}
@@ -112,9 +114,10 @@ func (s *Service) startDigest(markText string, revision uint64, entries iter.Seq
 	}()
 }
 
-// compareWithLeader logs and counts a mismatch if own, the hash of this node's data at some log
-// entry, differs from the leader's hash at the same entry. leaderDigest has the form NAME=SHA256,
-// where NAME identifies the entry.
+// compareWithLeader detects that this replica's data has diverged from the leader's. The argument
+// `own` is the hash of this node's data at some log entry. leaderDigest is the leader's hash, in
+// the form NAME=SHA256, where NAME identifies the log entry. If both are for the same entry and
+// differ, the mismatch is logged and counted.
 func (s *Service) compareWithLeader(own *pendingDigest, leaderDigest string) {
 	mark, sum, _ := strings.Cut(leaderDigest, "=")
 	if own == nil || own.Mark != mark {

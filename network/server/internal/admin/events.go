@@ -24,16 +24,18 @@ type reportedEvents struct {
 	Restore string `json:"restore"`
 }
 
-// loadReported reads the file that says which membership change and which restore were last logged.
-// Without a readable file, they are merely logged again.
+// loadReported reads the file that remembers the last membership change and the last restore from
+// backup that this server has logged, so that a restart does not log them again. If the file is
+// unreadable, the only harm is a repeated log line.
 func (s *Service) loadReported() {
 	if text, err := os.ReadFile(s.config.ReportedFile); err == nil && json.Unmarshal(text, &s.reported) != nil {
 		s.reported = reportedEvents{}
 	}
 }
 
-// saveReported writes the file that says which membership change and which restore were last
-// logged. It does not fsync, because the event loop must not block.
+// saveReported writes the file that remembers the last membership change and the last restore from
+// backup that this server has logged, so that a restart does not log them again. It does not fsync,
+// because the event loop must not block.
 func (s *Service) saveReported() {
 	if s.config.ReportedFile == "" {
 		return
@@ -57,9 +59,9 @@ func (s *Service) reportMembers(note protocols.Note) {
 	s.saveReported()
 }
 
-// restoreMarkPrefix begins the name of the special log entry that ends the restore of a key-value
-// backup. Keys are restored by ordinary transactions, so other nodes could not recognize a restore
-// without it.
+// restoreMarkPrefix is the prefix of the name of a marker entry, which is appended to the log when
+// a key-value backup has been restored. The keys are restored by ordinary transactions, so without
+// the marker the other nodes could not tell that a restore took place.
 const restoreMarkPrefix = "restore-"
 
 // reportRestore logs when the restore of a backup starts, fails or completes. It is called with the

@@ -103,9 +103,9 @@ type authorizedKey struct{}
 // The handler of a path that needs no login uses it to decide how much to show.
 func IsAuthorized(r *http.Request) bool { return r.Context().Value(authorizedKey{}) != nil }
 
-// serveAudited serves an admin request with next, and records its outcome in the server's log and
-// the audit log. If rejection is not nil, serveAudited responds with that error instead of calling
-// next.
+// serveAudited passes an admin request to the handler next, and records the outcome in the server's
+// log and the audit log, under the given user's name. If rejection is not nil, it responds with
+// that error instead of calling the handler.
 func (s *Service) serveAudited(w http.ResponseWriter, r *http.Request, next http.Handler, access Access, user string, rejection *adminapi.Error) {
 	user, operation := user[:min(len(user), maxAuditTextBytes)], operationOf(r)
 	audit := func(result string) {

@@ -28,7 +28,8 @@ type request struct {
 	holdsLargeSlot bool
 }
 
-// responseWritten is the result of an endpoint that has written its response itself.
+// responseWritten is a marker that an HTTP handler returns in place of a result, to say that it has
+// already written the response itself.
 type responseWritten struct{}
 
 // ioTimeout is how long a client may take to read a response, or to send one part of a backup.

@@ -31,9 +31,10 @@ const (
 	// commit. Such a node executes commands, but cannot be backed up or compared with other
 	// replicas.
 	OpaqueStore Store = iota
-	// JournalStore is for a key-value store (kv.Journal) whose commands a replicated log orders.
+	// JournalStore means that the node holds a key-value store (kv.Journal), whose commands are
+	// ordered by a replicated log.
 	JournalStore
-	// TreeStore is for ZooKeeper's tree of znodes.
+	// TreeStore means that the node holds ZooKeeper's tree of znodes.
 	TreeStore
 )
 
@@ -50,7 +51,8 @@ type Config struct {
 	Store Store
 	// SupportsReconfigure is true if the protocol can change its members and transfer leadership.
 	SupportsReconfigure bool
-	// Hosts holds the host names, besides localhost and IP addresses, that requests without a login may use.
+	// Hosts lists the values of the HTTP Host header, besides localhost and IP addresses, that are
+	// accepted in requests without a login.
 	Hosts []string
 	// Login is the NAME:PASSWORD that requests must carry, or "" if none is configured.
 	Login string
@@ -93,7 +95,8 @@ type Service struct {
 	driver atomic.Pointer[tcp.Driver]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	largeSlots chan struct{}
-	// idleClients holds the client IDs of this node that have no request in flight.
+	// idleClients is a pool of client IDs under which the service submits HTTP requests to the
+	// node. It holds those that have no request in flight.
 	idleClients chan localClient
 	// lastRequest numbers the requests that are submitted without a client ID. It starts at a random
 	// value, so that no two nodes or processes use the same numbers.
@@ -106,9 +109,11 @@ type Service struct {
 
 	// Only the node's event loop uses the remaining fields.
 
-	// lastMark is the text of the latest log entry that asked the node to hash its data.
+	// lastMark identifies the latest request, replicated through the log, to hash the node's data
+	// so that replicas can be compared.
 	lastMark string
-	// reported holds the last restore and membership change that were logged.
+	// reported remembers the last backup restore and membership change that were written to the
+	// server's log output, so that each is logged once.
 	reported reportedEvents
 	// restoreProgress is how far the restore of a backup into the ZooKeeper tree had got after the
 	// node's previous event.

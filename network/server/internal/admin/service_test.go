@@ -228,7 +228,7 @@ func TestLargeResults(t *testing.T) {
 	}
 }
 
-// TestPanicIsAnInternalError checks that requests from foreign web pages, and requests without the configured login,
+// TestGuard checks that requests from foreign web pages, and requests without the configured login,
 // are rejected.
 func TestGuard(t *testing.T) {
 	h := newTestNode(t, "zab", nil)

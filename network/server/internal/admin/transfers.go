@@ -30,9 +30,11 @@ type transfers struct {
 	latest map[transferRoute]*transfer
 }
 
-// transferRoute identifies a peer and a direction, on which at most one snapshot transfer is in progress.
+// transferRoute identifies a snapshot transfer between this node and a peer. At most one transfer
+// per peer and direction is in progress.
 type transferRoute struct {
-	peer      protocols.NodeID
+	peer protocols.NodeID
+	// direction is "sent" or "received", as seen from this node.
 	direction string
 }
 

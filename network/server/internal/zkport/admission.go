@@ -59,7 +59,7 @@ type waiter struct {
 	deadline time.Time
 }
 
-// isExhausted reports whether the counted bytes have reached the limit.
+// isExhausted reports whether the bytes in use have reached this memory budget's limit.
 func (b *budget) isExhausted() bool { return b.used.Load() >= b.limit }
 
 // add adds bytes, which may be negative, to the memory in use. When the total falls below the
@@ -228,15 +228,18 @@ func (c *connection) resume() {
 	}
 }
 
-// hasRoom reports whether so few of the client's requests wait for the node that more may be read
-// from the socket. The caller holds mu.
+// hasRoom reports whether another request may be read from this client's socket. It is false while
+// too many of the client's earlier requests still wait to be handled by the node. The caller holds
+// mu.
 func (c *connection) hasRoom() bool {
 	return len(c.pending)-c.admitted < maxQueuedRequests && c.queuedBytes <= maxSmallRequestBytes
 }
 
 // awaitRoom applies backpressure to a ZooKeeper client. It blocks until the client's queue of
-// requests has room for more, or the connection is closed. It then gives back the connection's
-// permit to read a large request, if it has one; only a few such permits exist, to bound memory.
+// requests has room for more, or the connection is closed.
+//
+// To bound memory, a connection needs one of a few permits to read a large request. If this
+// connection holds a permit, awaitRoom releases it after the wait.
 func (c *connection) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

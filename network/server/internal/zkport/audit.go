@@ -142,8 +142,9 @@ func (p *Port) auditServer(operation, result string) {
 	p.writeAudit(a)
 }
 
-// audit records a client's requests in the audit log. It logs the request behind each response in
-// out with its result, and each request in unanswered as "invoked".
+// audit records a client's requests in the audit log. The first parameter holds responses; for
+// each, the request that it answers is logged with the result. The second holds requests that have
+// no response; each is logged as "invoked".
 func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	if c.port.config.Audit == nil {
 		return

@@ -62,14 +62,14 @@ func (c *connection) lacksLogin(op tree.Op) bool {
 	return len(c.port.config.RequireAuth) > 0 && !c.loggedIn && op != tree.Authenticate
 }
 
-// refuseWithoutLogin answers the request refused with an error, because the client has not logged
-// in, and waits until the connection has been closed. As in ZooKeeper, the session stays alive, so
-// that the client can reconnect and log in.
+// refuseWithoutLogin rejects a request, the argument `refused`, because the client has not logged
+// in. It then waits until the connection has been closed. As in ZooKeeper, the session stays alive,
+// so that the client can reconnect and log in.
 //
-// The requests that were read just before refused must be answered first, so they are passed to the
-// node as usual. earlierCalls holds their messages, earlier their entries for the list of
-// unanswered requests, and earlierBytes their total size. A ping follows them in place of refused,
-// and the node's answer to it is replaced by the error.
+// Responses must stay in order, so the requests that were read just before the rejected one are
+// still passed to the node. earlierCalls holds their messages, `earlier` holds their entries for
+// the list of unanswered requests, and earlierBytes is their total size. A ping is sent after them
+// as a placeholder, and the node's answer to the ping is replaced by the error.
 func (c *connection) refuseWithoutLogin(earlierCalls []protocols.Message, earlier []pendingRequest, earlierBytes int, refused pendingRequest) error {
 	refused.code = tree.AuthRequired
 	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}

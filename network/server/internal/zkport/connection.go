@@ -389,9 +389,9 @@ var (
 	errConnectionClosed = net.ErrClosed
 )
 
-// deliver queues a batch of the client's requests for the node. For each request, messages holds
-// what the node gets, and requests holds the record that is kept until the response. totalBytes is
-// the size of the batch.
+// deliver queues a batch of the client's requests for the server's event loop. The two slices have
+// one element per request: messages holds the decoded request, and requests holds the bookkeeping
+// that the connection keeps until it has responded. totalBytes is the size of the batch.
 func (c *connection) deliver(messages []protocols.Message, requests []pendingRequest, totalBytes int) {
 	c.mu.Lock()
 	c.pending = append(c.pending, requests...)

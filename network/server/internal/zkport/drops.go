@@ -50,7 +50,9 @@ func newDropError(reason zookeeper.Reason, detail string) error { return &dropEr
 // Error returns the reason followed by the detail.
 func (e *dropError) Error() string { return string(e.reason) + ": " + e.detail }
 
-// The maximum number of log lines in 5 s: for each reason to drop a client, and for expired sessions.
+// These constants rate-limit the server's log. Within 5 s, at most maxDropLines lines report
+// clients that were disconnected for the same reason, and at most maxExpiryLines lines report
+// expired sessions.
 const (
 	maxDropLines   = 20
 	maxExpiryLines = 100

@@ -19,8 +19,9 @@ const outputHardLimitFactor = 4
 // write to a client is retried.
 func (l *Limits) checkInterval() time.Duration { return l.StallTimeout / 8 }
 
-// runHousekeeping periodically checks all client connections for held-back pings and for clients
-// that have stopped reading. It returns when the port is closed.
+// runHousekeeping periodically checks all client connections for pings whose handling was
+// postponed, and for clients that have stopped reading their responses. It returns when the client
+// port is closed.
 func (p *Port) runHousekeeping() {
 	ticker := time.NewTicker(p.config.Limits.checkInterval())
 	defer ticker.Stop()
@@ -50,13 +51,12 @@ func (p *Port) runHousekeeping() {
 	}
 }
 
-// checkBacklog keeps a client's session from expiring merely because the server is slow. A client
-// is backlogged if it still reads its responses, but its requests and pings have been waiting for a
-// long time. checkBacklog reports whether that is so, and then tells the node to keep the session
-// alive.
+// checkBacklog keeps a client's session from expiring merely because the server is slow. It reports
+// whether the client is backlogged: the client still reads responses, but its requests and pings
+// have long been waiting for the server. If so, it tells the node to keep the session alive.
 //
-// It also takes back the connection's permit to read a large request if the client has held it for
-// too long, because only a few such permits exist.
+// checkBacklog also keeps one client from blocking others. Only a few connections at a time get a
+// permit to read a large request, and a connection that has held its permit for too long loses it.
 func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()
@@ -75,10 +75,11 @@ func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	return isBacklogged
 }
 
-// answerQueuedHeartbeats answers a client's pings directly if they have waited long behind a
-// request that flow control holds back. Otherwise the client library would give up the connection:
-// it sends a ping after a third of its session timeout, and gives up after another third. The
-// node's own answer to such a ping is discarded later.
+// answerQueuedHeartbeats answers a client's pings directly, bypassing the node's event loop, if
+// they have waited long behind a request that flow control holds back. Otherwise the client library
+// would abandon the connection: it sends a ping after a third of its session timeout, and gives up
+// after another third. When the event loop later answers the same ping, that second answer is
+// discarded.
 func (c *connection) answerQueuedHeartbeats(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,10 +98,10 @@ func (c *connection) answerQueuedHeartbeats(now time.Time) {
 	}
 }
 
-// reclaimOutput disconnects clients when the memory for queued responses is exhausted. If any
-// connection waits for that memory, it disconnects the clients that have stopped reading, without
-// waiting for their session timeout. If the memory is at several times its limit, it also
-// disconnects the clients with the longest queues.
+// reclaimOutput frees memory when the responses queued for clients have exhausted their memory
+// limit. If any connection is waiting for that memory, the clients that have stopped reading are
+// disconnected before their session timeout. If the queued responses take several times the limit,
+// the clients with the longest queues are disconnected too.
 func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
 	excess := p.output.used.Load() - outputHardLimitFactor*p.output.limit
 	if excess < 0 && !p.output.hasWaiters() {

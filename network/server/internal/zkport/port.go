@@ -107,6 +107,7 @@ type Port struct {
 	// stopped is closed when the port has closed all connections.
 	stopped chan struct{}
 
+	// drops counts the connections that the server has closed or refused, by reason.
 	drops *dropCounters
 	// expiries counts and logs the sessions that expire.
 	expiries     eventCounter
@@ -134,7 +135,8 @@ type Port struct {
 	// listings lets concurrent monitoring requests share one dump of the node's sessions and
 	// watches.
 	listings coalescer[zookeeper.Dump]
-	// wordAnswers lets concurrent requests for the same four-letter word share one response.
+	// wordAnswers lets concurrent requests for the same four-letter monitoring command, such as
+	// "mntr", share one response.
 	wordAnswers map[string]*coalescer[[]byte]
 
 	mu    sync.Mutex
@@ -233,8 +235,12 @@ func (p *Port) add(c *connection, transport Transport) error {
 }
 
 var (
+	// errConnectionLimit is the reason for rejecting a client when the server has too many
+	// connections in total.
 	errConnectionLimit = newDropError(reasonConnectionLimit, "the limit is maxCnxns, or what the limit on open files allows (ulimit -n)")
-	errAddressLimit    = newDropError(reasonAddressLimit, "the limit is maxClientCnxns")
+	// errAddressLimit is the reason for rejecting a client whose IP address has too many
+	// connections.
+	errAddressLimit = newDropError(reasonAddressLimit, "the limit is maxClientCnxns")
 )
 
 // register counts the new client connection c against the limits on open connections. If the server

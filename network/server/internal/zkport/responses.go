@@ -116,9 +116,9 @@ func (c *connection) Flush() {
 // znode's path. All watchers of a change share one watch event.
 const eventBytes = 100
 
-// messageSizes returns the approximate size in bytes of a message to a client, as total, and the
-// memory that queuing the message takes, as own. own excludes a znode's data, which the message
-// shares with the server's tree of znodes.
+// messageSizes returns two approximate sizes, in bytes, of a message to a client. The result
+// `total` is the size of the whole message. The result `own` is the extra memory needed to queue
+// it. That excludes a znode's data, which the message shares with the server's tree of znodes.
 func messageSizes(message protocols.Message) (total, own int) {
 	switch m := message.(type) {
 	case zookeeper.Response:

@@ -72,8 +72,8 @@ type portStats struct {
 	requests  requestStats
 }
 
-// count adds to the statistics a number of received requests, and the messages in out, which are
-// written to a client at time now.
+// count updates the statistics of the client port. The first argument is the number of newly
+// received requests. The second lists the messages that are written to a client at the given time.
 func (s *portStats) count(received int, out []outgoingMessage, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -89,7 +89,8 @@ func environment() string {
 		version, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
 }
 
-// answerWord writes the response to a four-letter word to a connection.
+// answerWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
+// writes the response to the connection c.
 func (p *Port) answerWord(c *connection, name string) error {
 	answer := p.wordAnswers[name].get(func() []byte { return []byte(p.executeWord(name)) })
 	if len(answer) > flushBytes {
@@ -109,8 +110,9 @@ func (p *Port) answerWord(c *connection, name string) error {
 	return nil
 }
 
-// executeWord returns the response to a four-letter word, or ZooKeeper's message for a word that is
-// not allowed.
+// executeWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
+// returns the response. If the command is not allowed, the response is ZooKeeper's usual message to
+// that effect.
 func (p *Port) executeWord(name string) string {
 	if !slices.Contains(p.config.Words, name) && !slices.Contains(p.config.Words, "*") {
 		return name + " is not executed because it is not in the whitelist.\n"
@@ -121,8 +123,8 @@ func (p *Port) executeWord(name string) string {
 	return notServing
 }
 
-// inspectableServer is implemented by a node that can report the state which the four-letter words
-// show.
+// inspectableServer is a node that can report the state shown by ZooKeeper's four-letter monitoring
+// commands, such as "stat".
 type inspectableServer interface {
 	protocols.Node
 	Status() zookeeper.Status
@@ -150,8 +152,8 @@ func (p *Port) inspect(f func(inspectableServer)) bool {
 	})
 }
 
-// status returns the data for ZooKeeper's monitoring commands: the client port together with the
-// node's current status.
+// status collects what ZooKeeper's four-letter monitoring commands, such as "stat", report on: this
+// client port and the node's current status.
 func (p *Port) status() portStatus {
 	status := p.statuses.get(func() (status zookeeper.Status) {
 		p.inspect(func(s inspectableServer) { status = s.Status() })

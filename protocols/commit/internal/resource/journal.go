@@ -51,9 +51,9 @@ func (j *Journal) Append(record protocols.Record) {
 	j.Next++
 }
 
-// Force appends record and starts to write and fsync it, together with all buffered records. When
-// the write completes, Persisted returns transaction and reason, a tag of the caller's choice, so
-// that the caller knows how to continue.
+// Force appends the record to the log, and starts to write and fsync it together with all buffered
+// records. The arguments `transaction` and `reason` are tags of the caller's choice. When the write
+// completes, the method Persisted hands them back, so that the caller knows how to continue.
 func (j *Journal) Force(record protocols.Record, transaction ID, reason string, out *protocols.Effects) {
 	index := j.Next
 	j.Append(record)
@@ -85,10 +85,10 @@ func (j *Journal) Persisted(mark uint64) []PendingForce {
 	return ready
 }
 
-// SnapshotDue reports whether it is time for a snapshot, which is taken every interval records, or
-// never if interval is 0. through is the last log index that the snapshot may replace. It stops
-// before the first record that still waits for its fsync, because that record has not taken effect
-// in memory.
+// SnapshotDue reports whether it is time for a snapshot. The parameter interval is the number of
+// log records between snapshots, or 0 for no snapshots. The first result is the last log index that
+// the snapshot may replace. That index lies before any record that still waits for its fsync,
+// because such a record has not taken effect in memory.
 func (j *Journal) SnapshotDue(interval uint64) (through uint64, due bool) {
 	through = j.Next - 1
 	if len(j.Forcing) > 0 {

@@ -82,9 +82,10 @@ func (s *Store) replay(record protocols.Record, recovered *Recovered) {
 	}
 }
 
-// Snapshot returns a snapshot of the store that replaces the log up to index through. The snapshot
-// also holds reserved, the first transaction sequence number not yet reserved, and checkpoint, the
-// commit protocol's own state.
+// Snapshot returns a snapshot of the store. The parameter through is the index of the last log
+// record that the snapshot replaces. The other two arguments are saved in the snapshot as they are.
+// reserved is an exclusive upper bound on the transaction sequence numbers that the node may have
+// used. checkpoint is the commit protocol's own state.
 func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) Snapshot {
 	return Snapshot{
 		Through: through, Values: maps.Clone(s.Committed.Values), Sessions: maps.Clone(s.Sessions),
@@ -103,9 +104,9 @@ func IsPrepared(disk protocols.Disk, id ID) bool {
 		IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
 }
 
-// IsResolved reports whether disk shows that transaction id ended with decision. It is true for
-// both Commit and Abort if the transaction finished so long ago that the snapshot has dropped its
-// decision.
+// IsResolved reports whether a participant's disk records that the transaction with the given ID
+// ended with the given decision. If the transaction ended so long ago that the disk no longer says
+// how, the result is true for both Commit and Abort.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	return saved && (snapshot.Finished[id] == decision || id.Seq() < snapshot.Watermarks[id.Coordinator()]) ||

@@ -47,9 +47,10 @@ func (s *Store) checkExpired(r *Request) (ExecResult, bool) {
 	return ExecResult{}, false
 }
 
-// updateSession stores the outcome of branch, this node's part of a transaction, in its client's
-// session, so that a retry gets the same answer. refusal is the reason for an abort, or "" for a
-// commit. Nothing is stored if the client has made a later request.
+// updateSession stores the outcome of a transaction in its client's session, so that a retry gets
+// the same answer. The parameter branch is this node's part of the transaction. refusal is the
+// reason for an abort, or "" for a commit. Nothing is stored if the client has made a later
+// request.
 func (s *Store) updateSession(branch *Branch, refusal string) {
 	session, open := s.Sessions[branch.Client]
 	if branch.Client == 0 || branch.RequestNumber < session.RequestNumber {

@@ -35,8 +35,9 @@ type Store struct {
 	// Finished holds the decision on each transaction that has finished here, until its coordinator
 	// reports that it may be forgotten. The decision is Undecided if the node only read.
 	Finished map[ID]Decision
-	// Watermarks holds a sequence number for each coordinator. All transactions of that coordinator
-	// with lower numbers count as finished, unless they are still in progress here.
+	// Watermarks holds, for each coordinator, the sequence number below which that coordinator has
+	// reported its transactions as finished. This node treats them as finished too, except for
+	// those that are still in progress here.
 	Watermarks map[protocols.NodeID]uint64
 }
 
@@ -70,8 +71,8 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 // ExecResult is the outcome of trying to lock and tentatively execute a participant's part of a
 // transaction.
 type ExecResult struct {
-	// Wait is true if the request has to wait for locks. When another transaction frees them, the
-	// store hands the request back, and the caller executes it again.
+	// Wait is true if the request has to wait for locks. When their holder finishes, the Store
+	// method that frees the locks returns the request, and the caller must execute it again.
 	Wait bool
 	// Vote is the vote that the participant can give. It is empty if Wait is true.
 	Vote Vote
@@ -89,9 +90,10 @@ type ExecResult struct {
 	Blocker ID
 }
 
-// Execute locks the keys of a request and executes its commands tentatively. If the vote is Yes or
-// ReadOnly, the transaction keeps its locks until it is committed, aborted or released. Repeating
-// an executed or waiting request gives the same result.
+// Execute locks the keys of r, this node's part of a transaction, and executes its commands
+// tentatively. The result includes this node's vote. If the vote is Yes or ReadOnly, the
+// transaction keeps its locks until it is committed, aborted or released. A duplicate of a request
+// that was executed, or that is waiting for locks, gets the same result as the original.
 func (s *Store) Execute(r Request) ExecResult {
 	if branch, executed := s.Branches[r.Transaction]; executed {
 		return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
@@ -133,9 +135,10 @@ func (s *Store) voteOf(b *Branch) Vote {
 	return Yes
 }
 
-// applyTentatively applies the commands of r to a copy of their keys. It stores the results, and
-// the old and new values of the changed keys, in branch. It returns false if a command's condition,
-// such as an expected value, fails and so aborts the transaction.
+// applyTentatively executes the commands of r on a copy of their keys, leaving the store unchanged.
+// It saves the results, and the old and new values of the changed keys, in the argument `branch`,
+// this participant's state for the transaction. It returns false if a command's condition, such as
+// an expected value, fails and so aborts the transaction.
 func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 	scratch := kv.KV{Values: map[string]string{}}
 	for _, c := range r.Commands {
@@ -183,9 +186,9 @@ func (s *Store) PrepareOnePhase(id ID) OnePhase {
 	return OnePhase{Branch: s.Prepare(id).Branch}
 }
 
-// RefuseOnePhase returns the log record that aborts r, a transaction with a single participant, for
-// the reason refusal. The record must be fsynced before the client is refused, so that a retry gets
-// the same answer.
+// RefuseOnePhase returns the log record that aborts r, a transaction with a single participant. The
+// argument `refusal` is the reason to give the client. The record must be fsynced before the client
+// is told, so that a retry gets the same answer.
 func RefuseOnePhase(r *Request, refusal string) OnePhase {
 	return OnePhase{Refusal: refusal, Branch: Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber, Participants: r.Participants, Prepared: true,
@@ -220,8 +223,9 @@ func (s *Store) commitBranch(branch *Branch) {
 	}
 }
 
-// ApplyOnePhase commits or aborts a transaction that has no other participant, as its durable log
-// record says. It returns the requests that waited for its locks and should be executed again.
+// ApplyOnePhase commits or aborts a transaction in which this node is the only participant. The
+// decision is taken from record, which is already on disk. The result lists the requests that were
+// blocked by the transaction's locks; the caller should execute them again.
 func (s *Store) ApplyOnePhase(record OnePhase) []Request {
 	id := record.Branch.Transaction
 	if record.Refusal != "" {
@@ -233,7 +237,8 @@ func (s *Store) ApplyOnePhase(record OnePhase) []Request {
 }
 
 // Release discards this node's part of a transaction and frees its locks, without recording a
-// decision. It returns the waiting requests that should be executed again.
+// commit or an abort. It returns the requests of other transactions that were waiting for locks,
+// which the caller should now retry.
 func (s *Store) Release(id ID) []Request {
 	branch, executed := s.Branches[id]
 	if !executed {
@@ -278,9 +283,9 @@ func (s *Store) IsFinished(id ID) (Decision, bool) {
 	return decision, known || id.Seq() < s.Watermarks[id.Coordinator()]
 }
 
-// AdvanceWatermark records that all transactions of coordinator with a sequence number below
-// watermark have finished, and forgets their decisions. Transactions that are still in progress
-// here are not affected.
+// AdvanceWatermark lets this participant forget old decisions. The given coordinator has finished
+// all of its transactions whose sequence numbers are below watermark, so their decisions are
+// dropped. Transactions that are still in progress at this participant are not affected.
 func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark uint64) {
 	if watermark <= s.Watermarks[coordinator] {
 		return
@@ -366,10 +371,12 @@ func keysOf(commands []kv.Command) (shared, exclusive []string) {
 	return shared, exclusive
 }
 
-// findConflicts checks whether r can lock the keys in shared for reading and the keys in exclusive
-// for writing. blocked is true if another transaction holds a conflicting lock. mayWait is true if
-// r can wait without risking a deadlock: r is older than all holders (wait-die), or has no other
-// participant. blocker is a holder that is prepared, or 0 if none is.
+// findConflicts checks whether the transaction r can take read locks on the first list of keys and
+// write locks on the second.
+//
+// The result blocked is true if another transaction holds a conflicting lock. mayWait is true if r
+// can wait without risking a deadlock, because it is older than all holders (wait-die) or runs at
+// this node only. blocker is a holder that has already prepared, or 0 if none has.
 func (s *Store) findConflicts(r *Request, shared, exclusive []string) (mayWait, blocked bool, blocker ID) {
 	mayWait = true
 	addHolder := func(holder ID) {

@@ -16,7 +16,8 @@ import (
 // its timers.
 type ID uint64
 
-// seqBits is the width of the sequence number in an ID.
+// seqBits is how many low bits of a transaction ID hold the sequence number. The bits above them
+// identify the coordinator.
 const seqBits = 48
 
 // NewID returns the ID of a coordinator's transaction with the given sequence number. It panics if
@@ -219,8 +220,9 @@ type Snapshot struct {
 	// Watermarks holds, for each coordinator, the sequence number below which all its transactions
 	// have finished.
 	Watermarks map[protocols.NodeID]uint64
-	// Reserved is the first transaction sequence number that the node has not reserved for its own
-	// use.
+	// Reserved is the end, exclusive, of the sequence numbers that the node has reserved on disk
+	// for the transactions that it coordinates. The reservation keeps it from using a number again
+	// after a restart.
 	Reserved uint64
 	// Checkpoint holds the commit protocol's own durable state.
 	Checkpoint protocols.Record

@@ -64,8 +64,9 @@ func (c *ClientRequest) PartIndex(node protocols.NodeID) int {
 	return slices.IndexFunc(c.Parts, func(p resource.Part) bool { return p.Node == node })
 }
 
-// RequestFor returns the request that asks node to execute its share of the commands of transaction
-// id. The request has no commands if node owns no key of the transaction.
+// RequestFor builds the coordinator's request to one participant (node) in the transaction with the
+// given ID. The request holds the client's commands on the keys that this participant owns, and
+// none if it owns no key of the transaction.
 func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resource.Request {
 	r := resource.Request{
 		Transaction: id, StartTime: c.StartTime, Client: c.Client, RequestNumber: c.Request,
@@ -94,8 +95,9 @@ func (c *ClientRequest) RecordAnswer(from protocols.NodeID, answer Answer) {
 }
 
 // Reply tells the client the outcome of its transaction: the result after a commit, or a refusal
-// after an abort. It stays silent after a commit if some participant's results are missing. It also
-// withholds a refusal if an earlier copy of the request may have been executed.
+// after an abort. In two cases nothing is sent, and the client's outcome stays unknown. One is a
+// commit for which some participant's results are missing. The other is an abort of a retried
+// request whose earlier attempt may have been executed.
 func (c *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects) {
 	switch {
 	case c.Client == 0: // The request was made before the node restarted.
@@ -108,8 +110,8 @@ func (c *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects
 	}
 }
 
-// Result returns the client's result for the case that the transaction commits. It returns nil
-// while any participant's results are unknown.
+// Result returns the result to send to the client if the transaction commits. It returns nil as
+// long as some participant has not reported the results of its commands.
 func (c *ClientRequest) Result() protocols.Result {
 	if !c.hasAllResults() {
 		return nil
@@ -122,8 +124,9 @@ func (c *ClientRequest) hasAllResults() bool {
 	return len(c.Parts) > 0 && len(c.Results) == len(c.Parts) && !slices.ContainsFunc(c.Results, func(r []kv.Result) bool { return r == nil })
 }
 
-// ReplyOnePhase passes the answer of the transaction's only participant on to the client, unless
-// the client has since made a later request.
+// ReplyOnePhase replies to the client of a transaction that has only one participant, and so needs
+// no vote. answer holds that participant's results or its refusal. Nothing is sent if the client
+// has since made a later request.
 func (c *ClientRequest) ReplyOnePhase(answer Answer, out *protocols.Effects) {
 	switch {
 	case answer.Superseded:

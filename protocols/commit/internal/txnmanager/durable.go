@@ -16,9 +16,10 @@ func CheckPrepared(disk protocols.Disk, id resource.ID) i18n.Message {
 	return i18n.New("commit.missing.prepared", "Transaction", id)
 }
 
-// CheckResolved verifies that disk records decision (commit or abort) for transaction id, as it
-// must before a node acknowledges that decision. It returns a description of the missing record, or
-// an empty text if the record is there.
+// CheckResolved verifies that the disk holds a record of the given decision (commit or abort) on
+// the given transaction. A node must have that record before it acknowledges the decision.
+// CheckResolved returns a description of the missing record, or an empty text if the record is
+// there.
 func CheckResolved(disk protocols.Disk, id resource.ID, decision resource.Decision) i18n.Message {
 	switch {
 	case resource.IsResolved(disk, id, decision):

@@ -31,8 +31,8 @@ type Performed struct {
 	Transaction resource.ID
 	// Answer holds the results of the commands, or the reason why the transaction aborted.
 	Answer Answer
-	// Logged is true if the participant claims to have the commit or the refusal on its disk. It is
-	// false, for example, if the participant only read or the request was a duplicate.
+	// Logged is true if the participant says that it has written the transaction's outcome to its
+	// disk. It is false, for example, if the transaction only read or the request was a duplicate.
 	Logged bool
 }
 
@@ -73,10 +73,11 @@ func NoteStarted(id resource.ID, request *ClientRequest, out *protocols.Effects)
 	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
 }
 
-// ExecutePhase returns the phase with which the coordinator begins a transaction that does not
-// start with a vote. That is Performing (one-phase commit) if there is a single participant. It is
-// Executing (all take their locks before any votes) if one of several participants is read-only.
-// For any other transaction it returns false.
+// ExecutePhase returns the coordinator's first phase for a transaction that does not begin with a
+// vote. With a single participant, that phase is Performing (one-phase commit). With several, one
+// of which is read-only, the phase is Executing, in which all participants take their locks before
+// any of them votes. Every other transaction begins with a vote, and the second result is then
+// false.
 func (l *LeaderState) ExecutePhase() (Phase, bool) {
 	switch {
 	case len(l.ClientRequest.Parts) == 1:

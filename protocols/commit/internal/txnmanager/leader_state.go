@@ -10,7 +10,8 @@ import (
 )
 
 // Phase says which answers a transaction's coordinator, or a node that has taken over from it, is
-// waiting for. Each protocol defines further phases between Executing and Announcing.
+// waiting for. This package defines the phases that all commit protocols share. Each protocol adds
+// its own, such as voting, between the phases Executing and Announcing.
 type Phase string
 
 // The phases that three-phase commit and Paxos Commit have in common.
@@ -111,12 +112,12 @@ type Backoff struct {
 // maxDoublings limits how often a Backoff doubles the timeout.
 const maxDoublings = 6
 
-// RecordTimeout records that the leader has abandoned ballot because too few nodes answered in
-// time.
+// RecordTimeout records that the leader has abandoned the given ballot because too few nodes
+// answered in time.
 func (b *Backoff) RecordTimeout(ballot protocols.Ballot) { b.TimedOut = ballot }
 
-// RecordLateAnswer records an answer to ballot, which the node no longer leads. If ballot was
-// abandoned after a timeout, that timeout was too short and is doubled.
+// RecordLateAnswer is called when a reply arrives for a ballot that this node has already given up.
+// If the node gave up that ballot because of a timeout, the timeout was too short and is doubled.
 func (b *Backoff) RecordLateAnswer(ballot protocols.Ballot) {
 	if ballot != 0 && ballot == b.TimedOut {
 		b.Doublings, b.TimedOut = min(b.Doublings+1, maxDoublings), 0

@@ -78,12 +78,14 @@ func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protoco
 	}
 }
 
-// Join looks up or creates this participant's state for the transaction in the coordinator's
-// request m. It returns that state if the caller should go on to execute m. Otherwise, as for a
-// repeated request, Join sends any answer that is due and returns nil.
+// Join handles the first part of a coordinator's request m: it looks up or creates this
+// participant's state for the transaction. It returns that state if the caller should go on to
+// execute m. Otherwise, as for a repeated request, Join sends any answer that is due and returns
+// nil.
 //
-// task says what the coordinator asks for: a one-phase commit, execution only, or a vote. executed
-// is true if, according to the coordinator, this node has already executed its commands.
+// The parameter task says what the coordinator asks for: a one-phase commit, execution only, or a
+// vote. The parameter executed is true if the coordinator believes that this participant has
+// already executed its part of the transaction.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
 	n.Store.AdvanceWatermark(from, m.Watermark)
 	id := m.Request.Transaction
@@ -126,8 +128,9 @@ func (n Participant[P]) Respond(task Task, r Response, out *protocols.Effects) {
 }
 
 // onePhaseResponse rebuilds the response to r, a repeated request for a single-participant
-// transaction that has already finished with decision. The results come from the client's session.
-// If the session no longer holds them, the response says that a later request has superseded r.
+// transaction that has already been committed or aborted. The results of its commands are taken
+// from the client's session, which caches the client's last result. If the session no longer holds
+// them, the response says that a later request has superseded r.
 func (n Participant[P]) onePhaseResponse(r *resource.Request, decision resource.Decision) Response {
 	done := Response{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
 	if session := n.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
@@ -139,8 +142,9 @@ func (n Participant[P]) onePhaseResponse(r *resource.Request, decision resource.
 	return done
 }
 
-// Execute executes a request, for the first time or after it has waited for locks. Depending on
-// what the coordinator asked for, it then commits in one phase, reports the result, or votes.
+// Execute runs this participant's commands of a transaction, either on their arrival or after they
+// have waited for locks. Depending on what the coordinator asked for, the participant then commits
+// in one phase, only reports the result, or votes.
 func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	id := r.Transaction
 	p := n.Processes.Find(id)
@@ -177,9 +181,10 @@ func (n Participant[P]) Resume(requests []resource.Request, out *protocols.Effec
 	}
 }
 
-// FinishReadOnly ends a transaction in which this participant has only read. It sends answer to the
-// coordinator and releases the read locks, which is safe because all other participants hold their
-// locks by now. task says whether the coordinator asked for a vote or for a one-phase commit.
+// FinishReadOnly ends a transaction in which this participant has only read. It sends the given
+// response to the coordinator and releases the read locks. That is safe because all other
+// participants hold their locks by now. The parameter task says whether the coordinator asked for a
+// vote or for a one-phase commit.
 func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocols.Effects) {
 	id, release := answer.Transaction, n.Store.Release
 	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
@@ -213,10 +218,10 @@ func (n Participant[P]) AbortUnprepared(id resource.ID, out *protocols.Effects) 
 	n.Resume(n.Store.Resolve(id, resource.Abort), out)
 }
 
-// AbortDurably aborts transaction id, for which this node has not voted YES. It writes the abort to
-// disk, and only then sends message to recipient. After that, no late request can make the node
-// vote YES, even after a crash. It returns the participant's state for the transaction, which is
-// kept until the record is durable.
+// AbortDurably aborts a transaction for which this node has not voted YES. It writes the abort to
+// disk, and sends the given message to the recipient only once that record is durable. After that,
+// no late request can make the node vote YES, even after a crash. The result is the participant's
+// state for the transaction, which is kept until the record is durable.
 func (n Participant[P]) AbortDurably(id resource.ID, recipient protocols.NodeID, message protocols.Message, out *protocols.Effects) *P {
 	n.AbortUnprepared(id, out)
 	p := n.add(ParticipantState{Transaction: id})

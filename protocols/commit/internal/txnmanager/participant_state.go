@@ -22,8 +22,8 @@ type ParticipantState struct {
 	// Timeouts counts how often the participant has timed out waiting for the coordinator, or for a
 	// node that took over.
 	Timeouts int
-	// Backoff lengthens the timeouts if answers to this node's attempts to decide the transaction
-	// arrived only after it had given up on those attempts.
+	// Backoff lengthens the timeouts when they have proved too short: this node tried to decide the
+	// transaction in the coordinator's place, gave up, and then received the answers.
 	Backoff Backoff
 	// Outbox holds the messages that wait for the transaction's log records to reach the disk.
 	Outbox
@@ -51,13 +51,14 @@ func (s ParticipantState) WithoutVolatile() ParticipantState {
 // transaction.
 const TimerTimeout = "timeout"
 
-// maxTimeoutExtensions is the number of timeouts after which a participant's timeout stops growing.
+// maxTimeoutExtensions limits a participant's backoff. Each time that the participant times out on
+// a transaction, it waits longer the next time, but the wait grows at most this many times.
 const maxTimeoutExtensions = 2
 
-// ResetLeaderTimeout restarts the time for which a participant waits for a transaction's
-// coordinator before it takes over. candidates lists the nodes that could take over. The later this
-// node is in candidates, the longer it waits, so that two nodes seldom take over at once. Earlier
-// timeouts lengthen the wait too.
+// ResetLeaderTimeout restarts the timer after which this participant takes over a transaction from
+// a silent coordinator. candidates lists the nodes that could take over. The later this node is in
+// that list, the longer the timeout, so that two nodes seldom take over at once. The timeout also
+// grows if it has already expired before.
 func (s *Site) ResetLeaderTimeout(state *ParticipantState, candidates []protocols.NodeID, timing Timing, out *protocols.Effects) {
 	rank := max(slices.Index(candidates, s.Self), 0)
 	half := timing.WithBackoff(state.Backoff).Timeout() / 2
@@ -95,8 +96,8 @@ const (
 // IsDecided reports whether s is Committed or Aborted.
 func (s State) IsDecided() bool { return s == Committed || s == Aborted }
 
-// Decision returns the decision that corresponds to a final state, and Undecided for any other
-// state.
+// Decision returns Commit if the participant's state s is committed, Abort if it is aborted, and
+// otherwise Undecided.
 func (s State) Decision() resource.Decision {
 	switch s {
 	case Committed:
@@ -167,16 +168,17 @@ type DeferredMessage struct {
 	Message protocols.Message
 }
 
-// Force starts to write and fsync record, a log record about transaction id. Messages that are
-// later put in outbox are held back until the record is durable. reason is a tag, such as
-// "prepared", that is then passed to Protocol.OnForced to say which record it was.
+// Force starts to write and fsync a log record about the given transaction. Messages that are later
+// put in outbox are held back until the record is durable. The parameter reason is a tag, such as
+// "prepared". When the fsync completes, Protocol.OnForced gets that tag, to tell which record is
+// now durable.
 func (s *Site) Force(outbox *Outbox, id resource.ID, record protocols.Record, reason string, out *protocols.Effects) {
 	s.Journal.Force(record, id, reason, out)
 	outbox.Mark = s.Journal.Mark
 }
 
-// Decide moves a participant to the final state for a decision, and starts to write and fsync the
-// decision. It panics if the participant has not voted.
+// Decide marks this participant's part of a transaction as committed or aborted, and starts to
+// write and fsync that decision. It panics if the participant has not voted.
 func (s *Site) Decide(state *ParticipantState, decision resource.Decision, out *protocols.Effects) {
 	if state.State == Working {
 		panic("txnmanager: a participant decides before it has voted")

@@ -69,8 +69,8 @@ func Parameters() []protocols.Parameter {
 	}
 }
 
-// Milestones returns the trace events about votes, decisions and blocked requests that a thorough
-// test of a commit protocol should reach, as a measure of coverage.
+// Milestones returns the situations that a thorough test of a commit protocol should reach: certain
+// votes, decisions and requests blocked on locks. Tests count them to measure their coverage.
 func Milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(notes.TxnStarted),
@@ -90,8 +90,8 @@ func NewSite(r *protocols.ParameterReader) Site {
 	return s
 }
 
-// Resource returns the node's store, or nil if the node has halted. It implements
-// commit.Participant.
+// Resource gives the invariant checks access to the node's key-value store and its locks. It
+// returns nil if the node has halted. It implements commit.Participant.
 func (s *Site) Resource() commit.Resource {
 	if s.Halted {
 		return nil
@@ -99,10 +99,12 @@ func (s *Site) Resource() commit.Resource {
 	return &s.Store
 }
 
-// Step is the event handler that all commit protocols share. It handles event, calling p for the
-// steps that depend on the protocol. It then delivers the messages that the node has sent to
-// itself, and takes a snapshot if one is due. now becomes the start time of any new transaction,
-// which decides who waits in a lock conflict (wait-die).
+// Step is the event handler that all commit protocols share. It handles the given event, and calls
+// p for the parts that depend on the protocol. It then delivers the messages that the node has sent
+// to itself, and takes a snapshot if one is due.
+//
+// The argument `now` becomes the start time of any new transaction. In a lock conflict, start times
+// decide which transaction waits and which aborts (wait-die).
 func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if s.Halted {
 		return
@@ -149,16 +151,16 @@ func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effec
 // completion can be recognized.
 const reasonReserved = "reserved"
 
-// ReserveIDs force-writes (fsyncs) a reservation of more transaction IDs if the reserved ones are
-// running out.
+// ReserveIDs reserves a further range of transaction IDs if the current range is running out. It
+// fsyncs the reservation to the log, so that the node never reuses an ID after a restart.
 func (s *Site) ReserveIDs(out *protocols.Effects) {
 	if reservation, needed := s.IDs.Reserve(); needed {
 		s.Journal.Force(reservation, 0, reasonReserved, out)
 	}
 }
 
-// onPersisted continues the work that waited for the disk writes up to sequence number mark, which
-// have completed.
+// onPersisted resumes the work that was waiting for disk writes to become durable. mark is the
+// sequence number of the latest write that is now durable.
 func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
 	s.DurableMark = mark
 	for _, force := range s.Journal.Persisted(mark) {
@@ -175,8 +177,10 @@ func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *prot
 	}
 }
 
-// onRequested splits a client's request by participant and begins a transaction for it, unless the
-// request is a duplicate or invalid. It defers the request if no transaction ID is available.
+// onRequested begins a distributed transaction for a client's request, with this node as the
+// coordinator. It divides the request's commands among the participants that store their keys. A
+// duplicate or invalid request starts no transaction. If the node cannot assign a transaction ID
+// yet, the request waits.
 func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested, out *protocols.Effects) {
 	if p.HandleDuplicate(r, out) {
 		return
@@ -244,8 +248,8 @@ func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Eff
 }
 
 // NoteBlocked reports in the trace that the request r needs a lock that an in-doubt transaction
-// holds, and whether r waits or was refused. outcome is the result of trying to execute r.
-// NoteBlocked does nothing if outcome shows no such conflict.
+// holds, and whether r waits or was refused. The second parameter is the result of trying to
+// execute r. NoteBlocked does nothing if that result shows no such conflict.
 func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocols.Effects) {
 	if outcome.Blocker == 0 {
 		return

@@ -68,10 +68,10 @@ func FlagError(cmd *cobra.Command, err error) error {
 // it accepts.
 var expectedInput = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
 
-// RejectTogether returns a usage error if the user gave flag together with one of excludedFlags.
-// reason is appended to the error.
-//
-// flag may be followed by a value, as in "mutant all". That value only appears in the error's text.
+// RejectTogether returns a usage error if the user combined the given flag with one of
+// excludedFlags. The argument `reason` is appended to the error. The argument `flag` is the flag's
+// name, optionally followed by a value, as in "mutant all". That value is used only in the error's
+// text.
 func RejectTogether(cmd *cobra.Command, flag, reason string, excludedFlags ...string) error {
 	if at := slices.IndexFunc(excludedFlags, cmd.Flags().Changed); at >= 0 && cmd.Flags().Changed(strings.Fields(flag)[0]) {
 		return UsageError("", "--%s cannot be combined with --%s%s", flag, excludedFlags[at], reason)
@@ -174,8 +174,8 @@ func CompleteFlag(cmd *cobra.Command, flag string, choices func() []string) {
 	}
 }
 
-// CompleteFrom returns a shell completion that offers file names, and the results of choices that
-// begin with the typed text.
+// CompleteFrom returns a function for shell completion. It offers file names, and those words that
+// begin with the typed text among the words that the callback choices returns.
 func CompleteFrom(choices func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		matching := slices.DeleteFunc(choices(), func(name string) bool { return !strings.HasPrefix(name, prefix) })

@@ -152,9 +152,10 @@ func withAdminFlag(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// thenPrintStatus makes cmd call action, with a time limit, on the cluster that cmd's flags select,
-// and returns cmd. The command fails if the cluster is down. If action succeeds and the cluster is
-// on this machine, the command then prints the cluster's status.
+// thenPrintStatus sets the function that runs the CLI command cmd, and returns cmd. When run, the
+// command selects a cluster from its flags, and fails if that cluster is down. It then calls
+// `action` with a time limit. If `action` succeeds and the cluster is on this machine, the command
+// prints the cluster's status.
 func (a *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		actionCtx, cancel := context.WithTimeout(ctx, control.StartTimeout)
@@ -262,8 +263,9 @@ func (a *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command
 	return cmd
 }
 
-// onRunningCluster gives cmd the flag --dir, makes cmd call action on the selected cluster, and
-// returns cmd. The command fails if that cluster is local and down.
+// onRunningCluster sets up the CLI command cmd to operate on a running cluster, and returns cmd. It
+// adds the flag --dir, which selects the cluster. When run, the command calls `action` on that
+// cluster, or fails if the cluster is on this machine and is down.
 func (a *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	return a.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if err := checkUp(ctx, c); err != nil {

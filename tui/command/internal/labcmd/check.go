@@ -158,8 +158,9 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	return cmp.Or(l.showCheck(result, flags), err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{result.Status()})))
 }
 
-// explainCheckError rewords an error from model-checking the model or scenario called name in terms
-// of the flags of `check`, and gives it an exit code. resumed is the file of --continue, or "".
+// explainCheckError turns an error of the model checker into one that refers to the flags of the
+// command `check`, and gives it an exit code. The argument `name` is the model or scenario that was
+// checked. The argument `resumed` is the checkpoint file given with --continue, or "".
 func explainCheckError(name, resumed string, err error) error {
 	if _, ok := errors.AsType[*runner.ReplayError](err); ok {
 		return cli.InternalError(err)

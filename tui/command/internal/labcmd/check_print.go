@@ -155,8 +155,8 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 	}
 }
 
-// printHigherLimit names the flag that lets the search r go further, if a limit on states, depth or
-// memory stopped it.
+// printHigherLimit tells the user which command-line flag to raise if the model checker stopped at
+// its limit on states, depth or memory. r is the result of the search.
 func (c *checkPrinter) printHigherLimit(r *explore.Result) {
 	var flag string
 	switch r.Bound {
@@ -201,8 +201,10 @@ func (c *checkPrinter) describeCollisions(probability float64) i18n.Message {
 	return i18n.New("command.collisions.unlikely", "Probability", fmt.Sprintf("%.1g", probability), "Seed", c.flags.Seed)
 }
 
-// propertyWithSamePath returns the name of the first violated property in earlier whose
-// counterexample equals that of the model checker's finding f. It returns "" if there is none.
+// propertyWithSamePath finds out whether a counterexample has been shown before. f is the model
+// checker's result for one property, and the slice earlier holds the results for the properties
+// before it. The function returns the name of the first of those properties that is violated by the
+// same counterexample as f, or "" if there is none.
 func propertyWithSamePath(earlier []explore.Finding, f *explore.Finding) string {
 	for _, other := range earlier {
 		if f.Path != nil && other.Path != nil && other.Verdict == verdict.Violated && slices.Equal(other.Path.Steps, f.Path.Steps) &&
@@ -321,8 +323,8 @@ func changeLines(before, after string) []string {
 	return []string{"- " + before, "+ " + after}
 }
 
-// printCoverage prints how often the model checker took each kind of step, and how often each case
-// in the protocol occurred, such as the handling of one message type.
+// printCoverage prints how often the model checker took each kind of step, and how often the nodes
+// did each kind of thing, such as handling a message of a certain type.
 func (l *lab) printCoverage(report *checkReport) {
 	if len(report.Coverage) == 0 {
 		l.printParagraph(i18n.New("command.coverage.no-steps"))

@@ -42,9 +42,11 @@ const (
 
 // fileSummary is the result for one history file, as "linearize --json" lists it.
 type fileSummary struct {
-	File       string `json:"file"`
-	Format     string `json:"format"`
-	Order      string `json:"order"` // Order is the value of --order.
+	File   string `json:"file"`
+	Format string `json:"format"`
+	// Order is the value of --order: "real-time" if the timestamps were trusted, or "session" if
+	// only each client's own order was.
+	Order      string `json:"order"`
 	Operations int    `json:"operations"`
 	Keys       int    `json:"keys"`
 	// Open counts the operations that never completed, Faults the recorded faults, and Shifted the

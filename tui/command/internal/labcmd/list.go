@@ -192,10 +192,10 @@ func (l *lab) rowText(r course.Row) string {
 	return w.String()
 }
 
-// formatSections formats the items of one kind, such as "protocols", as titled sections for the
-// command `list`. Most kinds have one section. Invariants have a second, which says which
-// subcommands can check them. The demonstrations of the built-in course (kind "rows") have one
-// section for each topic.
+// formatSections formats the output of the command `list` for one kind of item, such as
+// "protocols", as titled sections. Most kinds have one section. The kind "invariants" has a second,
+// which says which subcommands can check each invariant. The kind "rows", which lists the scenarios
+// of the built-in tutorial by the topic that they demonstrate, has one section for each topic.
 func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 	table := func(title string, text func(listEntry) string) string {
 		lines, widest := l.Paint.Strong(title)+"\n", slices.Max(cli.Map(entries, func(e listEntry) int { return len(e.name) }))

@@ -55,9 +55,9 @@ func faultNames() []string {
 	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
 }
 
-// register adds to cmd the flag --node, which runs an external program as the nodes. It also adds
-// the flags for that test's workload, cluster size and faults. defaultFaults is the default value
-// of --faults.
+// register adds to cmd the flags for testing a user's own implementation of a node. --node names
+// the program to run, and the other flags set the workload, the cluster's size and the faults.
+// defaultFaults is the default value of --faults.
 func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")

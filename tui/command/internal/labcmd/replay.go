@@ -201,7 +201,9 @@ func (l *lab) replayCounterexample(file *traceFile) error {
 	return cli.ExitWith(cli.ExitViolated)
 }
 
-// nodesReplay is the output of `replay --json` for the traces of real nodes.
+// nodesReplay is the output of `replay --json` for traces that were recorded on real servers.
+// Schema is the version of the output format. An incarnation is one lifetime of a node's process,
+// from its start to its stop or crash.
 type nodesReplay struct {
 	Schema       int               `json:"schema"`
 	Incarnations []incarnation     `json:"incarnations"`
@@ -315,9 +317,10 @@ func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *rec
 	}
 }
 
-// printStepCommands prints a `quorumlab step` command line for each violation in verdicts, which
-// opens the named traces of real nodes at that violation. It prints nothing unless names is one
-// file or all traces of a cluster's folder, because `step` accepts only those.
+// printStepCommands prints, for each violation in verdicts, a `quorumlab step` command line that
+// opens the debugger at that violation. The argument names lists the trace files of real nodes that
+// were checked. Nothing is printed unless that list has a single file, or all traces in one
+// cluster's folder, because `step` accepts no other selection.
 func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, checked *recorded.Report) {
 	argument := names[0]
 	if len(names) > 1 {

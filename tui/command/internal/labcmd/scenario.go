@@ -46,10 +46,10 @@ func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
 // refines its TLA+ specification.
 const refineHelp = "check every step of Zab against the specification, zab-spec"
 
-// repeatCommand returns a shell command line with which the user can reproduce a result. It
-// consists of the subcommand, scenario and flags, followed by the current invocation's flags that
-// affect a run, such as --set. scenario is "" if the nodes are an external program given with
-// --node.
+// repeatCommand returns a shell command line with which the user can reproduce a result. The line
+// consists of the given subcommand, scenario name and flags, followed by those flags of the current
+// invocation that affect a run, such as --set. The scenario name is "" if the nodes are an external
+// program given with --node.
 func (l *lab) repeatCommand(subcommand, scenario string, flags ...string) string {
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)

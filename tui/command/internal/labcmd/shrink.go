@@ -54,9 +54,9 @@ func newShrink(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// shrink minimizes the failing run in the trace file name: it removes faults and operations as long
-// as the same property still fails. It prints the reduced run, and writes its trace to the file
-// out, or next to the input if out is "".
+// shrink minimizes the failing run in the named trace file: it removes faults and operations as
+// long as the same property still fails. It prints the reduced run and saves its trace. The
+// argument `out` is the path of the new trace, or "" to put it next to the original.
 func (l *lab) shrink(ctx context.Context, name, out string) error {
 	file, err := l.openTrace(name)
 	if err != nil {

@@ -263,8 +263,9 @@ type eventJSON struct {
 	Text  string `json:"text"`
 }
 
-// eventsOf returns, in their JSON form, the simulator steps of the execution that is selected in
-// the debugger's tree of executions t. It begins at the step numbered from.
+// eventsOf returns the steps of the simulated run that is selected in t, the debugger's tree of
+// alternative runs, in the form for JSON output. The argument `from` is the number of the first
+// step to include.
 func eventsOf(t *stepper.Tree, from int) (events []eventJSON) {
 	branch, name := t.Branch(), t.World().Setup().Name
 	for row := range branch.AllRows() {

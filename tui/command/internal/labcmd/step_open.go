@@ -140,10 +140,10 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 	return model, cli.WithFileName(name, explainParameterError("", err))
 }
 
-// selectRuns chooses which runs of a scenario or trace the debugger offers (all), and which of them
-// it opens (first). Both are indices into s.Scenario.Runs. If name is not "", only the run with
-// that name is offered. If start, the step to open at, is stepper.AtViolation, a run that expects a
-// violation is preferred for first.
+// selectRuns chooses the runs of a scenario or trace that the debugger offers. The result all lists
+// these runs, and the result first is the one to open. Both are indices into s.Scenario.Runs. If
+// name is not "", only the run with that name is offered. start is the step to open at; if it is
+// stepper.AtViolation, a run that expects a violation is opened by preference.
 func (s *openedSource) selectRuns(name string, start int) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.Scenario.Runs {

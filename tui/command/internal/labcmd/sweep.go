@@ -164,13 +164,11 @@ func (l *lab) saveOptions(folder string) scenarios.SaveOptions {
 	}
 }
 
-// showSweep prints the report on simulating many seeds (a sweep), followed by a command line that
-// reproduces a failure. It prefers a failure whose trace was saved. If there is none, it prints one
-// command for a failure under scripted faults and one for a failure under random faults, as far as
-// these exist.
-//
-// shrunk holds the minimized failures by their index in report.Failed. arguments maps each
-// scenario's name to the command-line argument that selected it.
+// showSweep prints the report on simulating many seeds (a sweep), and then how to reproduce a
+// failure. If the trace of a failure was saved, it prints a command line for that failure.
+// Otherwise it prints up to two: one for a failure under scripted faults, and one for a failure
+// under random faults. shrunk holds the minimized failures, keyed by their index in report.Failed.
+// arguments maps each scenario's name to the command-line argument that selected the scenario.
 func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
 	l.PrintResult(report, func() { l.printSweep(report, shrunk) })
 	if len(report.Failed) == 0 {
