@@ -9,9 +9,9 @@ package render
 //go:generate go test ../../protocols/commit/threepc ../../protocols/commit/paxoscommit -run Scripts -update
 //go:generate env QUORUMLAB_LARGE=1 go test ../../protocols/commit/twopc -run Scripts -update
 
-// The stepper's screens, and the pictures in the documents:
-//go:generate go test ../../tui -update
+// The pictures in the documents, and the stepper's screens:
 //go:generate go test ../../tui/command -run ReadmePictures -update
+//go:generate go test ../../tui -update
 
 // The documents quote hand-picked lines of output, so this only reports those that need editing:
 //go:generate go test ../../tui/command -run Documents

@@ -255,7 +255,7 @@ func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileRes
 // printFileSummary prints whether one history file has the checked property, such as
 // linearizability, with an explanation and with hints about irregularities in the file.
 func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult) {
-	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, string(file.Verdict)), file.File)
+	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, l.Text(file.Verdict.Describe())), file.File)
 	checked, claim := count("command.count.transactions", file.Operations), i18n.Message{}
 	if len(file.Levels) == 0 {
 		checked = count("command.count.operations", file.Operations)
@@ -267,7 +267,7 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 		if level.Anomaly != "" {
 			level.Level += " (" + string(level.Anomaly) + ")"
 		}
-		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Verdict, string(level.Verdict)), level.Level)
+		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Verdict, l.Text(level.Verdict.Describe())), level.Level)
 	}
 	if file.Explanation != "" {
 		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
