@@ -114,8 +114,8 @@ runs:
   zookeeper-sync:
     title: the observer asks the leader before it answers
     topics:
-      zookeeper: "After a sync, a read of ZooKeeper is up to date. It costs a round trip to the leader."
-      Redis, HBase and ZooKeeper are CP: "With a sync before each read, ZooKeeper really is CP."
+      zookeeper: "In our Zab, a read after a sync is up to date, because the leader asks a quorum. ZooKeeper's leader does not ask, so a deposed leader may still give a stale answer (ZOOKEEPER-1675)."
+      Redis, HBase and ZooKeeper are CP: "With a sync before each read, our Zab is linearizable. ZooKeeper is not quite: its sync asks no quorum (ZOOKEEPER-1675)."
     parameters: {reads: sync}
     cluster: {members: 3}
     check: {from: 5900ms, crashes: 0}

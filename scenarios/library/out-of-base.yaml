@@ -43,7 +43,7 @@ runs:
   three-phase:
     title: three-phase commit, where a quorum decides for silent nodes
     topics:
-      2PC, 3PC, Paxos and Zab come out of BASE: "3PC (1981) never waits because of a crash, but with quorums it does wait in a partition."
+      2PC, 3PC, Paxos and Zab come out of BASE: "3PC (1981) can decide without a crashed coordinator. It still waits if all nodes crash and, with quorums, in a partition."
     protocol: threepc
     parameters: {termination: quorum, ranges: "h,p"}
   paxos:
