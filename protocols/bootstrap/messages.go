@@ -130,3 +130,9 @@ func Types() protocols.Types {
 		"bootstrap.Observations": []Observation(nil),
 	}
 }
+
+// IsRoutine reports true, so that pictures hide a Hello that changes nothing.
+func (Hello) IsRoutine() bool { return true }
+
+// IsRoutine reports true, so that pictures hide a Progress message that changes nothing.
+func (Progress) IsRoutine() bool { return true }

@@ -1,5 +1,6 @@
 // Package display formats terms, slots, timers and node IDs in the notation of the protocol that
-// they belong to. The notation is the same in every language.
+// they belong to. The notation is the same in every language. The package also defines Describer,
+// with which a protocol says what a picture of a run shows of its nodes and messages.
 package display
 
 import (

@@ -145,3 +145,9 @@ var changeNames = map[tree.ChangeKind]string{tree.Created: "was created", tree.D
 func (e WatchEvent) Describe() string {
 	return e.Change.Path + " " + cmp.Or(changeNames[e.Change.Kind], "has changed")
 }
+
+// IsRoutine reports whether the request is a ping, which pictures hide.
+func (r Request) IsRoutine() bool { return r.Operation.Op == Ping }
+
+// IsRoutine reports whether the response answers a ping. Pictures hide such a response.
+func (r Response) IsRoutine() bool { return r.Xid == HeartbeatXid }

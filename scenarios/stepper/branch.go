@@ -3,12 +3,14 @@ package stepper
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sort"
 	"time"
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/checker/record"
+	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
@@ -50,6 +52,10 @@ type Branch struct {
 	snapshots    snapshots
 	faultStates  []FaultState  // one element for each step that injects or repairs a fault
 	endTime      time.Duration // the virtual time at which the run ended
+
+	routinePackets map[uint64]bool                         // the IDs of the packets that are heartbeats or replies to them
+	answerSteps    map[uint64]int                          // the step in which each client call was answered, by the call's ID
+	operationEnds  map[protocols.ClientID][]sim.ClientStep // the outcomes of each client's operations, in order
 
 	resumeStep     int // the step at which the run opens: just after the user's last manual change
 	maxVisitedStep int // the highest step that the user has visited
@@ -133,11 +139,18 @@ func (b *Branch) Result() *runner.Result { return b.result }
 type branchRecorder struct {
 	branch  *Branch
 	leaders record.LeaderTracker
+	// owesReply holds the links on which the next message that may be routine is not, because it
+	// answers a message that was not routine.
+	owesReply map[network.Pair]bool
 }
 
 // Observe stores a step of the run in compact form. It also records any change to the active faults
 // and, at intervals, a snapshot of the cluster.
 func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
+	if b := r.branch; r.owesReply == nil {
+		r.owesReply, b.routinePackets, b.answerSteps = map[network.Pair]bool{}, map[uint64]bool{}, map[uint64]int{}
+		b.operationEnds = map[protocols.ClientID][]sim.ClientStep{}
+	}
 	e := stepRecord{
 		choice: step.Choice, at: step.Time, node: cmp.Or(step.Stopped, step.Node),
 		packets: uint32(w.Network.LastID), calls: uint32(w.LastCall), handledEvent: step.Node != 0,
@@ -159,9 +172,25 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 		}
 	}
 	e.leader = r.leaders.Leader()
+	e.lost = step.Lost > 0 && step.Event == nil
+	e.routine = r.recordRoutine(step)
+	r.recordClients(w, step)
 	r.branch.steps = append(r.branch.steps, e)
 	r.recordFaults(w, step)
 	r.branch.snapshots.keepIfDue(int(step.Number), w)
+}
+
+// recordClients stores the step in which a client's call is answered, and the outcome of its operation.
+func (r *branchRecorder) recordClients(w *sim.World, step *sim.Step) {
+	b := r.branch
+	for i := 0; i < len(w.Calls) && len(step.Calls) > 0; i++ {
+		if call := &w.Calls[i]; call.Answered && slices.Contains(step.Calls, call.ID) {
+			b.answerSteps[call.ID] = len(b.steps) + 1
+		}
+	}
+	if c := step.Client; c.Returned {
+		b.operationEnds[c.Client] = append(b.operationEnds[c.Client], c)
+	}
 }
 
 // worldAt returns a new copy of the cluster's state after the given number of steps of this run.
@@ -215,6 +244,8 @@ type stepRecord struct {
 	leader       protocols.NodeID // leader is the leader after the step, or 0.
 	handledEvent bool             // handledEvent is true if a node handled an event.
 	replied      bool             // replied is true if the node replied to a client.
+	routine      bool             // routine is true if pictures and playback skip the step; see Branch.IsRoutine.
+	lost         bool             // lost is true if the message, request or response of the step did not arrive.
 }
 
 // stepRecords holds the steps of a run in order.

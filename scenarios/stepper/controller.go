@@ -59,6 +59,7 @@ type Controller struct {
 	baseline        string            // the name of the bookmark or run to compare with, or "" for the previous step
 
 	inbox   cached[Position, []InboxItem]
+	scene   cached[Position, *Scene]
 	summary cached[Position, []SummaryRow]
 	changes cached[[2]Position, []codec.Change]
 }

@@ -229,7 +229,7 @@ func packetItem(w *sim.World, narrator *narrate.Narrator, link *network.Link, in
 	item := InboxItem{Kind: ItemDisconnect, Label: ItemDisconnect.Describe(), Node: link.To, From: link.From}
 	item.choice = sim.Choice{Kind: sim.Deliver, Node: link.From, Peer: link.To, ID: p.ID}
 	if !p.Break {
-		item.Kind, item.Label, item.Detail = ItemMessage, i18n.Plain(narrator.MessageLabel(p.Message)), i18n.Plain(narrator.Value(p.Message))
+		item.Kind, item.Label, item.Detail = ItemMessage, narrator.MessageLabel(p.Message), i18n.Plain(narrator.Value(p.Message))
 	}
 	if link.Kind == protocols.Stream {
 		item.refuse(i18n.New("stepper.refusal.stream-no-loss"), Drop)

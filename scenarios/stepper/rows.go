@@ -26,6 +26,8 @@ type Row struct {
 	Label i18n.Message
 	// Text is a sentence that describes the event and its effects.
 	Text i18n.Message
+	// Type is the name of the type of the message that is received or lost, or "".
+	Type string
 	// Client is the name of the client that acted or got a response, or "".
 	Client string
 }
@@ -79,12 +81,30 @@ func (b *Branch) replayRows(w *sim.World, first, last int) iter.Seq[Row] {
 		narrator := narrate.Of(w.Setup())
 		for number := first; number <= min(last, b.Len()); number++ {
 			var step sim.Step
+			lost := b.lostMessage(w, number)
 			b.replayStep(w, number, &step)
-			if !yield(b.newRow(narrator, &step, number)) {
+			row := b.newRow(narrator, &step, number)
+			if lost != nil {
+				row.Type, row.Label = narrate.TypeName(lost), i18n.New("display.label.lost", "Label", narrator.MessageLabel(lost))
+			}
+			if !yield(row) {
 				return
 			}
 		}
 	}
+}
+
+// lostMessage returns the message between two nodes that is lost in the given step, or nil. w must be
+// the cluster's state just before that step.
+func (b *Branch) lostMessage(w *sim.World, step int) protocols.Message {
+	record := b.steps.at(step)
+	if c := record.choice; record.lost && (c.Kind == sim.Deliver || c.Kind == sim.Drop) {
+		link := w.Network.Link(c.Node, c.Peer)
+		if at, found := link.Index(c.ID); found {
+			return link.Queue[at].Message
+		}
+	}
+	return nil
 }
 
 // newRow returns the diagram row that describes a step which has just been replayed.
@@ -94,6 +114,9 @@ func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) 
 		step.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: b.FaultsAt(number - 1).cutByPartition[f.Cut]}
 	}
 	row := Row{Step: number, Outline: b.outline(number), Label: narrator.Label(step), Text: narrator.Step(step)}
+	if received, ok := step.Event.(protocols.Received); ok {
+		row.Type = narrate.TypeName(received.Message)
+	}
 	if step.Client.Client != 0 {
 		row.Client = narrator.ClientName(step.Client.Client)
 	}
@@ -172,7 +195,7 @@ func (r *Row) matches(word string, setup *sim.Setup, render func(i18n.Message) s
 		return strings.EqualFold(setup.Name(r.Node), node) || strings.EqualFold(setup.Name(r.From), node)
 	}
 	if kind, ok := strings.CutPrefix(word, "type:"); ok {
-		return strings.Contains(string(r.Kind), kind) || strings.Contains(strings.ToLower(render(r.Label)), kind)
+		return strings.Contains(string(r.Kind), kind) || strings.Contains(strings.ToLower(r.Type+" "+render(r.Label)), kind)
 	}
 	text := strings.ToLower(render(r.Text))
 	if key, ok := strings.CutPrefix(word, "key:"); ok {

@@ -2,10 +2,13 @@ package stepper
 
 import (
 	"cmp"
+	"slices"
 
+	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
+	"quorumlab/sim/narrate"
 )
 
 // StepKind classifies the steps of a run, for example as the receipt of a message or as a crash.
@@ -120,4 +123,79 @@ func (b *Branch) lastReplyBetween(requestStep, responseStep int, node protocols.
 		}
 	}
 	return requestStep
+}
+
+// IsRoutine reports whether a step shows nothing that a student needs to see: the completion of an
+// fsync, the first start of a node, or a tick or heartbeat that leads to nothing but more heartbeats.
+func (b *Branch) IsRoutine(step int) bool { return step >= 1 && b.steps.at(step).routine }
+
+// NotableSteps returns the steps that views show and playback visits, in ascending order: those that
+// are not routine, and the key steps.
+func (b *Branch) NotableSteps() []int {
+	steps := b.KeySteps()
+	for step := 1; step <= b.Len(); step++ {
+		if !b.IsRoutine(step) {
+			steps = append(steps, step)
+		}
+	}
+	slices.Sort(steps)
+	return slices.Compact(steps)
+}
+
+// recordRoutine stores which of the packets that a step sends are routine, and reports whether the
+// step itself is.
+func (r *branchRecorder) recordRoutine(step *sim.Step) bool {
+	packets, routine := r.branch.routinePackets, false
+	switch event := step.Event.(type) {
+	case protocols.Received:
+		routine = narrate.IsRoutine(event.Message) && (step.Choice.ID == 0 || packets[step.Choice.ID])
+		if !narrate.IsRoutine(event.Message) {
+			r.owesReply[network.Pair{From: step.Node, To: event.From}] = true
+		}
+	case protocols.TimerFired, protocols.Disconnected:
+		routine = true
+	case nil:
+		kind := step.Choice.Kind
+		if routine = step.Fault == nil && (kind == sim.Deliver || kind == sim.Drop || kind == sim.Duplicate) && packets[step.Choice.ID]; routine {
+			for _, packet := range step.Sent {
+				packets[packet.ID] = true
+			}
+		}
+	}
+	hasNews := r.recordSends(step)
+	switch event := step.Event.(type) {
+	case protocols.Persisted:
+		return true
+	case protocols.Recovered:
+		return event.Disk.IsEmpty() && step.Time == 0
+	}
+	return routine && !hasNews
+}
+
+// recordSends stores which of the packets that a step sends are routine. It reports whether the step
+// has any effect other than routine messages and timers. A message that cannot be sent for lack of a
+// connection does not count, because nodes keep trying to reach a peer that is down.
+func (r *branchRecorder) recordSends(step *sim.Step) (hasNews bool) {
+	sent := step.Sent
+	_, isTick := step.Event.(protocols.TimerFired)
+	for _, effect := range step.Effects {
+		switch effect := effect.(type) {
+		case protocols.Note, protocols.Reply, protocols.Persist:
+			hasNews = true
+		case protocols.Send:
+			at := slices.IndexFunc(sent, func(p sim.PacketRef) bool { return !p.Marker && p.To == effect.To })
+			if at < 0 {
+				continue
+			}
+			link := network.Pair{From: step.Node, To: effect.To}
+			if narrate.IsRoutine(effect.Message) && (isTick || !r.owesReply[link]) {
+				r.branch.routinePackets[sent[at].ID] = true
+			} else {
+				hasNews = true
+			}
+			delete(r.owesReply, link)
+			sent = sent[at+1:]
+		}
+	}
+	return hasNews
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
@@ -66,7 +67,7 @@ func summaryTerm(english string) i18n.Message {
 	if english == "" || english == narrate.None {
 		return i18n.Plain(english)
 	}
-	return i18n.Lookup("stepper.term."+strings.ReplaceAll(english, " ", "-"), english)
+	return display.Word(english)
 }
 
 // timerName returns the name of a timer as translatable text.

@@ -12,7 +12,8 @@ type worldCache struct {
 	// It is kept because a user who steps back usually keeps stepping back.
 	checkpoint   *sim.World
 	checkpointAt Position
-	hashAt       Position // the position that hash and encodedSize belong to
+	keyWorld     cached[Position, *sim.World] // the cluster's state at the last key step before the viewed one
+	hashAt       Position                     // the position that hash and encodedSize belong to
 	hash         uint64
 	encodedSize  int // the length in bytes of the state's canonical encoding
 }
@@ -57,6 +58,12 @@ func (c *worldCache) worldAt(b *Branch, step int) *sim.World {
 		c.checkpoint = b.worldAt(c.checkpointAt.Step)
 	}
 	return b.advance(c.checkpoint, c.checkpointAt.Step, step)
+}
+
+// keyWorldAt returns the cluster's state at p, the last key step before the one being viewed. The
+// caller must not modify it.
+func (c *worldCache) keyWorldAt(p Position) *sim.World {
+	return c.keyWorld.get(p, func() *sim.World { return p.Branch.worldAt(p.Step) })
 }
 
 // maxQuickHashBytes is the size of the largest encoded cluster state that can be hashed without

@@ -21,6 +21,9 @@ type Narrator struct {
 	// MaxValueLength is the number of characters after which a value is cut off. If it is 0, values
 	// are shown in full, including fields of type protocols.Nonce, which are otherwise hidden.
 	MaxValueLength int
+
+	types      protocols.Types     // types lists the types of the protocol, or is nil if they are unknown.
+	describers []display.Describer // describers caches the result of findDescribers.
 }
 
 // defaultMaxValueLength is the number of characters that are shown of a value that shares a
@@ -33,6 +36,7 @@ const defaultMaxValueLength = 160
 func Of(setup *sim.Setup) *Narrator {
 	return &Narrator{
 		MaxValueLength: defaultMaxValueLength,
+		types:          setup.Protocol.Types,
 		NodeName: func(id protocols.NodeID) string {
 			if id == 0 {
 				return "nobody"
@@ -63,7 +67,7 @@ func (n *Narrator) Step(s *sim.Step) i18n.Message {
 func (n *Narrator) Label(s *sim.Step) i18n.Message {
 	switch e := s.Event.(type) {
 	case protocols.Received:
-		return i18n.Plain(n.MessageLabel(e.Message))
+		return n.MessageLabel(e.Message)
 	case protocols.TimerFired:
 		return i18n.New("narrate.label.timer", "Timer", display.Timer(e.Timer))
 	case protocols.Persisted:

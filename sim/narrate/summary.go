@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -139,10 +140,14 @@ var keyFieldNames = strings.Fields("Ballot Epoch Term Zxid LastZxid Slot Transac
 // on its arrow in a space-time diagram.
 const maxLabelFields = 3
 
-// MessageLabel returns the label of a message's arrow in a space-time diagram: the message's type
-// and its most important fields, such as a term or a command. A message with few fields, or with no
-// important one, is shown in full.
-func (n *Narrator) MessageLabel(message protocols.Message) string {
+// labelFromFields returns a label for a message that its protocol does not label: the message's
+// type and its most important fields, such as a term or a command. Of a message with few fields, or
+// with no important one, it shows the first fields.
+func (n *Narrator) labelFromFields(message protocols.Message) string {
+	switch message.(type) {
+	case describer, fmt.Stringer:
+		return n.Value(message)
+	}
 	var names, all, chosen []string
 	n.visitLeaves(reflect.ValueOf(message), "", true, func(path string, v reflect.Value) {
 		name, text := path[strings.LastIndexByte(path, '.')+1:], n.Value(v.Interface())
@@ -151,19 +156,28 @@ func (n *Narrator) MessageLabel(message protocols.Message) string {
 		case kv.Command, kv.Transaction:
 			all, chosen = append(all, text), append(chosen, text)
 		default:
-			if all = append(all, strings.ToLower(name)+" "+text); slices.Contains(keyFieldNames, name) && !slices.Contains(names, name) {
+			if v.Kind() == reflect.Map {
+				return
+			}
+			words := strings.ToLower(wordBoundary.ReplaceAllString(name, "$1 $2"))
+			if v.Kind() != reflect.Bool {
+				words = strings.TrimSpace(words + " " + text)
+			}
+			if all = append(all, words); slices.Contains(keyFieldNames, name) && !slices.Contains(names, name) {
 				names, chosen = append(names, name), append(chosen, all[len(all)-1])
 			}
 		}
 	})
 	if len(chosen) == 0 {
-		return n.Value(message)
-	}
-	if len(all) <= maxLabelFields {
+		chosen = all[:min(len(all), maxLabelFields)]
+	} else if len(all) <= maxLabelFields {
 		chosen = append(chosen, slices.DeleteFunc(all, func(text string) bool { return slices.Contains(chosen, text) })...)
 	}
-	return TypeName(message) + " " + strings.Join(chosen, ", ")
+	return strings.TrimSpace(TypeName(message) + " " + strings.Join(chosen, ", "))
 }
+
+// wordBoundary matches the place where a new word begins inside a Go name.
+var wordBoundary = regexp.MustCompile(`([a-z])([A-Z])`)
 
 // visitLeaves calls visit for every non-zero field of the struct v, descending into nested structs.
 // visit receives the field's full name, such as "Meta.Epoch", with path as its prefix. If

@@ -1,6 +1,11 @@
 package tree
 
-import "slices"
+import (
+	"path"
+	"slices"
+
+	"quorumlab/protocols/display"
+)
 
 // Op is the opcode of an Operation. The numbers are ZooKeeper's, except for ReopenSession and
 // ExpireSession, which ZooKeeper does not have.
@@ -325,4 +330,35 @@ type Outcome struct {
 	ClosedSessions []int64
 	// ReopenedSession is the ID of the session that moved to a new connection, or 0.
 	ReopenedSession int64
+}
+
+// Abbreviate returns the batch in a few characters, for a cell in the picture of a log. "+lock"
+// creates the znode /a/lock, "-lock" deletes it, and "lock=A" writes it.
+func (b Batch) Abbreviate() string {
+	if len(b.Entries) == 0 {
+		return display.NoOp
+	}
+	return display.List(b.Entries, func(e Entry) string {
+		switch o := &e.Operation; o.Op {
+		case Create, CreateStat, CreateContainer, CreateTTL:
+			return "+" + path.Base(o.Path)
+		case Delete, DeleteContainer:
+			return "-" + path.Base(o.Path)
+		case SetData:
+			return path.Base(o.Path) + "=" + o.Data
+		case CreateSession, ReopenSession:
+			return "+session"
+		case CloseSession, ExpireSession:
+			return "-session"
+		case Sync:
+			return "sync"
+		case SetACL:
+			return "setAcl"
+		case Multi:
+			return "multi"
+		case Reconfigure:
+			return display.Members
+		}
+		return "read"
+	})
 }

@@ -154,3 +154,8 @@ func (a *IDAllocator) Reserve() (Reservation, bool) {
 // ConfirmReservation records that the log record reserving the next block of transaction IDs is on
 // disk, so that those IDs may be issued.
 func (a *IDAllocator) ConfirmReservation() { a.Reserved = a.Requested }
+
+// HasAllocated reports whether an ID has been issued since the last reservation was requested.
+func (a *IDAllocator) HasAllocated() bool {
+	return a.Requested > a.Next && a.Requested-a.Next < reservationSize
+}

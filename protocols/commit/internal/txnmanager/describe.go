@@ -1,0 +1,120 @@
+package txnmanager
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
+)
+
+// This file says what a picture of a run shows of a node of a commit protocol.
+
+// RecordLabeller returns the text that a picture shows for one of a protocol's own log records, and
+// the record's transaction. The text is "" for a record that pictures leave out.
+type RecordLabeller func(record protocols.Record) (text string, id resource.ID)
+
+// labelRecord labels the log records that all commit protocols share, and passes others to label.
+func labelRecord(record protocols.Record, label RecordLabeller) (text string, id resource.ID) {
+	switch r := record.(type) {
+	case resource.Prepared:
+		return "prepared", r.Branch.Transaction
+	case resource.Resolved:
+		return string(r.Decision), r.Transaction
+	case resource.OnePhase:
+		if r.Refusal != "" {
+			return string(resource.Abort), r.Branch.Transaction
+		}
+		return string(resource.Commit), r.Branch.Transaction
+	}
+	return label(record)
+}
+
+// DescribeSite returns the log and the locks of a node, with the role and the state that it had in
+// the last transaction that it remembers. The protocol replaces the last two while a transaction is
+// in progress.
+func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.Node {
+	d := display.Node{Role: "participant", HasLog: true}
+	var last resource.ID
+	var decision resource.Decision
+	for i, record := range slices.Concat(disk.Synced, disk.Unsynced, s.Journal.Unforced) {
+		text, id := labelRecord(record, label)
+		// A coordinator that also takes part logs its decision once in each role.
+		if text == "" || id == last && text == d.Log[len(d.Log)-1].Text {
+			continue
+		}
+		if id != last {
+			last, decision = id, resource.Undecided
+		}
+		if text == string(resource.Commit) || text == string(resource.Abort) {
+			decision = resource.Decision(text)
+		}
+		index, synced := uint64(len(d.Log)+1), i < len(disk.Synced)
+		d.Log = append(d.Log, display.Cell{
+			Index: index, Position: fmt.Sprint(index), Text: text, Committed: synced && text == string(resource.Commit), Unsynced: !synced,
+		})
+	}
+	d.Log = d.Log[display.FirstShown(len(d.Log)):]
+	for _, id := range slices.Sorted(maps.Keys(s.Store.Finished)) { // A participant that votes NO logs nothing.
+		if last == 0 || id.Coordinator() == last.Coordinator() && id >= last {
+			last, decision = id, s.Store.Finished[id]
+		}
+	}
+	if s.Coordinates(last) || last == 0 && s.IDs.HasAllocated() {
+		d.Role = "coordinator"
+	}
+	if decision != resource.Undecided {
+		d.State = display.Word(string(FinalState(decision)))
+	}
+	if keys := slices.Sorted(maps.Keys(s.Store.Locks)); len(keys) > 0 {
+		d.Facts = append(d.Facts, display.Fact{Name: display.Word("locks"), Value: i18n.Plain(display.List(keys, func(key string) string { return key }))})
+	}
+	return d
+}
+
+// DescribeCoordinator makes d the description of a node that leads a transaction. decision is the
+// transaction's outcome, and activity says what the node does while it is undecided.
+func DescribeCoordinator(d *display.Node, decision resource.Decision, activity string) {
+	d.Role, d.Leads, d.State = "coordinator", true, display.Word(activity)
+	if decision != resource.Undecided {
+		d.State = display.Word("decided " + string(decision))
+	}
+}
+
+// RequestLabel returns the label of a message with the given name that carries a participant's part
+// of a transaction.
+func RequestLabel(name string, request *resource.Request, f display.Formatter) i18n.Message {
+	return i18n.Plain(strings.TrimSpace(name + " " + display.List(request.Commands, func(c kv.Command) string { return f.Command(c) })))
+}
+
+// VoteLabel returns the label of a message that carries a vote, such as "Vote YES".
+func VoteLabel(vote resource.Vote) i18n.Message {
+	return i18n.Plain("Vote " + strings.ToUpper(string(vote)))
+}
+
+// DecisionLabel returns the label of a message with the given name that carries a decision, such as
+// "Decide COMMIT".
+func DecisionLabel(name string, decision resource.Decision) i18n.Message {
+	return i18n.Plain(strings.TrimSpace(name + " " + strings.ToUpper(string(decision))))
+}
+
+// MessageLabel returns the label of a message that all commit protocols share, or else the zero
+// Message.
+func MessageLabel(message protocols.Message, f display.Formatter) i18n.Message {
+	switch m := message.(type) {
+	case Perform:
+		return RequestLabel("Perform", &m.Request, f)
+	case Execute:
+		return RequestLabel("Execute", &m.Request, f)
+	case Executed:
+		return i18n.Plain("Executed " + strings.ToUpper(string(m.Vote)))
+	case Performed:
+		return i18n.Plain("Performed")
+	}
+	return i18n.Message{}
+}

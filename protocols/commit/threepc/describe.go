@@ -1,0 +1,84 @@
+package threepc
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+)
+
+// This file says what a picture of a run shows of three-phase commit.
+
+// DescribeNode returns the node's role and state in its latest transaction, and its log records. It
+// implements display.Describer.
+func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.Node {
+	d := n.DescribeSite(disk, labelRecord)
+	if len(n.Leaders) > 0 {
+		l := &n.Leaders[len(n.Leaders)-1]
+		activity := "executing"
+		switch l.Phase {
+		case Voting:
+			activity = "collecting votes"
+		case Polling:
+			activity = "collecting states"
+		case Predeciding:
+			activity = string(l.Target)
+		case Idle:
+			activity = "blocked"
+		}
+		txnmanager.DescribeCoordinator(&d, l.Decision, activity)
+	} else if len(n.Processes) > 0 {
+		d.State = describeState(n.Processes[len(n.Processes)-1].State)
+	}
+	return d
+}
+
+// describeState returns the name that a picture shows for the state of a participant.
+func describeState(state State) i18n.Message {
+	if state == Waiting {
+		return display.Word("voted yes")
+	}
+	return display.Word(string(state))
+}
+
+// labelRecord returns the text that a picture shows for a log record, and the record's transaction.
+// The text is "" for a record that pictures leave out.
+func labelRecord(record protocols.Record) (text string, id resource.ID) {
+	switch r := record.(type) {
+	case StateChange:
+		if r.State == Precommitted || r.State == Preaborted {
+			return string(r.State), r.Transaction
+		}
+	case End:
+		return "end", r.Transaction
+	}
+	return "", 0
+}
+
+// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
+	switch m := message.(type) {
+	case CanCommit:
+		return txnmanager.RequestLabel("CanCommit", &m.Request, f)
+	case Vote:
+		return txnmanager.VoteLabel(m.Vote)
+	case PreCommit:
+		return i18n.Plain("PreCommit")
+	case PreAbort:
+		return i18n.Plain("PreAbort")
+	case Ack:
+		return i18n.New("display.commit.state", "Name", "Ack", "State", describeState(m.State))
+	case DoCommit:
+		return i18n.Plain("DoCommit")
+	case DoAbort:
+		return i18n.Plain("DoAbort")
+	case Done:
+		return i18n.Plain("Done")
+	case Poll:
+		return i18n.New("display.commit.poll")
+	case Report:
+		return i18n.New("display.commit.state", "Name", "Report", "State", describeState(m.State))
+	}
+	return txnmanager.MessageLabel(message, f)
+}

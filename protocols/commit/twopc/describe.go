@@ -1,0 +1,59 @@
+package twopc
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/commit/internal/txnmanager"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+)
+
+// This file says what a picture of a run shows of two-phase commit.
+
+// DescribeNode returns the node's role and state in its latest transaction, and its log records. It
+// implements display.Describer.
+func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.Node {
+	d := n.DescribeSite(disk, labelRecord)
+	if len(n.InDoubt) > 0 {
+		d.State = display.Word("voted yes")
+	}
+	if len(n.Transactions) > 0 {
+		t, activity := &n.Transactions[len(n.Transactions)-1], "executing"
+		if t.Stage == StageVoting {
+			activity = "collecting votes"
+		}
+		txnmanager.DescribeCoordinator(&d, t.Decision, activity)
+	}
+	return d
+}
+
+// labelRecord returns the text that a picture shows for a log record, and the record's transaction.
+// The text is "" for a record that pictures leave out.
+func labelRecord(record protocols.Record) (text string, id resource.ID) {
+	switch r := record.(type) {
+	case Collecting:
+		return "collecting", r.Transaction
+	case Decision:
+		return string(r.Decision), r.Transaction
+	case End:
+		return "end", r.Transaction
+	}
+	return "", 0
+}
+
+// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
+	switch m := message.(type) {
+	case Prepare:
+		return txnmanager.RequestLabel("Prepare", &m.Request, f)
+	case Vote:
+		return txnmanager.VoteLabel(m.Vote)
+	case Decide:
+		return txnmanager.DecisionLabel("Decide", m.Decision)
+	case Ack:
+		return i18n.Plain("Ack")
+	case Inquire:
+		return i18n.New("display.commit.inquire")
+	}
+	return txnmanager.MessageLabel(message, f)
+}

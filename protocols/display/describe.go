@@ -1,0 +1,180 @@
+package display
+
+import (
+	"fmt"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// This file holds the optional interfaces through which a protocol says how its nodes and messages
+// appear in a picture of a run. Their methods must not modify anything.
+
+// Describer is a node that can say what a picture shows of it and of its protocol's messages.
+type Describer interface {
+	protocols.Node
+	// DescribeNode returns the node's role, term and log. The argument disk serves protocols that
+	// keep no log in memory, such as two-phase commit.
+	DescribeNode(disk DiskLog, f Formatter) Node
+	// DescribeMessage returns a short label with the message's name and what it carries, such as
+	// "Accept 1.1: x=A". It returns the zero Message if a label made from the message's fields will
+	// do. DescribeMessage is called on the nil node in Protocol.Types, and must not use its receiver.
+	DescribeMessage(message protocols.Message, f Formatter) i18n.Message
+}
+
+// DiskLog holds the log records that a node has written, in order.
+type DiskLog struct {
+	// Synced holds the records that survive a crash.
+	Synced []protocols.Record
+	// Unsynced holds the later records, which wait for an fsync.
+	Unsynced []protocols.Record
+}
+
+// Abbreviator is a command of a state machine that has a short form for the cells of a log.
+type Abbreviator interface {
+	// Abbreviate returns the command in one or two words.
+	Abbreviate() string
+}
+
+// Routine is a message that may be sent only to show that its sender is alive, such as a heartbeat.
+// Pictures hide such messages unless they change something.
+type Routine interface {
+	// IsRoutine reports whether this message carries nothing that a student needs to see.
+	IsRoutine() bool
+}
+
+// Formatter formats the values that a protocol cannot format itself.
+type Formatter struct {
+	// NodeName returns the name that the scenario gives to a node.
+	NodeName func(protocols.NodeID) string
+	// Command returns the short form of a client's command, such as "x=A" for a write. It also
+	// accepts a log entry that is a protocols.CommandCarrier, and returns NoOp for nil.
+	Command func(protocols.Command) string
+}
+
+// Node is what a picture shows of one node.
+type Node struct {
+	// Role is the node's role as the protocol's paper calls it, such as "leader" or "acceptor", or "".
+	// Function Word translates it.
+	Role string
+	// Leads is true if the node believes that it is the leader, primary or coordinator.
+	Leads bool
+	// Term is the node's term, epoch or view, or the ballot that it has promised. Function Term
+	// formats it. It is 0 in a protocol without terms.
+	Term uint64
+	// State is the line below the role, such as "term 2", "promised 1.1" or "voted yes".
+	State i18n.Message
+	// HasLog is true if the node keeps a log, even if Log is empty.
+	HasLog bool
+	// Log holds the cells of the node's log in order. Of a long log it holds the last MaxCells.
+	Log []Cell
+	// Facts holds a few further values, such as the keys of a node that has no log.
+	Facts []Fact
+}
+
+// Cell is one entry of a node's log.
+type Cell struct {
+	// Index is the cell's column in a grid of all nodes' logs. It increases along a log, and skips the
+	// slots that a Paxos node knows nothing about.
+	Index uint64
+	// Position is the name of the entry's place: an index or a slot such as "3", or a zxid such as "1:2".
+	Position string
+	// Term is the term or epoch in which the entry was created, or the ballot in which it was accepted.
+	// It selects the cell's colour.
+	Term uint64
+	// Text is the content of the entry, such as "x=A", NoOp or "prepared".
+	Text string
+	// Committed is true if the node knows that the entry is committed or chosen. In a commit protocol
+	// it is true for a commit record that is on disk.
+	Committed bool
+	// Unsynced is true for a record of a commit protocol that a crash would lose.
+	Unsynced bool
+	// Snapshot is true if the cell stands for a snapshot of all entries up to and including Position.
+	Snapshot bool
+}
+
+// The texts of cells that hold no client's command.
+const (
+	NoOp     = "no-op"    // NoOp is an entry that changes nothing.
+	Members  = "members"  // Members is an entry that changes the cluster's members.
+	Snapshot = "snapshot" // Snapshot is the text of a cell that stands for a snapshot.
+)
+
+// Fact is one named value of a node, such as a key of its store.
+type Fact struct {
+	// Name is the name of the value.
+	Name i18n.Message
+	// Value is the value.
+	Value i18n.Message
+}
+
+// Word returns the translatable form of a role or a state, such as "follower" or "voted yes". A word
+// without a translation is shown as it is.
+func Word(english string) i18n.Message {
+	if english == "" {
+		return i18n.Message{}
+	}
+	return i18n.Lookup("display.word."+strings.ReplaceAll(english, " ", "-"), english)
+}
+
+// Colours is the number of colours that a picture needs for the cells of logs.
+const Colours = 6
+
+// Colour returns the number, from 0 to Colours-1, of the colour for a term, an epoch or a ballot.
+// Successive terms differ in colour, and so do the first two ballots of three proposers.
+func Colour(term uint64) int {
+	if b := protocols.Ballot(term); b.Count() != 0 {
+		term = b.Count() + 2*uint64(b.Leader()) - 2
+	}
+	return int((max(term, 1) - 1) % Colours)
+}
+
+// NumberedCell returns the cell of an entry in a log whose positions are consecutive numbers.
+// commitIndex is the last index that the node knows to be committed.
+func NumberedCell(index, term uint64, text string, commitIndex uint64) Cell {
+	return Cell{Index: index, Position: fmt.Sprint(index), Term: term, Text: text, Committed: index <= commitIndex}
+}
+
+// SnapshotCell returns the cell that stands for a snapshot of all entries up to the given one.
+func SnapshotCell(index, term uint64, position string) Cell {
+	return Cell{Index: index, Position: position, Term: term, Text: Snapshot, Committed: true, Snapshot: true}
+}
+
+// Range formats the consecutive positions from first to last, as in "3" or "3–5".
+func Range(first, last uint64) string {
+	if last <= first {
+		return fmt.Sprint(first)
+	}
+	return fmt.Sprintf("%d–%d", first, last)
+}
+
+// MaxCells is the number of cells at the end of a log that a description of a node includes.
+const MaxCells = 64
+
+// FirstShown returns the offset of the first entry to describe in a log of the given length.
+func FirstShown(length int) int { return max(0, length-MaxCells) }
+
+// maxListed is the number of entries that a message's label shows before it abbreviates.
+const maxListed = 3
+
+// List formats the entries that a message carries, as in "x=A, x=B". Of a long list it shows the first
+// and the last entry. format returns the text of one entry.
+func List[T any](entries []T, format func(T) string) string {
+	if len(entries) > maxListed {
+		return format(entries[0]) + ", …, " + format(entries[len(entries)-1])
+	}
+	texts := make([]string, len(entries))
+	for i, entry := range entries {
+		texts[i] = format(entry)
+	}
+	return strings.Join(texts, ", ")
+}
+
+// YesOrNo returns the translatable word for an answer.
+func YesOrNo(yes bool) i18n.Message {
+	if yes {
+		return Word("yes")
+	}
+	return Word("no")
+}

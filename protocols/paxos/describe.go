@@ -1,0 +1,122 @@
+package paxos
+
+import (
+	"fmt"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+)
+
+// This file says what a picture of a run shows of Paxos. A label does not mention the slot if
+// that is the first, so that a single decision reads like basic Paxos.
+
+// DescribeNode returns the node's role, its promise and the value that it has accepted in each slot.
+// It implements display.Describer.
+func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node {
+	d := display.Node{Role: "acceptor", Leads: n.Proposer.Stage >= Recovering, Term: uint64(n.Promised), HasLog: true}
+	switch {
+	case d.Leads && n.Options.MaxSlot != 1: // Basic Paxos, which decides one slot, has no leader.
+		d.Role = "leader"
+	case n.Proposer.Stage != 0:
+		d.Role = "proposer"
+	}
+	d.State = i18n.New("display.state.promised", "Ballot", n.Promised)
+	if n.Promised == 0 {
+		d.State = display.Word("no promise")
+	}
+	first := n.Log.First + uint64(display.FirstShown(len(n.Log.Entries)))
+	if first > 1 && first == n.Log.First {
+		d.Log = append(d.Log, display.SnapshotCell(first-1, 0, fmt.Sprint(first-1)))
+	}
+	for slot := first; slot < n.Log.nextSlot(); slot++ {
+		if e := n.Log.entryAt(slot); e != nil {
+			cell := display.NumberedCell(slot, uint64(e.Ballot), valueText(e.Value, f), n.Chosen)
+			if open := n.Proposer.Open; slot > n.Chosen && slot-n.Chosen <= uint64(len(open)) {
+				cell.Committed = open[slot-n.Chosen-1].Chosen && e.Ballot == n.Proposer.Ballot
+			}
+			d.Log = append(d.Log, cell)
+		}
+	}
+	return d
+}
+
+// valueText returns the value of a slot in a few characters.
+func valueText(value protocols.Record, f display.Formatter) string {
+	switch value.(type) {
+	case Noop:
+		return display.NoOp
+	case Readmission:
+		return display.Members
+	}
+	return f.Command(value)
+}
+
+// slotsText returns the slots from first to last for a label, or "" if that is only slot 1.
+func slotsText(first, last uint64) string {
+	if last <= 1 {
+		return ""
+	}
+	return display.Range(first, last)
+}
+
+// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
+	listValues := func(values []protocols.Record) string {
+		return display.List(values, func(value protocols.Record) string { return valueText(value, f) })
+	}
+	switch m := message.(type) {
+	case Prepare:
+		return i18n.New("display.paxos.prepare", "Ballot", m.Ballot, "Slot", slotsText(m.From, m.From))
+	case Promise:
+		return m.label(f)
+	case Reject:
+		return i18n.New("display.paxos.reject", "Ballot", m.Ballot, "Promised", m.Promised)
+	case Accept:
+		slots := slotsText(m.First, m.First+uint64(len(m.Values))-1)
+		return i18n.New("display.paxos.accept", "Ballot", m.Ballot, "Slots", slots, "Values", listValues(m.Values))
+	case Accepted:
+		return i18n.New("display.paxos.accepted", "Ballot", m.Ballot, "Slots", slotsText(m.First, m.Last))
+	case Commit:
+		return i18n.New("display.paxos.commit", "Ballot", m.Ballot, "Slot", m.Chosen)
+	case Heartbeat:
+		return i18n.New("display.paxos.heartbeat", "Ballot", m.Ballot, "Slot", m.Chosen)
+	case HeartbeatReply:
+		return i18n.Plain("HeartbeatReply " + m.Ballot.String())
+	case PreVote:
+		return i18n.Plain("PreVote " + m.Ballot.String())
+	case PreVoteReply:
+		return i18n.New("display.pre-vote-reply", "Answer", display.YesOrNo(m.Granted))
+	case LearnRequest:
+		return i18n.New("display.paxos.learn-request", "Slot", m.From)
+	case Learn:
+		return i18n.New("display.paxos.learn", "Slots", display.Range(m.First, m.First+uint64(len(m.Values))-1), "Values", listValues(m.Values))
+	case Forward:
+		return i18n.Plain("Forward " + f.Command(m.Command))
+	}
+	return i18n.Message{}
+}
+
+// maxLabelledVotes is the number of votes that the label of a Promise shows.
+const maxLabelledVotes = 3
+
+// label returns the label of the promise: its ballot, and what the acceptor has accepted.
+func (m Promise) label(f display.Formatter) i18n.Message {
+	var votes []i18n.Message
+	for _, vote := range m.Accepted[:min(len(m.Accepted), maxLabelledVotes)] {
+		votes = append(votes, i18n.New("display.paxos.vote", "Value", valueText(vote.Value, f), "Ballot", vote.Ballot, "Slot", slotsText(vote.Slot, vote.Slot)))
+	}
+	if len(m.Accepted) > maxLabelledVotes {
+		votes = append(votes, i18n.Plain("…"))
+	}
+	if len(votes) == 0 && m.Chosen == 0 {
+		return i18n.New("display.paxos.empty-promise", "Ballot", m.Ballot)
+	}
+	return i18n.New("display.paxos.promise", "Ballot", m.Ballot, "Chosen", m.Chosen, "Votes", i18n.List(votes...))
+}
+
+// IsRoutine reports true, so that pictures hide a Heartbeat that changes nothing.
+func (Heartbeat) IsRoutine() bool { return true }
+
+// IsRoutine reports true, so that pictures hide a HeartbeatReply that changes nothing.
+func (HeartbeatReply) IsRoutine() bool { return true }

@@ -1,0 +1,88 @@
+package raft
+
+import (
+	"fmt"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+)
+
+// This file says what a picture of a run shows of Raft.
+
+// DescribeNode returns the server's role, term and log. It implements display.Describer.
+func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node {
+	d := display.Node{
+		Role: n.Role.String(), Leads: n.Role == Leader, HasLog: true,
+		Term: n.Meta.Term, State: i18n.New("display.state.term", "Term", n.Meta.Term),
+	}
+	first := display.FirstShown(len(n.Log.Entries))
+	if base := n.Log.Base; base.Index > 0 && first == 0 {
+		d.Log = append(d.Log, display.SnapshotCell(base.Index, base.Term, fmt.Sprint(base.Index)))
+	}
+	for _, e := range n.Log.Entries[first:] {
+		d.Log = append(d.Log, display.NumberedCell(e.At.Index, e.At.Term, e.text(f), n.CommitIndex))
+	}
+	if n.Leader == 0 && n.Meta.VotedFor.Node != 0 {
+		d.Facts = append(d.Facts, display.Fact{Name: display.Word("vote"), Value: i18n.Plain(f.NodeName(n.Meta.VotedFor.Node))})
+	}
+	return d
+}
+
+// text returns the content of the entry in a few characters.
+func (e Entry) text(f display.Formatter) string {
+	switch e.Value.(type) {
+	case Noop:
+		return display.NoOp
+	case Configuration:
+		return display.Members
+	}
+	return f.Command(e.Value)
+}
+
+// label returns the position as a picture shows it: "3@1" is the entry at index 3, from term 1.
+func (p Position) label() string {
+	if p.Index == 0 {
+		return "0"
+	}
+	return fmt.Sprintf("%d@%d", p.Index, p.Term)
+}
+
+// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
+	switch m := message.(type) {
+	case PreVote:
+		return i18n.New("display.raft.pre-vote", "Term", m.Term+1, "Last", m.Last.label())
+	case PreVoteReply:
+		return i18n.New("display.pre-vote-reply", "Answer", display.YesOrNo(m.Granted))
+	case RequestVote:
+		return i18n.New("display.raft.request-vote", "Term", m.Term, "Last", m.Last.label())
+	case Vote:
+		return i18n.New("display.raft.vote", "Term", m.Term, "Node", f.NodeName(m.For.Node))
+	case AppendEntries:
+		if len(m.Entries) == 0 {
+			return i18n.New("display.raft.heartbeat", "Term", m.Term, "Prev", m.Prev.label(), "Commit", m.Commit)
+		}
+		entries := display.List(m.Entries, func(e Entry) string { return e.text(f) })
+		return i18n.New("display.raft.append-entries", "Term", m.Term, "Prev", m.Prev.label(), "Entries", entries)
+	case AppendReply:
+		if m.Rejected != 0 {
+			return i18n.New("display.raft.mismatch", "Term", m.Term, "Index", m.Rejected)
+		}
+		return i18n.New("display.raft.match", "Term", m.Term, "Index", m.Match.Index)
+	case InstallSnapshot:
+		return i18n.New("display.raft.install-snapshot", "Term", m.Term, "Last", m.Last.label())
+	case StaleTerm:
+		return i18n.New("display.newer-term", "Name", "StaleTerm", "Term", m.Term)
+	case Forward:
+		return i18n.Plain("Forward " + f.Command(m.Command))
+	}
+	return i18n.Message{}
+}
+
+// IsRoutine reports whether the message is a heartbeat, which pictures hide if it changes nothing.
+func (m AppendEntries) IsRoutine() bool { return len(m.Entries) == 0 }
+
+// IsRoutine reports whether the reply is a success. Pictures hide such a reply if it answers a
+// heartbeat.
+func (m AppendReply) IsRoutine() bool { return m.Rejected == 0 }

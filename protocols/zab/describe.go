@@ -1,0 +1,113 @@
+package zab
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+)
+
+// This file says what a picture of a run shows of Zab. Labels use the names of ZooKeeper's packets.
+
+// DescribeNode returns the node's role, epoch and history. It implements display.Describer.
+func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node {
+	d := display.Node{
+		Role: display.Enum(uint8(n.Role), "", "looking", "follower", "leader", "observer"), Leads: n.Role == LeadingFollowers,
+		Term: uint64(n.CurrentEpoch), State: i18n.New("display.state.epoch", "Epoch", n.CurrentEpoch), HasLog: true,
+	}
+	if n.AcceptedEpoch != n.CurrentEpoch {
+		d.Facts = append(d.Facts, display.Fact{Name: display.Word("promised"), Value: i18n.New("display.state.epoch", "Epoch", n.AcceptedEpoch)})
+	}
+	if n.Phase == Discovery || n.Phase == Synchronization {
+		d.Facts = append(d.Facts, display.Fact{Name: display.Word("phase"), Value: display.Word(n.Phase.String())})
+	}
+	if n.Role == Looking && n.Election.Vote.Leader != 0 {
+		d.Facts = append(d.Facts, display.Fact{Name: display.Word("vote"), Value: i18n.Plain(f.NodeName(n.Election.Vote.Leader))})
+	}
+	h := &n.History
+	first := display.FirstShown(len(h.Entries))
+	if h.Base != 0 && first == 0 {
+		d.Log = append(d.Log, display.SnapshotCell(h.First-1, uint64(h.Base.Epoch()), h.Base.String()))
+	}
+	for i, e := range h.Entries[first:] {
+		cell := display.NumberedCell(h.First+uint64(first+i), uint64(e.Zxid.Epoch()), transactionText(e.Transaction, f), h.Applied)
+		cell.Position = e.Zxid.String()
+		d.Log = append(d.Log, cell)
+	}
+	return d
+}
+
+// transactionText returns the command of a Transaction in a few characters.
+func transactionText(record protocols.Record, f display.Formatter) string {
+	transaction, _ := record.(Transaction)
+	if _, ok := transaction.Command.(Configuration); ok {
+		return display.Members
+	}
+	return f.Command(transaction.Command)
+}
+
+// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
+	switch m := message.(type) {
+	case Notification:
+		if m.State != Looking {
+			return i18n.New("display.zab.leader-known", "Node", f.NodeName(m.Vote.Leader), "Epoch", m.Vote.PeerEpoch)
+		}
+		return i18n.New("display.zab.vote", "Node", f.NodeName(m.Vote.Leader), "Epoch", m.Vote.PeerEpoch, "Zxid", m.Vote.Zxid)
+	case FollowerInfo:
+		return i18n.New("display.zab.join", "Name", "FOLLOWERINFO", "Epoch", m.AcceptedEpoch)
+	case ObserverInfo:
+		return i18n.New("display.zab.join", "Name", "OBSERVERINFO", "Epoch", m.AcceptedEpoch)
+	case LeaderInfo:
+		return i18n.New("display.zab.leader-info", "Epoch", m.Epoch)
+	case AckEpoch:
+		return i18n.New("display.zab.ack-epoch", "Epoch", m.CurrentEpoch, "Zxid", m.LastZxid)
+	case Diff:
+		return i18n.New("display.zab.diff", "Zxid", m.Zxid)
+	case Trunc:
+		return i18n.New("display.zab.trunc", "Zxid", m.Zxid)
+	case Snap:
+		return i18n.New("display.zab.snap", "Zxid", m.Zxid)
+	case SnapPart:
+		return i18n.New("display.zab.snap-part")
+	case SnapNext:
+		return i18n.New("display.zab.snap-next", "Parts", m.Received)
+	case NewLeader:
+		return i18n.New("display.zab.new-leader", "Epoch", m.Epoch)
+	case AckNewLeader:
+		return i18n.New("display.zab.ack-new-leader", "Epoch", m.Epoch)
+	case UpToDate:
+		return i18n.New("display.zab.up-to-date", "Zxid", m.Committed)
+	case Propose:
+		return i18n.Plain("PROPOSAL " + zxidOfRecord(m.Transaction).String() + " " + transactionText(m.Transaction, f))
+	case Inform:
+		return i18n.Plain("INFORM " + zxidOfRecord(m.Transaction).String() + " " + transactionText(m.Transaction, f))
+	case Ack:
+		return i18n.Plain("ACK " + m.Zxid.String())
+	case Commit:
+		return i18n.Plain("COMMIT " + m.Zxid.String())
+	case CommitAndActivate:
+		return i18n.Plain("COMMITANDACTIVATE " + m.Zxid.String())
+	case Request:
+		return i18n.Plain("REQUEST " + f.Command(m.Command))
+	case Ping:
+		return i18n.Plain("PING")
+	case Pong:
+		return i18n.Plain("PONG")
+	case ReadIndex:
+		return i18n.Plain("SYNC")
+	case ReadIndexReply:
+		return i18n.New("display.zab.sync-reply", "Zxid", m.Zxid)
+	case Close:
+		return i18n.New("display.zab.close")
+	}
+	return i18n.Message{}
+}
+
+// IsRoutine reports true, so that pictures hide a Ping that changes nothing.
+func (Ping) IsRoutine() bool { return true }
+
+// IsRoutine reports true, so that pictures hide a Pong that changes nothing.
+func (Pong) IsRoutine() bool { return true }
+
+// IsRoutine reports true, so that pictures hide a Touch that changes nothing.
+func (Touch) IsRoutine() bool { return true }

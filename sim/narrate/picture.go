@@ -1,0 +1,142 @@
+package narrate
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+)
+
+// This file says what a picture of a run shows of nodes, messages and commands. It asks the protocol
+// if that implements display.Describer.
+
+// findDescribers returns the node types of the protocol that implement display.Describer, each as a
+// nil pointer. A protocol that wraps another one has the types of both.
+func (n *Narrator) findDescribers() []display.Describer {
+	if n.describers == nil {
+		n.describers = []display.Describer{}
+		for _, name := range slices.Sorted(maps.Keys(n.types)) {
+			if describer, ok := n.types[name].(display.Describer); ok {
+				n.describers = append(n.describers, describer)
+			}
+		}
+	}
+	return n.describers
+}
+
+// formatter returns the functions with which a protocol formats node names and commands.
+func (n *Narrator) formatter() display.Formatter {
+	return display.Formatter{NodeName: n.NodeName, Command: n.ShortCommand}
+}
+
+// DescribeNode returns the role, the term and the log of a node of w. Of a node that is down it
+// returns only the term and the log that the node would find on its disk. The result is the zero Node
+// if the node does not implement display.Describer.
+func (n *Narrator) DescribeNode(w *sim.World, id protocols.NodeID) display.Node {
+	machine := &w.Nodes[id-1]
+	node := machine.Node
+	if !machine.Up && len(n.findDescribers()) > 0 {
+		node = recoveredNode(w, machine)
+	}
+	describer, ok := protocols.As[display.Describer](node)
+	if !ok {
+		return display.Node{}
+	}
+	disk := display.DiskLog{Synced: machine.Disk.Durable.Log}
+	for _, persist := range machine.Disk.Pending {
+		for _, write := range persist.Writes {
+			if appended, ok := write.(protocols.Append); ok {
+				disk.Unsynced = append(disk.Unsynced, appended.Record)
+			}
+		}
+	}
+	d := describer.DescribeNode(disk, n.formatter())
+	if !machine.Up {
+		return display.Node{Term: d.Term, HasLog: d.HasLog, Log: slices.DeleteFunc(d.Log, func(c display.Cell) bool { return c.Unsynced })}
+	}
+	return d
+}
+
+// recoveredNode returns the node that would run on machine just after a restart, without changing w.
+// It returns nil if that node would refuse to start or panic, as one with a planted bug may.
+func recoveredNode(w *sim.World, machine *sim.Machine) (node protocols.Node) {
+	defer func() {
+		if recover() != nil {
+			node = nil
+		}
+	}()
+	node, err := w.Setup().NewNode(machine.ID, sim.Edit{})
+	if err != nil {
+		return nil
+	}
+	node.Step(machine.Clock.Read(w.Now), protocols.Recovered{Disk: machine.Disk.Image()}, new(protocols.Effects))
+	return node
+}
+
+// MessageLabel returns the short label of a message in a picture: its name and what it carries.
+func (n *Narrator) MessageLabel(message protocols.Message) i18n.Message {
+	for _, describer := range n.findDescribers() {
+		if label := describer.DescribeMessage(message, n.formatter()); !label.IsZero() {
+			return label
+		}
+	}
+	return i18n.Plain(n.labelFromFields(message))
+}
+
+// IsRoutine reports whether a message is of a kind, such as a heartbeat, that pictures hide unless
+// it changes something.
+func IsRoutine(message protocols.Message) bool {
+	routine, ok := message.(display.Routine)
+	return ok && routine.IsRoutine()
+}
+
+// maxShortCommand is the number of characters after which the short form of a command is cut off.
+const maxShortCommand = 24
+
+// ShortCommand returns a command in a few characters, such as "x=A" for a write. It also accepts a
+// log entry that holds a command.
+func (n *Narrator) ShortCommand(command protocols.Command) string {
+	var text string
+	switch c := command.(type) {
+	case nil:
+		text = display.NoOp
+	case protocols.CommandCarrier:
+		text = n.ShortCommand(c.ClientCommand())
+	case display.Abbreviator:
+		text = c.Abbreviate()
+	case kv.Command:
+		text = shortKVCommand(c)
+	case kv.Transaction:
+		text = display.List(c.Commands, shortKVCommand)
+	case protocols.Reconfigure:
+		text = display.Members
+	case describer:
+		text = c.Describe()
+	default:
+		text = strings.ToLower(TypeName(command))
+	}
+	if runes := []rune(text); len(runes) > maxShortCommand {
+		return string(runes[:maxShortCommand-1]) + "…"
+	}
+	return text
+}
+
+// shortKVCommand returns a command of the key-value store in a few characters.
+func shortKVCommand(c kv.Command) string {
+	switch {
+	case c.Op == kv.Put, c.Op == kv.CAS && c.Absent:
+		return c.Key + "=" + formatString(c.Value)
+	case c.Op == kv.CAS:
+		return c.Key + ":" + formatString(c.Expect) + "→" + formatString(c.Value)
+	case c.Op == kv.Add && strings.HasPrefix(c.Value, "-"):
+		return c.Key + c.Value
+	case c.Op == kv.Add, c.Op == kv.Append:
+		return c.Key + "+" + formatString(c.Value)
+	}
+	return formatCommand(&c)
+}
