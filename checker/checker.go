@@ -130,6 +130,18 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	return c.Assessment
 }
 
+// CheckTimeline adds the verdict on the timeline of the named run, which has the given number of
+// entries. It comes after Check, because narration may wait for a violation. failure says which
+// entry does not fit the run, from the given step on; it is zero if all entries fit.
+func (a *Assessment) CheckTimeline(run string, entries int, failure i18n.Message, step uint64) {
+	v := Verdict{Run: run, Property: property.Timeline, Status: verdict.Holds, Exercised: uint64(entries)}
+	if !failure.IsZero() {
+		v.Status, v.Detail, v.Step = verdict.Violated, failure, step
+	}
+	v.Expect(expect.Holds)
+	a.Verdicts = append(a.Verdicts, v)
+}
+
 // runChecker checks one recorded run against its scenario's expectations, and collects the
 // verdicts.
 type runChecker struct {

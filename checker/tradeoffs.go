@@ -129,7 +129,7 @@ func (a *Assessment) minorTradeoffs() []i18n.Message {
 	}
 	var violated []string
 	for _, v := range a.Verdicts {
-		if v.Status == verdict.Violated && v.Subject == "" {
+		if v.Status == verdict.Violated && v.Property != property.Timeline && v.Subject == "" {
 			violated = append(violated, v.Property)
 		}
 	}

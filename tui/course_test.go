@@ -67,7 +67,7 @@ func TestLessons(t *testing.T) {
 // violation, and no violation hides a question by falling on the same step.
 func (s *screen) checkQuestionsComeFirst() {
 	s.Helper()
-	questions := slices.DeleteFunc(s.tree().Branch().Cues(), func(c stepper.Cue) bool { return c.Answer == "" })
+	questions := slices.DeleteFunc(s.tree().Branch().Stops(), func(s stepper.Stop) bool { return !s.IsQuestion() })
 	for i, q := range questions {
 		for _, v := range s.tree().Violations() {
 			// No question is about a property that the run leaves open, or about the moment in every

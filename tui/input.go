@@ -2,6 +2,7 @@ package tui
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -141,11 +142,13 @@ func (m *Model) nextBaseline() tea.Cmd {
 
 // promptForPrediction lets the user type an answer to the question that the lesson is asking.
 func (m *Model) promptForPrediction() tea.Cmd {
-	predict := func(text string) tea.Cmd { return m.do(stepper.Command{Name: stepper.Predict, Text: text}) }
-	if m.controller.Narration().Answer == "" {
-		return predict("") // The controller replies that there is no question.
+	if !m.controller.Narration().IsQuestion {
+		return m.do(stepper.Command{Name: stepper.Predict}) // The controller replies that there is no question.
 	}
-	m.overlay = newPrompt(m.render(i18n.New("terminal.prompt.prediction")), "", predict)
+	m.overlay = newPrompt(m.render(i18n.New("terminal.prompt.prediction")), "", func(text string) tea.Cmd {
+		choice, _ := strconv.Atoi(text) // Anything but a number only reveals the answer.
+		return m.do(stepper.Command{Name: stepper.Predict, Number: choice})
+	})
 	return nil
 }
 

@@ -31,19 +31,17 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string) error {
 		line := strings.ReplaceAll(Clip(render.In(lang, text), maxTextLength), "\n", " ")
 		fmt.Fprintf(out, "%7s %10s  %s\n", number, stepper.FormatTime(at), strings.TrimPrefix(glyph+" "+line, " "))
 	}
-	cues, violations := b.Cues(), b.Violations()
-	cues = slices.DeleteFunc(slices.Clone(cues), func(c stepper.Cue) bool { return c.Step < firstStep })
+	stops, violations, printed := b.Stops(), b.Violations(), 0
 	violations = slices.DeleteFunc(violations, func(v stepper.PropertyProgress) bool { return v.ViolatedAt < firstStep })
 	printCommentsUpTo := func(step int) {
 		for ; len(violations) > 0 && violations[0].ViolatedAt <= step; violations = violations[1:] {
 			printLine("", b.Time(step), violations[0].Line(), "")
 		}
-		for ; len(cues) > 0 && cues[0].Step <= step; cues = cues[1:] {
-			if c := cues[0]; c.Answer == "" {
-				printLine("", c.At, i18n.New("terminal.text.narration", "Text", c.Text), "")
-			} else {
-				printLine("", c.At, i18n.New("terminal.text.question", "Text", c.Text), "")
-				printLine("", c.At, i18n.New("terminal.text.answer", "Text", c.Answer), "")
+		for ; printed < len(stops) && stops[printed].Step <= step; printed++ {
+			if stop := stops[printed]; stop.Step >= firstStep {
+				for _, line := range stopLines(stop, printed+1, len(stops)) {
+					printLine("", stop.At, line, "")
+				}
 			}
 		}
 	}
@@ -57,4 +55,20 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string) error {
 	}
 	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.totals", "Count", b.Len(), "Time", stepper.FormatTime(b.EndTime()))))
 	return out.Flush()
+}
+
+// stopLines returns the lines that show a stop in plain text: its narration, or its question with
+// the choices and the right answer. The stop is the one with the given number among count stops.
+func stopLines(stop stepper.Stop, number, count int) []i18n.Message {
+	text := i18n.New("timeline.stop", "Number", number, "Count", count, "Text", stop.Text)
+	if !stop.IsQuestion() {
+		return []i18n.Message{i18n.New("terminal.text.narration", "Text", text)}
+	}
+	lines := []i18n.Message{i18n.New("terminal.text.question", "Text", text)}
+	for i, choice := range stop.Choices {
+		if choice.Text != "" {
+			lines = append(lines, i18n.New("timeline.choice", "Number", i+1, "Text", choice.Text))
+		}
+	}
+	return append(lines, i18n.New("terminal.text.answer", "Text", stop.Explain(0)))
 }

@@ -171,7 +171,7 @@ func (m *Model) applyScroll(b box, lines []string) []string {
 // it.
 func (m *Model) narrationLines() []string {
 	style, text := m.theme.strong, m.narrationText()
-	if violations := m.controller.NewViolations(); violations != nil {
+	if violations := m.controller.NewViolations(); violations != nil && !m.controller.Narration().IsAtStop {
 		style, text = m.theme.violated, m.render(violations[0])
 	}
 	lines := wrapStyled(text, m.width)
@@ -188,14 +188,15 @@ func (m *Model) narrationText() string {
 	switch n := m.controller.Narration(); {
 	case n.Text == "":
 		return m.render(m.tree().DescribeLastStep())
-	case n.Answer == "":
+	case !n.IsQuestion:
 		return "» " + n.Text
 	case n.AwaitsPrediction:
+		for i, choice := range n.Choices {
+			n.Text += "  " + m.render(i18n.New("timeline.choice", "Number", i+1, "Text", choice))
+		}
 		return "? " + m.render(i18n.New("terminal.question", "Question", n.Text))
-	case n.Prediction != "":
-		return "» " + m.render(i18n.New("terminal.prediction-and-answer", "Prediction", n.Prediction, "Answer", n.Answer))
 	default:
-		return "» " + m.render(i18n.New("terminal.answer", "Answer", n.Answer))
+		return "» " + m.render(n.Explanation)
 	}
 }
 

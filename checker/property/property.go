@@ -41,6 +41,9 @@ const (
 	// model checker uses this name; a simulation reports lost writes as an event count, under
 	// Happens.
 	Lost = "lost"
+	// Timeline holds if every entry of a scenario's timeline took place in order, and everything
+	// that its narration claims is true.
+	Timeline = "timeline"
 	// EnoughWork holds if a real cluster served enough requests between faults for the other
 	// verdicts to be meaningful.
 	EnoughWork = "enough-work"

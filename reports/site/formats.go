@@ -110,9 +110,15 @@ func (e *excerpt) writeAsciicast(w io.Writer) error {
 	const bold, italic = 1, 3
 	colours := map[stepper.StepKind]int{stepper.StepFault: 33, stepper.StepCrash: 33, stepper.StepInvoke: 35, stepper.StepResponse: 35, stepper.StepReceive: 36}
 	show(0, bold, e.title())
+	stops := branch.Stops()
 	for _, row := range e.rows {
-		if cue, ok := branch.CueAt(row.Step - 1); ok && cue.Step == row.Step-1 {
-			show(0, italic, "    "+cue.Text+" "+cue.Answer)
+		for _, stop := range stops {
+			if stop.Step != row.Step-1 {
+				continue
+			}
+			if show(0, italic, "    "+stop.Text); stop.IsQuestion() {
+				show(0, italic, "    "+e.render(stop.Explain(0)))
+			}
 		}
 		at := branch.Time(row.Step)
 		show((at - branch.Time(row.Step-1)).Seconds(), colours[row.Kind], fmt.Sprintf("%10s %5d  %.81s", stepper.FormatTime(at), row.Step, e.render(row.Text)))

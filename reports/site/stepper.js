@@ -257,14 +257,13 @@ const drawNarration = (now) => {
   if (now === 0) parts.push(paragraph("about", view.About), paragraph("", element("b", {}, view.RunTitle)));
   if (view.Notice) parts.push(paragraph("message", view.Notice + " ", view.Link.branch !== "" && keyButton("z", label("page.undo"))));
   if (n.AwaitsPrediction) {
-    const onsubmit = (e) => { e.preventDefault(); send({ do: "predict", text: byId("prediction").value }); };
-    parts.push(paragraph("say", n.Text), element("form", { onsubmit },
+    const onsubmit = (e) => { e.preventDefault(); send({ do: "predict", number: Number(byId("prediction").value) || 0 }); };
+    parts.push(paragraph("say", n.Text), ...(n.Choices ?? []).map((text, i) => paragraph("", `${i + 1}. ${text}`)), element("form", { onsubmit },
       element("input", { type: "text", id: "prediction", placeholder: label("page.prediction"), autocomplete: "off" }),
       element("button", { id: "reveal" }, label("page.show-answer"))));
-  } else if (n.Answer) {
+  } else if (n.IsQuestion) {
     parts.push(paragraph("soft", n.Text));
-    if (n.Prediction) parts.push(paragraph("soft", label("page.your-prediction") + n.Prediction));
-    parts.push(paragraph("say", label("page.correct-answer") + n.Answer));
+    parts.push(paragraph("say", view.Explanation));
   } else if (n.Text) {
     parts.push(paragraph("say", n.Text));
   }

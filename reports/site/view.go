@@ -56,6 +56,8 @@ type View struct {
 	Violations []string
 	// Narration is the scenario's commentary on the step being viewed.
 	Narration stepper.Narration
+	// Explanation is Narration.Explanation in the user's language.
+	Explanation string
 	// GivenUp says, at the end of a run, which guarantees the protocol failed to provide, such as
 	// consistency or availability.
 	GivenUp string
@@ -236,7 +238,7 @@ func (b *viewBuilder) view() *View {
 		Branches: b.menu(c.BranchMenu()), Notice: b.render(c.Notice),
 		StepCount: t.StepCount(), Time: stepper.FormatTime(branch.Time(step)), Targets: map[stepper.CommandName]int{},
 		StopsPlayback: c.StopsPlayback(), CanPreventFault: c.CanPreventFault(),
-		LastStep: b.render(t.DescribeLastStep()), Violations: b.renderAll(c.NewViolations()), Narration: c.Narration(),
+		LastStep: b.render(t.DescribeLastStep()), Violations: b.renderAll(c.NewViolations()), Narration: c.Narration(), Explanation: b.render(c.Narration().Explanation),
 		GivenUp: b.render(givenUp), Suggestions: b.menu(suggestions), IsFinished: t.IsFinished(),
 		Nodes: b.nodes(), Cut: branch.FaultsAt(step).Cut, Inbox: b.inbox(),
 		CausalPast: slices.Sorted(maps.Keys(branch.CausalPast(step, step-rowsBefore, step))),

@@ -97,9 +97,9 @@ func readingMinutes(s *spec.Scenario) int {
 	read := map[string]bool{}
 	for _, run := range s.Runs {
 		for _, entry := range run.Timeline {
-			if text, answer, _ := entry.Narration(); !read[text+answer] {
-				read[text+answer] = true
-				words += len(strings.Fields(text + " " + answer))
+			if text := strings.Join(entry.Texts(), " "); !read[text] {
+				read[text] = true
+				words += len(strings.Fields(text))
 			}
 		}
 	}

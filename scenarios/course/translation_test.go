@@ -157,12 +157,8 @@ func narration(s *spec.Scenario) []string {
 	}
 	for _, run := range s.Runs {
 		for _, entry := range run.Timeline {
-			switch a := entry.Action.(type) {
-			case spec.Say:
-				add(a.Text)
-			case spec.Ask:
-				add(a.Question)
-				add(a.Answer)
+			for _, text := range entry.Texts() {
+				add(text)
 			}
 		}
 	}

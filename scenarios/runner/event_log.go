@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 	"quorumlab/protocols/recipes"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
@@ -24,10 +25,10 @@ type Event struct {
 	Kind EventKind `json:"kind"`
 	// Text describes the event. Narration and questions are plain text from the scenario.
 	Text i18n.Message `json:"text"`
-	// Answer is set if the event is a quiz question for the reader (QuestionEvent). It holds the
-	// answer.
-	Answer string `json:"answer,omitempty"`
-	// Step is the number of the step that caused the event, or 0 if no single step did.
+	// Choices holds the possible answers if the event is a question for the reader (QuestionEvent).
+	Choices []spec.Choice `json:"choices,omitempty"`
+	// Step is the number of the step that caused the event, or 0 if no single step did. Narration
+	// that is anchored to events comes after its step.
 	Step uint64 `json:"-"`
 	// IsDetail is true if the event is a routine step of the protocol that the run is not about: the
 	// scenario does not expect it, and no verdict cites it. Commands show it only with --verbose.
@@ -156,17 +157,19 @@ func (l *eventLog) condensed(citedSteps []uint64) (events []Event) {
 	return events
 }
 
-// events returns the human-readable log of a run that has ended, ordered by time. The scenario's
-// commentary precedes the other lines of the same instant. Repetitive lines are abridged, except
-// those of citedSteps, the simulator steps that verdicts refer to.
-func (x *Execution) events(citedSteps []uint64) []Event {
+// events returns the human-readable log of a run that has ended, ordered by SortEvents. It has the
+// narration that playback found to be true. Repetitive lines are abridged, except those of
+// citedSteps, the simulator steps that verdicts refer to.
+func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Event {
 	var events []Event
-	for _, entry := range x.run.Timeline {
-		switch a := entry.Action.(type) {
-		case spec.Say:
-			events = append(events, Event{At: entry.At, Kind: NarrationEvent, Text: i18n.Plain(a.Text)})
-		case spec.Ask:
-			events = append(events, Event{At: entry.At, Kind: QuestionEvent, Text: i18n.Plain(a.Question), Answer: a.Answer})
+	for i, firing := range playback.Firings[:playback.ValidEntries] {
+		text, choices, ok := x.run.Timeline[i].Narration()
+		event := Event{At: firing.Time, Step: firing.Step, Kind: NarrationEvent, Text: i18n.Plain(text), Choices: choices}
+		if choices != nil {
+			event.Kind = QuestionEvent
+		}
+		if ok {
+			events = append(events, event)
 		}
 	}
 	for _, event := range x.log.condensed(citedSteps) {
@@ -176,8 +179,28 @@ func (x *Execution) events(citedSteps []uint64) []Event {
 	if x.applications != nil {
 		events = append(events, x.applications.summary(x.World().Now)...)
 	}
-	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
+	SortEvents(x.run, events)
 	return events
+}
+
+// IsNarration reports whether the event is commentary or a question by the scenario's author.
+func (e *Event) IsNarration() bool { return e.Kind == NarrationEvent || e.Kind == QuestionEvent }
+
+// SortEvents orders the lines of a run's log by time. If the run's timeline is anchored, the lines
+// of one instant are ordered by step, and narration follows the step that it describes. Otherwise
+// they keep their order.
+func SortEvents(run *spec.Run, events []Event) {
+	isAnchored := run.IsAnchored()
+	rank := func(e *Event) uint64 {
+		switch {
+		case !isAnchored:
+			return 0
+		case e.IsNarration():
+			return 2*e.Step + 1
+		}
+		return 2 * e.Step
+	}
+	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(rank(&a), rank(&b))) })
 }
 
 // expectsNote reports whether the scenario's `happens` section, its list of events that must occur,

@@ -71,6 +71,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		m, _ := r.findMutant(options.Mutant)
 		setup.SkipConfigCheck = m.SkipConfigCheck
 	}
+	waiveChangedTimeline(run, options)
 	x := &Execution{run: run, expect: Expectations(run), members: nemesis.NewMembership(run)}
 	x.expect.MaxSearchSteps, x.expect.Waived = options.MaxSearchSteps, options.IgnoreExpectations
 	if x.programs, err = r.hostProgram(run, setup, options); err != nil {
@@ -167,6 +168,9 @@ func (x *Execution) Interventions() []nemesis.InterventionResult {
 	return x.nemesis.InterventionResults()
 }
 
+// Playback says when each entry of the timeline took place, as far as that is known before Check.
+func (x *Execution) Playback() nemesis.Playback { return x.nemesis.Playback() }
+
 // Execute executes the run to its end. If a node panics, the run ends early, but Execute does not
 // return an error: Check reports the failure as a verdict.
 func (x *Execution) Execute(ctx context.Context) error {
@@ -197,7 +201,12 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 		return nil, err // Some verdicts may be unknown only because their search was canceled.
 	}
 	result.Unplayed = append(result.Unplayed, x.backendReport.UnsupportedFaults...)
-	result.Events = x.events(result.CitedSteps())
+	propertyVerdicts := result.Verdicts
+	result.Playback = x.nemesis.CheckedPlayback(propertyVerdicts)
+	if x.run.IsAnchored() && !x.run.IsTimelineWaived {
+		result.CheckTimeline(x.run.Name, len(x.run.Timeline), result.Playback.Failure, result.Playback.FailureStep)
+	}
+	result.Events = x.events(&result.Playback, result.CitedSteps())
 	if x.cost != nil {
 		result.Cost = new(x.cost.Cost())
 	}
@@ -205,7 +214,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 		return result, nil
 	}
 	result.Hash = x.trace.Hash()
-	for _, v := range result.Verdicts {
+	for _, v := range propertyVerdicts { // The verdict on the timeline is left out, because a replay waives it.
 		// A replay compares these lines, so they hold no messages: a later build may reword those.
 		v.Measured, v.Bound, v.Detail = i18n.Message{}, i18n.Message{}, i18n.Message{}
 		x.trace.Verdict(v)

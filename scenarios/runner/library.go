@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"io/fs"
@@ -93,13 +94,17 @@ func (r *Runner) LoadBuiltin(name string, overrides ...string) (*spec.Scenario, 
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return spec.Parse(name+".yaml", data, r.vocabulary, overrides...)
+	return r.Parse(name+".yaml", bytes.NewReader(data), overrides...)
 }
 
 // Parse reads a scenario from YAML text. Each override has the form path=value and replaces a part
 // of the document. The file name is used only in error messages.
 func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spec.Scenario, error) {
-	return spec.Load(file, reader, r.vocabulary, overrides...)
+	scenario, err := spec.Load(file, reader, r.vocabulary, overrides...)
+	if err == nil {
+		waiveOverriddenTimelines(scenario, overrides)
+	}
+	return scenario, err
 }
 
 // vocabularyOf returns the names of protocols, properties and applications that a scenario may use,

@@ -53,6 +53,7 @@ func (r *Runner) ReplaySection(ctx context.Context, reader *trace.Reader, header
 	if !reflect.DeepEqual(header, expected) {
 		return nil, nil, reader.BadHeader(errors.New("the names in the header do not match the scenario that it contains"))
 	}
+	waiveTimeline(run, "timeline.unchecked.replay")
 	options.Trace = reader.Comparer()
 	result, err := r.Execute(ctx, scenario, run, options)
 	if _, diverged := errors.AsType[*trace.Problem](err); err != nil && !diverged && ctx.Err() == nil {

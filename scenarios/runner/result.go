@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 )
 
@@ -30,6 +31,8 @@ type Result struct {
 	Cost *cost.Cost
 	// Events is the event log, ordered by time.
 	Events []Event
+	// Playback says when each entry of the timeline took place, and how far its narration is true.
+	Playback nemesis.Playback
 	// Unplayed describes the scheduled faults and actions that could not be executed, and why.
 	Unplayed []i18n.Message
 	// Unchecked lists the expectations that were not checked, and why.

@@ -99,6 +99,47 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	if run.Liveness > 0 && !keeps(expectationItem{key: livenessKey, text: fmt.Sprint("liveness within ", run.Liveness)}) {
 		run.Liveness = 0
 	}
+	if run.IsAnchored() && !run.IsTimelineWaived && !keeps(expectationItem{key: property.Timeline, text: property.Timeline}) {
+		run.IsTimelineWaived = true
+	}
+}
+
+// waiveTimeline stops requiring that the narration of a run is true, for the reason with the given
+// message ID. The narration is still shown only as far as it is true.
+func waiveTimeline(run *spec.Run, reasonID string) {
+	if !run.IsAnchored() {
+		return
+	}
+	waive(run, func(item expectationItem) i18n.Message {
+		if item.key == property.Timeline {
+			return i18n.New(reasonID)
+		}
+		return i18n.Message{}
+	})
+}
+
+// waiveChangedTimeline stops requiring that the narration of a run is true if the options change
+// the run, or keep its timeline from being checked.
+func waiveChangedTimeline(run *spec.Run, options Options) {
+	switch {
+	case options.NewBackend != nil:
+		waiveTimeline(run, "timeline.unchecked.real")
+	case options.Mutant != "":
+		waiveTimeline(run, "timeline.unchecked.mutant")
+	case len(options.Interventions) > 0:
+		waiveTimeline(run, "timeline.unchecked.intervention")
+	}
+}
+
+// waiveOverriddenTimelines stops requiring that the narration of a scenario is true if an override
+// (path=value) changes more than its expectations.
+func waiveOverriddenTimelines(scenario *spec.Scenario, overrides []string) {
+	if !slices.ContainsFunc(overrides, func(override string) bool { return !OverridesExpectation(override) }) {
+		return
+	}
+	for i := range scenario.Runs {
+		waiveTimeline(&scenario.Runs[i], "timeline.unchecked.overridden")
+	}
 }
 
 // filter returns a new slice of the elements of all for which keep is true, or nil if there are
@@ -149,6 +190,8 @@ func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 	expected := exploration.Expected()
 	waive(&run, func(item expectationItem) i18n.Message {
 		switch {
+		case item.key == property.Timeline:
+			return i18n.New("timeline.unchecked.model")
 		case item.condition != nil && !item.condition.DecidesLoss():
 			return i18n.New("run.unchecked.model-counts-nothing")
 		case item.boundName != "" && expected[item.boundName] == expect.Any && !exploration.HasFaults:
@@ -203,7 +246,9 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 			if !sets || name != "" && name != run.Name {
 				continue
 			}
-			given := filter(expectationItems(*run), func(item expectationItem) bool { return item.key == key || key == "" && item.key != livenessKey })
+			given := filter(expectationItems(*run), func(item expectationItem) bool {
+				return item.key == key || key == "" && item.key != livenessKey && item.key != property.Timeline
+			})
 			// The file may have other items under the same key, so only changed items are marked.
 			// If the override changed nothing, all are.
 			if changed := filter(given, func(item expectationItem) bool {
@@ -226,7 +271,7 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)
 	waive(&run, func(item expectationItem) i18n.Message {
-		if item.verdict != "" || item.key == livenessKey && failedProperty == property.Termination || item.key != livenessKey && boundFailed {
+		if item.verdict != "" || item.key == livenessKey && failedProperty == property.Termination || item.key != livenessKey && item.key != property.Timeline && boundFailed {
 			return i18n.Message{}
 		}
 		return i18n.New("run.unchecked.shrunk")

@@ -41,6 +41,18 @@ func (e *Entry) Notation(run *Run) string {
 	return strings.Join(namesOf(keys, (*entry).notation), ", ")
 }
 
+// Summary identifies e in an error message: it is the beginning of its narration, or else its
+// Notation.
+func (e *Entry) Summary(run *Run) string {
+	if text, _, ok := e.Narration(); ok {
+		return formKey(e.Action) + ": " + quote(text)
+	}
+	return e.Notation(run)
+}
+
+// formKey returns the YAML key that identifies an action, such as "say".
+func formKey(action Action) string { return fieldCache{}.keys(formOf(action))[0] }
+
 // notation formats a YAML key and its value on one line and without quotes, for showing a scheduled
 // fault to the user.
 func (e *entry) notation() string { return e.key + ": " + e.value.notation() }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"time"
+	"strconv"
 )
 
 // actionForm is implemented by helper structs into which the YAML of a scheduled action, such as a
@@ -26,6 +26,44 @@ type reconfigureForm struct {
 	Reconfigure Reconfigure `yaml:"reconfigure" jsonschema:"required"`
 }
 
+// askForm holds the YAML keys of a question.
+type askForm struct {
+	// Question is a question for the reader to answer before the run continues.
+	Question string `yaml:"ask" jsonschema:"required"`
+	// Choices lists the possible answers, of which exactly one is correct.
+	Choices []Choice `yaml:"choices,omitempty"`
+	// Answer is read so that older scenarios and traces stay valid. Write `choices` instead.
+	Answer *string `yaml:"answer,omitempty"`
+}
+
+// maxChoices is the most answers that a question may offer. A single digit selects each.
+const maxChoices = 9
+
+// action returns the question that the decoded YAML keys describe.
+func (f *askForm) action() Action {
+	if f.Answer != nil {
+		return Ask{f.Question, []Choice{{Correct: true, Why: *f.Answer}}}
+	}
+	return Ask{f.Question, f.Choices}
+}
+
+// validate checks that the question in the YAML node t offers several answers, of which exactly one
+// is correct.
+func (f *askForm) validate(d *decoder, t *tree) {
+	correct := len(slices.DeleteFunc(slices.Clone(f.Choices), func(c Choice) bool { return !c.Correct }))
+	switch {
+	case f.Answer != nil && f.Choices != nil:
+		d.report(t.at("answer"), "a question with `choices` has no `answer`", "explain the right choice in its `why`")
+	case f.Answer != nil:
+	case f.Choices == nil:
+		d.fail(t.position, "no `choices`", "the key \"choices\"", "each choice has `text` and `why`, and one has `correct: true`")
+	case len(f.Choices) < 2 || len(f.Choices) > maxChoices:
+		d.fail(t.at("choices"), plural(len(f.Choices), "choice"), "2 to "+strconv.Itoa(maxChoices), "")
+	case correct != 1:
+		d.fail(t.at("choices"), plural(correct, "correct choice"), "exactly one with `correct: true`", "")
+	}
+}
+
 // action returns the flapping partition that the decoded YAML keys describe.
 func (f *flap) action() Action { return Partition(*f) }
 
@@ -43,6 +81,11 @@ func formOf(action Action) any {
 		if a.Every > 0 {
 			return (*flap)(&a)
 		}
+	case Ask:
+		if len(a.Choices) == 1 {
+			return &askForm{Question: a.Question, Answer: &a.Choices[0].Why}
+		}
+		return &askForm{Question: a.Question, Choices: a.Choices}
 	case Heal:
 		return &healForm{a}
 	case Reconfigure:
@@ -52,23 +95,21 @@ func formOf(action Action) any {
 }
 
 // timeline decodes a scenario's section `timeline`, its schedule of faults and commentary, from the
-// YAML list t. It returns the entries sorted by time.
+// YAML list t. It returns the entries sorted by time. An anchored timeline keeps its order.
 func (d *decoder) timeline(t *tree) []Entry {
 	var entries []Entry
+	var items []*tree // items[i] is the YAML of entries[i].
 	for _, item := range d.items(t, false) {
-		entries = append(entries, d.decodeEntries(item)...)
+		for _, entry := range d.decodeEntries(item) {
+			entries, items = append(entries, entry), append(items, item)
+		}
 	}
-	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
+	if slices.ContainsFunc(entries, isAnchored) {
+		d.orderEntries(entries, items)
+	} else {
+		slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
+	}
 	return entries
-}
-
-// crashEntry is the form in which a scheduled crash is decoded. Unlike for other faults, its time
-// (the key `at`) is optional, because an fsync may trigger the crash instead.
-type crashEntry struct {
-	// At is the time of the crash or, with `on-fsync`, the time from which fsyncs are counted.
-	// Default 0s.
-	At     time.Duration `yaml:"at" as:"instant"`
-	Action Action
 }
 
 // validatable is implemented by the actions in a scenario file, such as a crash, whose YAML keys
@@ -86,17 +127,25 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 		return nil
 	}
 	var e Entry
-	var when any = &e
-	if f.key == "crash" {
-		when = (*crashEntry)(&e)
-	}
 	written := f.new()
-	d.decodeStructs(t, when, written)
+	parts := []any{&e, written}
+	if f.key == "say" || f.key == "ask" {
+		parts = append(parts, &e.Claims)
+	}
+	if d.decodeStructs(t, parts...) {
+		e.Claims.validate(d, t)
+	}
 	if check, is := written.(validatable); is && d.resolving {
 		check.validate(d, t)
 	}
+	// A crash that waits for an fsync counts fsyncs from the start, unless the timeline is anchored.
+	e.FollowsPrevious = e.On != nil || t.entry("at") == nil && t.entry("on-fsync") == nil
 	var entries []Entry
-	add := func() { entries = append(entries, Entry{e.At, actionOf(written)}) }
+	add := func() {
+		e.Action = actionOf(written)
+		entries = append(entries, e)
+		e.On = nil // The entries for further nodes or links follow at once.
+	}
 	switch first := reflect.ValueOf(written).Elem().Field(0).Addr().Interface().(type) {
 	case *Target:
 		for _, *first = range d.targets(child(t, f.key), true, f.key != "restart") {
@@ -113,7 +162,7 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 }
 
 // encode returns a scheduled action of a scenario, such as a crash, and its time as a YAML mapping.
-func (e *Entry) encode(en encoder) *tree { return en.encodeStructs(e, formOf(e.Action)) }
+func (e *Entry) encode(en encoder) *tree { return en.encodeStructs(e, formOf(e.Action), &e.Claims) }
 
 // actionOf converts a pointer to a struct that was decoded from YAML into the Action that it
 // describes, such as a crash.
@@ -124,13 +173,10 @@ func actionOf(structPointer any) Action {
 	return reflect.ValueOf(structPointer).Elem().Interface().(Action)
 }
 
-// validate checks the scheduled crash that the YAML node t describes. It needs either a time (`at`)
-// or an fsync that triggers it (`on-fsync`). The key `when`, which puts the crash before or after
-// that fsync, requires `on-fsync`.
+// validate checks the scheduled crash that the YAML node t describes. The key `when`, which puts
+// the crash before or after an fsync, requires `on-fsync`.
 func (c *Crash) validate(d *decoder, t *tree) {
 	switch onFsync := t.entry("on-fsync"); {
-	case onFsync == nil && t.entry("at") == nil:
-		d.fail(t.position, "no `at`", "the key \"at\" (or \"on-fsync\")", "")
 	case onFsync == nil && t.entry("when") != nil:
 		d.report(t.at("when"), "`when` requires `on-fsync`", "")
 	case onFsync != nil && c.OnFsync == 0:

@@ -219,10 +219,7 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 	}
 	keys := d.keys(e)
 	known, properties := &tree{kind: kindMapping, position: t.position}, &tree{kind: kindMapping, position: t.position}
-	propertyNames := slices.Clone(d.vocabulary.Properties)
-	for _, i := range d.protocol.Lab.Invariants {
-		propertyNames = append(propertyNames, i.Name)
-	}
+	propertyNames := d.propertyNames()
 	for _, entry := range t.entries {
 		switch {
 		case slices.Contains(keys, entry.key):
@@ -235,6 +232,16 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 	if d.decodeStructs(known, e) {
 		d.decodeInto(properties, &e.Properties)
 	}
+}
+
+// propertyNames returns the names of all properties that can be checked in the run being decoded,
+// including the protocol's invariants.
+func (d *decoder) propertyNames() []string {
+	names := slices.Clone(d.vocabulary.Properties)
+	for _, i := range d.protocol.Lab.Invariants {
+		names = append(names, i.Name)
+	}
+	return names
 }
 
 // encode returns a run's expected verdicts and bounds as one YAML mapping.

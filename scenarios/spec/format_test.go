@@ -11,10 +11,10 @@ import (
 // fieldsWithoutKey lists, by struct, the fields that have no YAML key of their own. They are
 // either written by a hand-written encode method or are not part of a document.
 var fieldsWithoutKey = map[string][]string{
-	"Run":       {"Name", "Program", "Expect", "Sometimes", "Required", "Unchecked", "Episodic"},
+	"Run":       {"Name", "Program", "Expect", "Sometimes", "Required", "Unchecked", "IsTimelineWaived", "Episodic"},
 	"Links":     {"Default"},
 	"Client":    {"ID", "Nodes", "Outside"},
-	"Entry":     {"Action"},
+	"Entry":     {"FollowsPrevious", "Claims", "Action"},
 	"Operation": {"Kind", "Key", "Value", "Expect", "Absent", "To", "Amount", "Lists", "AlsoRead", "Body"},
 	"Partition": {"Every"},
 	"flap":      {"After"},

@@ -41,8 +41,8 @@ func libraryFiles(t testing.TB) map[string][]byte {
 	return files
 }
 
-// TestLibrary checks that every built-in scenario parses, is named after its file, has narration
-// and cannot pass vacuously.
+// TestLibrary checks that every built-in scenario parses, is named after its file, and cannot
+// pass vacuously.
 func TestLibrary(t *testing.T) {
 	for path, data := range libraryFiles(t) {
 		s, err := spec.Parse(path, data, libraryVocabulary())
@@ -57,26 +57,14 @@ func TestLibrary(t *testing.T) {
 			t.Errorf("%s lacks a title, an about or a source", path)
 		}
 		for _, run := range s.Runs {
-			checkNarrationAndExpectations(t, path, run)
+			checkExpectations(t, path, run)
 		}
 	}
 }
 
-func checkNarrationAndExpectations(t *testing.T, path string, run spec.Run) {
+func checkExpectations(t *testing.T, path string, run spec.Run) {
 	t.Helper()
-	narrations, questions := 0, 0
-	for _, entry := range run.Timeline {
-		switch entry.Action.(type) {
-		case spec.Say:
-			narrations++
-		case spec.Ask:
-			questions++
-		}
-	}
-	if narrations < 2 || questions < 1 {
-		t.Errorf("%s, run %s: has %d `say` and %d `ask` entries, want at least 2 and 1", path, run.Name, narrations, questions)
-	}
-	if len(run.Expect.Happens) == 0 || run.Expect.Properties["linearizable"] == "" {
+	if len(run.Expect.Happens) == 0 && !run.IsAnchored() || run.Expect.Properties["linearizable"] == "" {
 		t.Errorf("%s, run %s: may pass vacuously", path, run.Name)
 	}
 }

@@ -93,8 +93,8 @@ func TestDefaults(t *testing.T) {
 			Mix: []Weight{{Read, 1}, {Write, 1}}, Clients: []protocols.ClientID{1, 2, 3},
 		}}},
 		Timeline: []Entry{
-			{5 * time.Second, Partition{Cut: Cut{Shape: ShapeGroups, Groups: [][]Target{{{Role: Leader}}, {{Role: Rest}}}}}},
-			{10 * time.Second, Heal{All: true}},
+			{At: 5 * time.Second, Action: Partition{Cut: Cut{Shape: ShapeGroups, Groups: [][]Target{{{Role: Leader}}, {{Role: Rest}}}}}},
+			{At: 10 * time.Second, Action: Heal{All: true}},
 		},
 		Until: 30 * time.Second, Deadline: time.Second,
 	}

@@ -89,7 +89,7 @@ type Run struct {
 	// Workload describes the operations that the clients perform.
 	Workload `yaml:"workload"`
 	// Timeline lists faults and narration. Entries take effect in order of time, and in file order
-	// at equal times.
+	// at equal times. If any entry waits for an event or claims one, all take effect in file order.
 	Timeline []Entry `yaml:"timeline"`
 	// Until is the virtual time at which the run ends. Default 30s.
 	Until time.Duration `yaml:"until" above0:"the end of the run"`
@@ -119,6 +119,9 @@ type Run struct {
 	// Unchecked lists the expectations that were removed from the run, with the reasons. The field
 	// has no key in a file.
 	Unchecked []Unchecked
+	// IsTimelineWaived is true if the run has been changed so that its narration need not be true.
+	// The run then has no verdict `timeline`. The field has no key in a file.
+	IsTimelineWaived bool
 	// Episodic is true if random faults come in bursts, with pauses for recovery between them. It
 	// cannot be set in a scenario file.
 	Episodic bool
@@ -210,7 +213,11 @@ func (t Translation) Translate(s *Scenario) *Scenario {
 			case Say:
 				entry.Action = Say{t.Line(a.Text)}
 			case Ask:
-				entry.Action = Ask{t.Line(a.Question), t.Line(a.Answer)}
+				choices := make([]Choice, len(a.Choices))
+				for i, choice := range a.Choices {
+					choices[i] = Choice{t.Line(choice.Text), choice.Correct, t.Line(choice.Why)}
+				}
+				entry.Action = Ask{t.Line(a.Question), choices}
 			}
 		}
 	}

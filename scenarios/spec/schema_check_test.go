@@ -53,7 +53,7 @@ func TestSchemaRefuses(t *testing.T) {
 			t.Errorf("%s: got %q", change, wrong)
 		}
 	}
-	for _, entry := range []string{"{say: x}", "{at: 1s}", "{at: 1s, say: x, ask: y}", "{at: 1s, partition: {isolate: n1, bridge: n2}}", "{at: 1s, crash: n1, keep: some}"} {
+	for _, entry := range []string{"{at: 1s, crash: n1, shows: {crash: n1}}", "{at: 1s}", "{at: 1s, say: x, ask: y}", "{at: 1s, partition: {isolate: n1, bridge: n2}}", "{at: 1s, crash: n1, keep: some}"} {
 		if checkSchema(t, "name: x\nprotocol: zab\ntimeline: ["+entry+"]") == "" {
 			t.Errorf("%s is accepted", entry)
 		}

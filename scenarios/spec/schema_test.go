@@ -225,11 +225,11 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 func (m *schemaMaker) forms(forms []form, base ...any) *jsonschema.Schema {
 	s := &jsonschema.Schema{}
 	for _, form := range forms {
-		if parts := append(slices.Clone(base), form.fields); form.key == "crash" {
-			s.OneOf = append(s.OneOf, m.ref(crashEntry{}, form.fields))
-		} else {
-			s.OneOf = append(s.OneOf, m.ref(parts...))
+		parts := slices.Clone(base)
+		if form.key == "say" || form.key == "ask" {
+			parts = append(parts, Claims{})
 		}
+		s.OneOf = append(s.OneOf, m.ref(append(parts, form.fields)...))
 	}
 	return s
 }

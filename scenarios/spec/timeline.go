@@ -1,17 +1,30 @@
 package spec
 
 import (
+	"slices"
 	"time"
 )
 
 // Entry is one item of a scenario's timeline, its schedule of faults and commentary. It holds an
-// action, such as a crash, and the time of that action.
+// action, such as a crash, and says when that action takes place.
 type Entry struct {
-	// At is the virtual time of the action.
-	At time.Duration `yaml:"at" jsonschema:"required" as:"instant"`
+	// At is the virtual time of the action or, together with `on`, its earliest time. An entry with
+	// neither `at` nor `on` takes place right after the previous entry of the list.
+	At time.Duration `yaml:"at" as:"instant"`
+	// On makes the action wait for the first such event after the previous entry of the list.
+	On *Event `yaml:"on,omitempty"`
+	// FollowsPrevious is true if the entry waits for the previous one, because it has `on` or lacks
+	// `at`. At is then the earliest time at which it can take place.
+	FollowsPrevious bool
+	// Claims holds what narration says about the run. It is zero for other actions.
+	Claims Claims
 	// Action is the fault, repair or narration that takes place.
 	Action Action
 }
+
+// writesKey reports whether a YAML key is written when the entry is encoded. The key `at` is omitted
+// if the entry takes place right after the previous one.
+func (e *Entry) writesKey(key string) bool { return key != "at" || !e.FollowsPrevious || e.On != nil }
 
 // Action is something that a scenario schedules for a certain time: a fault, a repair, a line of
 // commentary, or the forced delivery of a message, timer or fsync. Only types of this package
@@ -27,28 +40,50 @@ type Say struct {
 	Text string `yaml:"say" jsonschema:"required"`
 }
 
-// Ask is a scheduled action in a scenario that puts a question about the run to the reader, and
-// then shows the answer.
+// Ask is a scheduled action in a scenario that asks the reader to predict what the run does next.
 type Ask struct {
-	// Question is a question for the learner to answer before the run continues.
-	Question string `yaml:"ask" jsonschema:"required"`
-	// Answer explains what actually happens, and why.
-	Answer string `yaml:"answer" jsonschema:"required"`
+	// Question is a question for the reader to answer before the run continues.
+	Question string
+	// Choices holds the possible answers, of which exactly one is correct. A question that a file
+	// gives with `answer` has only the correct one, without a Text.
+	Choices []Choice
+}
+
+// Choice is one of the possible answers to a question.
+type Choice struct {
+	// Text is the answer.
+	Text string `yaml:"text" jsonschema:"required"`
+	// Correct marks the right answer.
+	Correct bool `yaml:"correct,omitempty"`
+	// Why explains why the answer is right or wrong.
+	Why string `yaml:"why" jsonschema:"required"`
 }
 
 // Narration returns the text that this item of a scenario's schedule shows to the reader: a line of
-// commentary, or a question and its answer. For other items, such as faults, it returns false.
-func (e *Entry) Narration() (text, answer string, ok bool) {
+// commentary, or a question and its possible answers. For other items, such as faults, it returns
+// false.
+func (e *Entry) Narration() (text string, choices []Choice, ok bool) {
 	say, says := e.Action.(Say)
 	ask, asks := e.Action.(Ask)
-	return say.Text + ask.Question, ask.Answer, says || asks
+	return say.Text + ask.Question, ask.Choices, says || asks
 }
 
 // IsNarration reports whether this item of a scenario's schedule only shows text to the reader: a
-// line of commentary, or a question and its answer.
+// line of commentary, or a question.
 func (e *Entry) IsNarration() bool {
 	_, _, ok := e.Narration()
 	return ok
+}
+
+// Texts returns all texts that the entry can show to the reader: its commentary, or its question
+// with each answer and explanation.
+func (e *Entry) Texts() []string {
+	text, choices, _ := e.Narration()
+	texts := []string{text}
+	for _, choice := range choices {
+		texts = append(texts, choice.Text, choice.Why)
+	}
+	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
 }
 
 // Crash is a scheduled fault that stops a node. The node's disk keeps a prefix of the unsynced
@@ -326,7 +361,7 @@ func (c Core) Kind() FaultKind {
 // is chosen. Therefore `disk` must precede `slow`, which is also an option of a disk fault.
 var entryForms = []form{
 	{"say", Say{}},
-	{"ask", Ask{}},
+	{"ask", askForm{}},
 	{"partition", Partition{}},
 	{"flap", flap{}},
 	{"heal", healForm{}},

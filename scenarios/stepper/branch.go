@@ -13,6 +13,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -59,6 +60,8 @@ type Branch struct {
 
 	resumeStep     int // the step at which the run opens: just after the user's last manual change
 	maxVisitedStep int // the highest step that the user has visited
+
+	playback nemesis.Playback // when the entries of the timeline took place
 
 	execution           *runner.Execution // nil once the branch has been checked
 	result              *runner.Result    // nil until the branch has been checked
@@ -118,7 +121,9 @@ func (b *Branch) prepareCheck() func(context.Context) (record func(), err error)
 			single, _ := result.History.SplitTransactions()
 			points, err = history.LinearizationPoints(ctx, append(initial, single...), history.KV(), history.Options{MaxSteps: maxLinearizationSteps})
 		}
-		return func() { b.result, b.linearizationPoints, b.execution = result, points, nil }, err
+		return func() {
+			b.result, b.playback, b.linearizationPoints, b.execution = result, result.Playback, points, nil
+		}, err
 	}
 }
 

@@ -22,9 +22,10 @@ type CommandName string
 const (
 	GoToStep          CommandName = "go"                 // GoToStep moves to step Number.
 	GoToTime          CommandName = "time"               // GoToTime moves to the last step before Time.
+	GoToStop          CommandName = "stop"               // GoToStop moves to the narration or question with position Number, from 1.
 	Move              CommandName = "move"               // Move moves by Number steps that pass the filter.
-	Next              CommandName = "next"               // Next reveals an answer, or moves to the next key step, run or lesson.
-	Previous          CommandName = "previous"           // Previous moves to the previous key step.
+	Next              CommandName = "next"               // Next reveals an answer, or moves to the next stop, key step, run or lesson.
+	Previous          CommandName = "previous"           // Previous moves to the previous stop or key step.
 	NextViolation     CommandName = "next-violation"     // NextViolation moves to the next violation, or else to the first.
 	PreviousViolation CommandName = "previous-violation" // PreviousViolation moves to the previous violation, or else to the first.
 	ShowRun           CommandName = "run"                // ShowRun moves to the start of the scenario's run with index Number.
@@ -38,7 +39,8 @@ const (
 // The debugger commands that change what is shown, and not the run itself. Text refers to the field
 // of Command.
 const (
-	// Predict submits Text as the user's answer to the quiz question that the scenario is asking.
+	// Predict picks the answer with position Number, from 1, to the question that the scenario is
+	// asking. With Number 0 it only reveals the right answer.
 	Predict CommandName = "predict"
 	SetMark CommandName = "mark" // SetMark bookmarks the current position under the name Text.
 	// RenameBranch gives the name Text to the current variation of the run (a branch).
@@ -75,11 +77,11 @@ const (
 type Command struct {
 	// Name says what to do.
 	Name CommandName `json:"do"`
-	// Number is a step, a number of steps, or the index of a run or of a pending event.
+	// Number is a step, a number of steps, or the position of a run, stop, answer or pending event.
 	Number int `json:"number,omitempty"`
 	// Time is a virtual time.
 	Time time.Duration `json:"time,omitempty"`
-	// Text is a name, a search query, or the user's answer to a lesson's question.
+	// Text is a name or a search query.
 	Text string `json:"text,omitempty"`
 	// Node is the node to act on.
 	Node protocols.NodeID `json:"node,omitempty"`
@@ -96,6 +98,9 @@ func (c *Controller) Do(command Command) []Task {
 	c.Notice, c.Err = i18n.Message{}, nil
 	defer c.recordProgress()
 	t := c.Tree
+	if _, number := c.currentStop(); number != c.selectedStop.number || !c.Narration().IsAtStop {
+		c.selectedStop = stopID{} // The user has left the step of that stop.
+	}
 	switch command.Name {
 	case GoToStep:
 		t.GoToStep(command.Number)
@@ -106,7 +111,9 @@ func (c *Controller) Do(command Command) []Task {
 	case Next:
 		return c.next()
 	case Previous:
-		t.GoToStep(c.Target(Previous))
+		c.previous()
+	case GoToStop:
+		c.goToStop(command.Number)
 	case NextViolation, PreviousViolation:
 		c.goToViolation(command.Name)
 	case ShowRun:
@@ -117,7 +124,7 @@ func (c *Controller) Do(command Command) []Task {
 		c.Notice = c.switchBranch(command)
 		return c.applyFilter()
 	case Predict:
-		c.predict(command.Text)
+		c.predict(command.Number)
 	case SetMark:
 		if command.Text != "" {
 			t.Marks[command.Text], c.Notice = t.Position(), i18n.New("stepper.notice.marked", "Mark", command.Text)
@@ -158,10 +165,12 @@ func (c *Controller) Refuse(reason i18n.Message) {
 // two, the result is 0 if the run violates no property.
 func (c *Controller) Target(command CommandName) int {
 	t := c.Tree
-	switch command {
-	case Next:
+	switch {
+	case command == Next && c.stopOnSameStep(1) > 0, command == Previous && c.stopOnSameStep(-1) > 0:
+		return t.Step()
+	case command == Next:
 		return firstAbove(t.Branch().KeySteps(), t.Step(), t.StepCount())
-	case Previous:
+	case command == Previous:
 		return lastBelow(t.Branch().KeySteps(), t.Step(), 0)
 	}
 	var steps []int
@@ -210,14 +219,15 @@ func (c *Controller) move(n int) {
 }
 
 // next advances a lesson of the built-in course, in response to the debugger command Next. If the
-// lesson is asking a question, next reveals the answer. Otherwise it moves to the next simulation
-// step that has commentary, a fault or a violation. At the end of a run it opens the lesson's next
-// run, or else the next lesson.
+// lesson is asking a question, next reveals the answer. Otherwise it moves to the next stop or
+// key step. At the end of a run it opens the lesson's next run, or else the next lesson.
 func (c *Controller) next() []Task {
 	t := c.Tree
 	switch lesson := c.nextLesson(); {
 	case c.Narration().AwaitsPrediction:
-		c.predict("")
+		c.predict(0)
+	case c.stopOnSameStep(1) > 0:
+		c.goToStop(c.stopOnSameStep(1))
 	case t.Step() < t.StepCount():
 		t.GoToStep(c.Target(Next))
 	case t.RunIndex()+1 < len(t.Runs()):
@@ -228,6 +238,31 @@ func (c *Controller) next() []Task {
 		c.Notice = i18n.New("stepper.notice.end")
 	}
 	return nil
+}
+
+// previous moves to the previous stop or key step. Of several stops on that step it shows the last.
+func (c *Controller) previous() {
+	if number := c.stopOnSameStep(-1); number > 0 {
+		c.goToStop(number)
+		return
+	}
+	from := c.Tree.Step()
+	c.Tree.GoToStep(c.Target(Previous))
+	for from > 0 && c.stopOnSameStep(1) > 0 {
+		c.goToStop(c.stopOnSameStep(1))
+	}
+}
+
+// goToStop moves to the narration or question of the current run with the given position, from 1.
+func (c *Controller) goToStop(number int) {
+	b := c.Tree.Branch()
+	stops := b.Stops()
+	if number < 1 || number > len(stops) {
+		c.Notice = i18n.New("timeline.no-such-stop", "Number", number)
+		return
+	}
+	c.Tree.GoToStep(stops[number-1].Step)
+	c.selectedStop = stopID{b, number}
 }
 
 // nextLesson returns the lesson of the course that follows the open scenario, or nil.
@@ -295,19 +330,18 @@ func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
 	return failure
 }
 
-// predict stores the user's answer to the question that the lesson is asking, and reveals the
-// correct answer. If prediction is empty, it only reveals the answer.
-func (c *Controller) predict(prediction string) {
-	if cue, _ := c.Tree.Branch().CueAt(c.Tree.Step()); cue.Answer != "" {
-		c.predictions[c.questionKey(cue)] = prediction
-	} else {
+// predict stores the number of the user's answer to the question that the lesson is asking, and
+// reveals the right answer. If choice is 0, it only reveals the answer.
+func (c *Controller) predict(choice int) {
+	switch n := c.Narration(); {
+	case !n.IsQuestion:
 		c.Notice = i18n.New("stepper.notice.no-question")
+	case choice < 0 || choice > len(n.Choices):
+		c.Notice = i18n.New("timeline.no-such-choice", "Number", choice)
+	default:
+		c.predictions[stopID{c.Tree.Branch(), n.Number}] = choice
 	}
 }
-
-// questionKey returns the key under which the user's answer to a lesson's question is stored. It
-// includes the name of the run, because several runs may ask the same question.
-func (c *Controller) questionKey(cue Cue) string { return c.Tree.Branch().Run.Name + cue.Text }
 
 // applyFilter returns the background task that finds the steps of the current run which match the
 // user's search filter, and moves to the next of them. It returns nil if there is no filter.

@@ -52,11 +52,12 @@ type Controller struct {
 	activity   i18n.Message // activity describes the cancellable task in progress, if there is one.
 	cancelTask context.CancelFunc
 
-	openAtViolation bool              // Move to the first violation once it is known.
-	predictions     map[string]string // the user's answers to the lesson's questions, by questionKey
-	filter          string            // the search query that steps must match to be shown, or ""
-	filteredSteps   []int             // the steps that match filter
-	baseline        string            // the name of the bookmark or run to compare with, or "" for the previous step
+	openAtViolation bool           // Move to the first violation once it is known.
+	predictions     map[stopID]int // the number of the user's answer to each question, or 0 if it was only revealed
+	selectedStop    stopID         // the stop to show if the current step has several
+	filter          string         // the search query that steps must match to be shown, or ""
+	filteredSteps   []int          // the steps that match filter
+	baseline        string         // the name of the bookmark or run to compare with, or "" for the previous step
 
 	inbox   cached[Position, []InboxItem]
 	scene   cached[Position, *Scene]
@@ -67,7 +68,7 @@ type Controller struct {
 // NewController returns the controller of the interactive debugger, which shows no scenario yet.
 // Cancelling ctx cancels all of the controller's background work.
 func NewController(ctx context.Context, config Config) *Controller {
-	return &Controller{Config: config, ctx: ctx, cancelTask: func() {}, predictions: map[string]string{}}
+	return &Controller{Config: config, ctx: ctx, cancelTask: func() {}, predictions: map[stopID]int{}}
 }
 
 // Task is slow work of the interactive debugger, such as executing a run or checking its

@@ -308,10 +308,11 @@ func callItem(narrator *narrate.Narrator, call *sim.Call) InboxItem {
 func (t *Tree) plannedItems() (items []InboxItem) {
 	b := t.at.Branch
 	for i, entry := range b.Run.Timeline {
-		if entry.IsNarration() || entry.At < b.Time(t.at.Step) || b.isCancelled(i+1) || b.StepAt(entry.At) < t.at.Step {
+		before, at, takesPlace := b.plannedAt(i)
+		if entry.IsNarration() || !takesPlace || at < b.Time(t.at.Step) || b.isCancelled(i+1) || before < t.at.Step {
 			continue
 		}
-		item := InboxItem{Kind: ItemPlanned, Label: b.describeEntry(&entry), At: entry.At, NextStep: b.StepAt(entry.At) + 1, entry: i + 1}
+		item := InboxItem{Kind: ItemPlanned, Label: b.describeEntry(&entry), At: at, NextStep: before + 1, entry: i + 1}
 		item.refuse(i18n.New("stepper.refusal.planned"), Deliver, Delay)
 		items = append(items, item)
 	}

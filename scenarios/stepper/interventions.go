@@ -152,10 +152,11 @@ func (t *Tree) PartitionPresets(node protocols.NodeID) (presets []MenuEntry) {
 func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.Intervention, faultStep int) {
 	for _, state := range slices.Backward(b.faultStates) {
 		for i, entry := range b.Run.Timeline {
-			if state.Step > maxStep || entry.At != b.Time(state.Step) || entry.IsNarration() || isRepair(entry.Action) || b.isCancelled(i+1) {
+			before, time, takesPlace := b.plannedAt(i)
+			if state.Step > maxStep || !takesPlace || time != b.Time(state.Step) || entry.IsNarration() || isRepair(entry.Action) || b.isCancelled(i+1) {
 				continue
 			}
-			if before := b.StepAt(entry.At); before < state.Step {
+			if before < state.Step {
 				return Position{b, before}, trace.Intervention{Cancel: i + 1}, state.Step
 			}
 		}

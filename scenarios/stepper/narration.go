@@ -2,55 +2,89 @@ package stepper
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
 )
 
-// Cue is a piece of the commentary that a scenario gives on its run, or a question to the reader,
-// with the step from which it is shown. Its text is already translated.
-type Cue struct {
-	// Step is the step from which the cue is shown.
+// Stop is a line of the commentary that a scenario gives on its run, or a question to the reader,
+// with the step at which it is shown. Its text is already translated.
+type Stop struct {
+	// Step is the step from which the stop is shown. Several stops may share a step.
 	Step int
-	// At is the virtual time of the cue in the scenario's timeline.
+	// At is the virtual time of the stop.
 	At time.Duration
 	// Text is the narration or the question.
 	Text string
-	// Answer is the answer if Text is a question, and otherwise "".
-	Answer string
+	// Choices holds the possible answers if Text is a question, and is nil otherwise.
+	Choices []spec.Choice
 }
 
-// Cues returns the commentary and the questions that the scenario shows to the reader during this
-// run, with at most one Cue per step. A manual change by the user, such as a crash, may make these
-// texts untrue. For a changed run, Cues therefore omits all questions, and all commentary from the
-// first change on.
-func (b *Branch) Cues() []Cue {
-	var cues []Cue
-	for _, entry := range b.Run.Timeline {
-		text, answer, ok := entry.Narration()
+// IsQuestion reports whether the stop asks the reader to predict something.
+func (s Stop) IsQuestion() bool { return s.Choices != nil }
+
+// correctChoice returns the number of the right answer to a question, from 1.
+func (s Stop) correctChoice() int {
+	return 1 + slices.IndexFunc(s.Choices, func(c spec.Choice) bool { return c.Correct })
+}
+
+// Explain returns the reply to a reader who picks the answer with the given number, from 1: whether
+// it is right, and why. For the number 0 it gives the right answer. The stop must be a question.
+func (s Stop) Explain(chosen int) i18n.Message {
+	correct := s.Choices[s.correctChoice()-1]
+	switch chosen {
+	case 0:
+		return i18n.New("timeline.answer.revealed", "Answer", correct.Text, "Why", correct.Why)
+	case s.correctChoice():
+		return i18n.New("timeline.answer.right", "Why", correct.Why)
+	}
+	return i18n.New("timeline.answer.wrong", "Answer", correct.Text, "Why", s.Choices[chosen-1].Why)
+}
+
+// Stops returns the commentary and the questions that the scenario shows to the reader during this
+// run, in order. They end where the run stops doing what they say. A manual change by the user, such
+// as a crash, may make them untrue as well. For a changed run, Stops therefore omits all questions,
+// and all commentary from the first change on.
+func (b *Branch) Stops() []Stop {
+	var stops []Stop
+	isAnchored := b.Run.IsAnchored()
+	for i, firing := range b.playback.Firings[:b.playback.ValidEntries] {
+		text, choices, ok := b.Run.Timeline[i].Narration()
 		if !ok {
 			continue
 		}
-		cue := Cue{Step: b.StepAt(entry.At), At: entry.At, Text: text, Answer: answer}
-		// Narration at the same time as a fault describes that fault, so it is shown after it.
-		for cue.At > 0 && b.Time(min(cue.Step+1, b.Len())) == cue.At && b.FaultsAt(cue.Step+1).Step == cue.Step+1 {
-			cue.Step++
+		stop := Stop{Step: int(firing.Step), At: firing.Time, Text: text, Choices: choices}
+		if !isAnchored {
+			stop.Step = b.stepAfterFaultsAt(stop.At)
 		}
-		switch last := len(cues) - 1; {
-		case b.isAfterIntervention(cue.Step) || cue.Answer != "" && len(b.Interventions) > 0:
-		case last < 0 || cues[last].Step != cue.Step:
-			cues = append(cues, cue)
-		case cues[last].Answer != "": // Text that follows a question might give away the answer.
-			cues[last].Answer = strings.TrimSpace(cues[last].Answer + " " + cue.Text + " " + cue.Answer)
-		default:
-			cue.Text = cues[last].Text + " " + cue.Text
-			cues[last] = cue
+		if !b.isAfterIntervention(stop.Step) && (!stop.IsQuestion() || len(b.Interventions) == 0) {
+			stops = append(stops, stop)
 		}
 	}
-	return cues
+	return stops
+}
+
+// stepAfterFaultsAt returns the step at which narration for the given time is shown, in a timeline
+// that is not anchored. Such narration describes the faults of the same time, so it follows them.
+func (b *Branch) stepAfterFaultsAt(at time.Duration) int {
+	step := b.StepAt(at)
+	for at > 0 && b.Time(min(step+1, b.Len())) == at && b.FaultsAt(step+1).Step == step+1 {
+		step++
+	}
+	return step
+}
+
+// plannedAt returns the number of steps before the fault with index i in the scenario's timeline,
+// and the fault's time. It returns false for a fault whose event never comes.
+func (b *Branch) plannedAt(i int) (step int, at time.Duration, ok bool) {
+	if entry := &b.Run.Timeline[i]; !entry.FollowsPrevious {
+		return b.StepAt(entry.At), entry.At, true
+	}
+	firing := b.playback.Firings[i]
+	return int(firing.Step), firing.Time, firing.HasFired
 }
 
 // isAfterIntervention reports whether the given step number is at or after the user's first manual
@@ -59,20 +93,36 @@ func (b *Branch) isAfterIntervention(step int) bool {
 	return len(b.Interventions) > 0 && step >= int(b.Interventions[0].After)
 }
 
-// CueAt returns the scenario's commentary or question that is shown after the given step. It
-// returns false before the first commentary, and once the user has changed the run by hand. A
-// question and its answer are shown only until the next step with commentary, a fault or a
-// violation.
-func (b *Branch) CueAt(step int) (cue Cue, ok bool) {
-	for _, c := range b.Cues() {
-		if c.Step <= step && !b.isAfterIntervention(step) {
-			cue, ok = c, true
+// StopAt returns the scenario's commentary or question that is shown after the given step: the first
+// stop of that step, or else the last one before it. It returns false if there is none.
+func (b *Branch) StopAt(step int) (Stop, bool) {
+	stops := b.Stops()
+	if number := b.stopNumberAt(stops, step); number > 0 {
+		return stops[number-1], true
+	}
+	return Stop{}, false
+}
+
+// stopNumberAt returns the position in stops, from 1, of the stop that is shown after the given
+// step. It returns 0 before the first stop, once the user has changed the run by hand, and once the
+// narration has stopped being true. A question is shown only until the next key step.
+func (b *Branch) stopNumberAt(stops []Stop, step int) int {
+	number := 0
+	for i, stop := range stops {
+		if stop.Step == step {
+			return i + 1
+		}
+		if stop.Step < step {
+			number = i + 1
 		}
 	}
-	if cue.Answer != "" && slices.ContainsFunc(b.KeySteps(), func(key int) bool { return cue.Step < key && key <= step }) {
-		return Cue{}, false
+	if number == 0 || b.isAfterIntervention(step) || !b.playback.Failure.IsZero() && step >= int(b.playback.FailureStep) {
+		return 0
 	}
-	return cue, ok
+	if last := stops[number-1]; last.IsQuestion() && firstAbove(b.KeySteps(), last.Step, step+1) <= step {
+		return 0
+	}
+	return number
 }
 
 // DescribeLastStep describes the step of the run that the user is viewing. If the user has
@@ -83,7 +133,8 @@ func (t *Tree) DescribeLastStep() i18n.Message {
 	for _, intervention := range slices.Backward(b.Interventions) {
 		if intervention.Cancel != 0 && int(intervention.After) == t.at.Step {
 			entry := &b.Run.Timeline[intervention.Cancel-1]
-			return i18n.New("stepper.step.prevented", "Time", entry.At, "Fault", b.describeEntry(entry))
+			_, at, _ := b.plannedAt(intervention.Cancel - 1)
+			return i18n.New("stepper.step.prevented", "Time", at, "Fault", b.describeEntry(entry))
 		}
 	}
 	if t.at.Step == 0 {
@@ -103,19 +154,24 @@ const maxKeyResponses = 40
 // KeySteps returns the notable steps of this run, at which the debugger's Next and Previous
 // commands stop, in ascending order. They are the start, the steps with commentary, faults or
 // violations, and the end. If the user has changed the run by hand, the later responses to clients
-// are included too.
+// are included too. A lesson, whose narration is anchored to events, has fewer: the start, its stops,
+// the first violation and the end.
 func (b *Branch) KeySteps() []int {
 	steps := []int{0, b.Len()}
-	for _, cue := range b.Cues() {
-		steps = append(steps, cue.Step)
+	stops := b.Stops()
+	for _, stop := range stops {
+		steps = append(steps, stop.Step)
 	}
+	isLesson := stops != nil && b.Run.IsAnchored() && len(b.Interventions) == 0 && b.playback.Failure.IsZero()
 	for _, state := range b.faultStates {
-		if b.Time(state.Step) > 0 { // At time 0 the nodes start for the first time.
+		if !isLesson && b.Time(state.Step) > 0 { // At time 0 the nodes start for the first time.
 			steps = append(steps, state.Step)
 		}
 	}
-	for _, v := range b.Violations() {
-		steps = append(steps, v.ViolatedAt)
+	for i, v := range b.Violations() {
+		if !isLesson || i == 0 {
+			steps = append(steps, v.ViolatedAt)
+		}
 	}
 	if len(b.Interventions) > 0 && len(b.Run.Script) <= maxKeyResponses {
 		for step := int(b.Interventions[0].After) + 1; step <= b.Len(); step++ {
@@ -136,11 +192,17 @@ func (b *Branch) DecisiveStep() int {
 	if violations := b.Violations(); len(violations) > 0 {
 		return violations[0].ViolatedAt
 	}
-	cues := b.Cues()
-	for i, cue := range slices.Backward(cues) {
-		if cue.Answer != "" {
-			return cues[min(i+1, len(cues)-1)].Step
+	stops := b.Stops()
+	for i, stop := range slices.Backward(stops) {
+		if !stop.IsQuestion() {
+			continue
 		}
+		for _, later := range stops[i:] {
+			if later.Step > stop.Step {
+				return later.Step
+			}
+		}
+		return stop.Step
 	}
 	return b.lastStepOfOutage()
 }

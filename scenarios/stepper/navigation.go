@@ -144,9 +144,9 @@ func (t *Tree) Landmarks() (landmarks []Landmark) {
 			landmarks = append(landmarks, Landmark{faults.Step, StepFault.Glyph(), i18n.New("stepper.landmark.fault")})
 		}
 	}
-	for _, cue := range b.Cues() {
-		if cue.Answer != "" {
-			landmarks = append(landmarks, Landmark{cue.Step, '?', i18n.New("stepper.landmark.question")})
+	for _, stop := range b.Stops() {
+		if stop.IsQuestion() {
+			landmarks = append(landmarks, Landmark{stop.Step, '?', i18n.New("stepper.landmark.question")})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Marks)) {

@@ -58,6 +58,9 @@ func (b *Branch) Properties(step int) []PropertyProgress {
 	}
 	all := make([]PropertyProgress, 0, len(b.result.Verdicts))
 	for _, v := range b.result.Verdicts {
+		if v.Property == property.Timeline && v.Status != verdict.Violated {
+			continue // It says nothing about the protocol.
+		}
 		first := b.violationStep(&v)
 		state := stateOf(&v, first, step, b.Len())
 		all = append(all, PropertyProgress{Verdict: v, ViolatedAt: first, State: state, IsFinal: state == Violated || step >= b.Len()})

@@ -105,7 +105,7 @@ func (b *Branch) Execute(ctx context.Context) (*Branch, error) {
 	if err := execution.Execute(ctx); err != nil {
 		return nil, err
 	}
-	b.unseen, b.endTime = execution.Unseen(), execution.World().Now
+	b.unseen, b.endTime, b.playback = execution.Unseen(), execution.World().Now, execution.Playback()
 	return b, b.locateFork(execution.Interventions())
 }
 

@@ -392,13 +392,14 @@ func TestPresets(t *testing.T) {
 // longer.
 func TestQuestionEndsAtNextKeyStep(t *testing.T) {
 	branch := open(t, "one-application", 0).Branch()
-	question := branch.Cues()[1]
+	stops := branch.Stops()
+	question := stops[slices.IndexFunc(stops, stepper.Stop.IsQuestion)]
 	crash := branch.KeySteps()[slices.Index(branch.KeySteps(), question.Step)+1]
-	if cue, _ := branch.CueAt(crash - 1); cue != question || cue.Answer == "" {
-		t.Errorf("before the crash the cue is %+v", cue)
+	if stop, _ := branch.StopAt(crash - 1); stop.Text != question.Text {
+		t.Errorf("before the crash the stop is %+v", stop)
 	}
-	if cue, ok := branch.CueAt(crash); ok {
-		t.Errorf("at the crash the cue is %+v", cue)
+	if stop, ok := branch.StopAt(crash); ok {
+		t.Errorf("at the crash the stop is %+v", stop)
 	}
 }
 

@@ -70,24 +70,78 @@ func (c *Controller) Changes() []codec.Change {
 type Narration struct {
 	// Text is the narration or question that is shown, or "" if there is none.
 	Text string
-	// Answer is the correct answer if Text is a question, and otherwise "".
-	Answer string
+	// Number is the position of this stop among those of the run, from 1. It is 0 if Text is "".
+	Number int
+	// Count is the number of stops in the run.
+	Count int
+	// IsAtStop is true if the stop belongs to the current step, and false if it was passed earlier.
+	IsAtStop bool
+	// IsQuestion is true if Text is a question.
+	IsQuestion bool
+	// Choices holds the possible answers. It is empty for an older question that offers none.
+	Choices []string
 	// AwaitsPrediction is true if the question is asked at this step and the user has neither
-	// answered it nor asked to see the answer. Answer must then stay hidden.
+	// answered it nor asked to see the answer. The remaining fields are then zero.
 	AwaitsPrediction bool
-	// Prediction is the user's own answer, or "".
-	Prediction string
+	// Chosen is the number of the user's answer, from 1, or 0 if the user has chosen none.
+	Chosen int
+	// Correct is the number of the right answer, from 1.
+	Correct int
+	// Explanation says whether the user's answer is right, and why.
+	Explanation i18n.Message
 }
 
 // Narration returns the commentary or the question that the scenario shows to the reader at the
 // current step.
 func (c *Controller) Narration() Narration {
-	cue, _ := c.Tree.Branch().CueAt(c.Tree.Step())
-	prediction, answered := c.predictions[c.questionKey(cue)]
-	return Narration{
-		Text: cue.Text, Answer: cue.Answer, Prediction: prediction,
-		AwaitsPrediction: cue.Answer != "" && cue.Step == c.Tree.Step() && !answered,
+	stops, number := c.currentStop()
+	n := Narration{Number: number, Count: len(stops)}
+	if number == 0 {
+		return n
 	}
+	stop := stops[number-1]
+	n.Text, n.IsAtStop, n.IsQuestion = stop.Text, stop.Step == c.Tree.Step(), stop.IsQuestion()
+	if !n.IsQuestion {
+		return n
+	}
+	for _, choice := range stop.Choices {
+		if choice.Text != "" {
+			n.Choices = append(n.Choices, choice.Text)
+		}
+	}
+	chosen, isAnswered := c.predictions[stopID{c.Tree.Branch(), number}]
+	if n.AwaitsPrediction = n.IsAtStop && !isAnswered; !n.AwaitsPrediction {
+		n.Chosen, n.Correct, n.Explanation = chosen, stop.correctChoice(), stop.Explain(chosen)
+	}
+	return n
+}
+
+// stopID identifies a stop by its run and its position among the run's stops, from 1.
+type stopID struct {
+	branch *Branch
+	number int
+}
+
+// currentStop returns the stops of the current run, and the position among them, from 1, of the one
+// that is shown. The position is 0 if none is shown.
+func (c *Controller) currentStop() (stops []Stop, number int) {
+	b, step := c.Tree.Branch(), c.Tree.Step()
+	stops = b.Stops()
+	if s := c.selectedStop; s.branch == b && s.number <= len(stops) && stops[s.number-1].Step == step {
+		return stops, s.number
+	}
+	return stops, b.stopNumberAt(stops, step)
+}
+
+// stopOnSameStep returns the number of the stop that follows the current one (offset 1) or precedes
+// it (offset -1), if both belong to the current step. Otherwise it returns 0.
+func (c *Controller) stopOnSameStep(offset int) int {
+	stops, number := c.currentStop()
+	other, step := number+offset, c.Tree.Step()
+	if number == 0 || other < 1 || other > len(stops) || stops[number-1].Step != step || stops[other-1].Step != step {
+		return 0
+	}
+	return other
 }
 
 // NewViolations describes the properties that become violated at the step that the user is viewing.
@@ -101,9 +155,10 @@ func (c *Controller) NewViolations() (descriptions []i18n.Message) {
 }
 
 // StopsPlayback reports whether automatic playback should pause at the step that the user is
-// viewing, because it is the run's last step, violates a property, or has an unanswered question.
+// viewing, because it is the run's last step, violates a property, has an unanswered question, or
+// has a further stop.
 func (c *Controller) StopsPlayback() bool {
-	return c.Tree.Step() == c.Tree.StepCount() || c.NewViolations() != nil || c.Narration().AwaitsPrediction
+	return c.Tree.Step() == c.Tree.StepCount() || c.NewViolations() != nil || c.Narration().AwaitsPrediction || c.stopOnSameStep(1) > 0
 }
 
 // CanPreventFault reports whether one of the scenario's faults has happened by the current step, so

@@ -244,7 +244,7 @@ func TestFirstLesson(t *testing.T) {
 		{`n <keys.footer.next>`, "n", "For how long do the"},
 		{`a <keys.footer.predict>`, "a", `<terminal.prompt.prediction>`},
 		{`<terminal.prompt.prediction>`, "six seconds", "six seconds"},
-		{"", "enter", `<terminal.prediction-and-answer Prediction=six seconds>`},
+		{"", "enter", `<timeline.answer.revealed>`},
 		{`n <keys.footer.next>`, "n", `<narrate.fault.crash Node=n1>`},
 		{`n <keys.footer.next>`, "n", `<terminal.verdicts.violated Properties=✗ availability.*>`},
 		{`n <keys.footer.next>`, "n", ` 14\.000s `},

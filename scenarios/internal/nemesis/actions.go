@@ -194,7 +194,7 @@ func (n *Nemesis) drawSurvivingWrites(node protocols.NodeID, isDelayed bool) int
 }
 
 // injectDiskFault injects any disk fault except the replacement of a disk, which
-// scheduleDiskReplacement handles.
+// prepareDiskReplacement handles.
 func (n *Nemesis) injectDiskFault(f spec.DiskFault) error {
 	switch {
 	case f.Slow != nil:
@@ -229,14 +229,13 @@ func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
 	return err
 }
 
-// scheduleDiskReplacement schedules fault f for the given time. The fault replaces a node's disk
-// with an empty one, or with a backup of itself. entryNumber is the position of f in the scenario's
-// list of faults, from 1.
+// prepareDiskReplacement returns a function that stops a node and replaces its disk, by an empty one
+// or by an older copy. The function is to be called at the given time.
 //
 // If f needs a backup, the disks of all nodes are copied ahead of time; f.Older says how long
 // before the fault. All are copied because f may name a role such as "leader", whose node is not
 // known until f is due.
-func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entryNumber int) {
+func (n *Nemesis) prepareDiskReplacement(at time.Duration, f spec.DiskFault) func() error {
 	backups := make([]protocols.Disk, len(n.world.Nodes))
 	if f.Older > 0 {
 		n.schedule(task{at: max(0, at-f.Older), do: func() error {
@@ -247,7 +246,7 @@ func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, en
 			return nil
 		}})
 	}
-	n.schedule(task{at: at, needsLeader: needsLeader(f), entry: entryNumber, do: func() error {
+	return func() error {
 		node := n.resolve(f.Node)
 		if node == 0 || f.IfRecoverable && !n.canLoseDisk(node) {
 			return nil
@@ -256,7 +255,7 @@ func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, en
 			sim.Fault{Kind: sim.CrashNode, Node: node},
 			sim.Fault{Kind: sim.LoseDisk, Node: node, By: f.Older, Disk: backups[node-1]},
 		)
-	}})
+	}
 }
 
 // swapDisks stops two nodes and gives each the disk of the other.

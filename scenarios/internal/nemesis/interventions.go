@@ -79,6 +79,9 @@ func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err
 		err := simulator.InjectFault(*i.InjectFault)
 		return simulator.Steps > before || i.InjectFault.Kind == sim.CrashAtSync, err
 	}
+	if n.sequence != nil {
+		return n.sequence.cancel(i.Cancel - 1), nil
+	}
 	before := len(n.tasks)
 	n.tasks = slices.DeleteFunc(n.tasks, func(t task) bool { return t.entry == i.Cancel })
 	return len(n.tasks) < before, nil

@@ -99,6 +99,10 @@ type Nemesis struct {
 	// operator requests membership changes and leadership transfers. It is nil if the run has
 	// neither.
 	operator *operator
+	// sequence plays the timeline if it is anchored and the run is simulated. Otherwise it is nil.
+	sequence *sequence
+	// firings says when each entry of the timeline took place.
+	firings []Firing
 	// tasks holds the work that is still to do, in the order in which it falls due.
 	tasks []task
 	// lastID is the latest ID given to a partition, a link change or a temporary fault.
@@ -144,24 +148,54 @@ func New(config Config) (*Nemesis, error) {
 	n := &Nemesis{
 		config: config, run: config.Run, backend: config.Backend, world: config.World,
 		random: sim.Stream(config.Seed, "faults", 0), activeFaults: map[faultSite][]activeFault{},
-		interventions: config.Interventions,
+		interventions: config.Interventions, firings: make([]Firing, len(config.Run.Timeline)),
 	}
 	if countOperatorSessions(n.run) > 0 {
 		n.operator = &operator{nemesis: n, client: protocols.ClientID(len(n.run.Clients) + 1)}
 	}
+	if config.Simulator != nil && n.run.IsAnchored() {
+		n.sequence = newSequence(n)
+		return n, n.validateInterventions()
+	}
+	needsEvent := dependsOnEvent(n.run.Timeline)
 	for i, entry := range n.run.Timeline {
-		disk, _ := entry.Action.(spec.DiskFault)
 		switch {
+		case needsEvent[i] && entry.IsNarration():
+		case needsEvent[i]:
+			n.unsupported = append(n.unsupported, i18n.New("timeline.skipped.needs-simulator", "Entry", entry.Notation(n.run)))
 		case entry.IsNarration():
+			n.firings[i] = Firing{HasFired: true, Time: entry.At}
 		case config.Simulator == nil && needsSimulator(entry):
 			n.unsupported = append(n.unsupported, i18n.New("nemesis.skipped.needs-simulator", "Entry", entry.Notation(n.run), "Time", entry.At))
-		case disk.ReplacesDisk():
-			n.scheduleDiskReplacement(entry.At, disk, i+1)
 		default:
-			n.schedule(task{at: entry.At, do: func() error { return n.perform(entry.Action) }, needsLeader: needsLeader(entry.Action), entry: i + 1})
+			n.scheduleFault(i, entry.At)
 		}
 	}
 	return n, n.validateInterventions()
+}
+
+// scheduleFault schedules the entry of the timeline with index i, which is not narration, for the
+// given time.
+func (n *Nemesis) scheduleFault(i int, at time.Duration) { n.schedule(n.faultTask(i, at)) }
+
+// faultTask returns the task that carries out the entry of the timeline with index i at the given
+// time, and records when it did.
+func (n *Nemesis) faultTask(i int, at time.Duration) task {
+	action := n.run.Timeline[i].Action
+	inject := func() error { return n.perform(action) }
+	if disk, _ := action.(spec.DiskFault); disk.ReplacesDisk() {
+		inject = n.prepareDiskReplacement(at, disk)
+	}
+	return task{at: at, needsLeader: needsLeader(action), entry: i + 1, do: func() error {
+		n.firings[i] = Firing{HasFired: true, Time: n.world.Now}
+		if n.config.Simulator != nil {
+			n.firings[i].Step = n.config.Simulator.Steps
+		}
+		if n.sequence != nil {
+			return n.sequence.injectFault(i, inject)
+		}
+		return inject()
+	}}
 }
 
 // needsSimulator reports whether a timeline entry controls or waits for a single message, timer
@@ -181,6 +215,9 @@ func (n *Nemesis) Observers() []sim.Observer {
 	var observers []sim.Observer
 	if n.config.Simulator != nil && slices.ContainsFunc(n.run.Timeline, waitsForMessage) {
 		observers = append(observers, cutTrigger{n})
+	}
+	if n.sequence != nil {
+		observers = append(observers, n.sequence)
 	}
 	if n.operator != nil {
 		observers = append(observers, n.operator)
@@ -225,6 +262,12 @@ func (n *Nemesis) RunUntil(ctx context.Context, until time.Duration) error {
 	for ctx.Err() == nil {
 		if err := n.applyInterventions(); err != nil {
 			return err
+		}
+		if n.faultIsDue() {
+			if err := n.sequence.injectDueFault(); err != nil {
+				return err
+			}
+			continue
 		}
 		if n.operator != nil {
 			n.operator.continueWork()
@@ -287,9 +330,13 @@ func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
 	return func() bool {
 		steps++
 		return wantsLeader && n.backend.Leader() != 0 || n.operator != nil && n.operator.hasWork ||
-			n.cutIsDue || n.interventionIsDue() || steps%contextCheckInterval == 0 && ctx.Err() != nil
+			n.cutIsDue || n.faultIsDue() || n.interventionIsDue() || steps%contextCheckInterval == 0 && ctx.Err() != nil
 	}
 }
+
+// faultIsDue reports whether a fault's event has happened, so that the fault must be injected before
+// the next step.
+func (n *Nemesis) faultIsDue() bool { return n.sequence != nil && len(n.sequence.dueFaults) > 0 }
 
 // isWaitingForLeader reports whether a scheduled fault is due but cannot be injected yet, because
 // it needs a leader and there is none.
@@ -298,7 +345,7 @@ func (n *Nemesis) isWaitingForLeader(t task) bool {
 }
 
 // Skipped describes the scheduled faults that were due but have not been injected, each with the
-// reason: there was no leader, the triggering message did not arrive, or the fault needs a
+// reason: there was no leader, the triggering message or event did not arrive, or the fault needs a
 // simulator.
 func (n *Nemesis) Skipped() []i18n.Message {
 	skipped := slices.Clone(n.unsupported)
@@ -306,6 +353,12 @@ func (n *Nemesis) Skipped() []i18n.Message {
 		if t.entry > 0 && n.isWaitingForLeader(t) {
 			entry := &n.run.Timeline[t.entry-1]
 			skipped = append(skipped, i18n.New("nemesis.skipped.no-leader", "Entry", entry.Notation(n.run), "Time", t.at))
+		}
+	}
+	for i, needsEvent := range dependsOnEvent(n.run.Timeline) {
+		entry := &n.run.Timeline[i]
+		if needsEvent && n.sequence != nil && !entry.IsNarration() && !n.firings[i].HasFired && !n.sequence.hasCome(i) {
+			skipped = append(skipped, i18n.New("timeline.skipped.no-event", "Entry", entry.Notation(n.run)))
 		}
 	}
 	for _, cut := range slices.Concat(n.expiredCuts, n.waitingCuts) {

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -75,7 +76,12 @@ func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 		worst.Corrupt, worst.MTU = max(worst.Corrupt, c.Corrupt), max(worst.MTU, c.MTU)
 	}
 	p.addLinkFaults(run, 0, spec.ConditionsChange{Loss: &worst.Loss, Duplicate: &worst.Duplicate, Corrupt: &worst.Corrupt, MTU: &worst.MTU})
-	for _, entry := range run.Timeline {
+	for i, needsEvent := range dependsOnEvent(run.Timeline) {
+		entry := spec.Entry{At: run.Timeline[i].At, Action: run.Timeline[i].Action}
+		if needsEvent {
+			p.addAwaitingEntry(run, entry)
+			continue
+		}
 		isSimulated := entry.At <= start
 		if entry.At > start || recursAfter(entry, start) {
 			isSimulated = p.addLaterEntry(run, entry) || isSimulated
@@ -86,6 +92,32 @@ func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 	}
 	p.addRepairs(run, start)
 	return p
+}
+
+// addAwaitingEntry adds an entry that waits for an event to the plan for a model-checking search.
+// The search injects such a fault at any time if it can, and otherwise lists it in p.Omitted.
+func (p *SearchPlan) addAwaitingEntry(run *spec.Run, entry spec.Entry) {
+	omitted := p.Omitted
+	if p.addLaterEntry(run, entry) || len(p.Omitted) > len(omitted) {
+		p.Omitted = append(omitted, i18n.New("timeline.omitted", "Entry", entry.Notation(run)))
+	}
+}
+
+// PrefixTimeline returns the timeline with which the simulator executes a run up to start, the time
+// at which the model checker takes over. It lacks the entries that wait for events, because the
+// model checker injects those faults itself. It returns an error if one of them could take place
+// before start.
+func PrefixTimeline(run *spec.Run, start time.Duration) ([]spec.Entry, error) {
+	var timeline []spec.Entry
+	for i, needsEvent := range dependsOnEvent(run.Timeline) {
+		switch entry := run.Timeline[i]; {
+		case !needsEvent:
+			timeline = append(timeline, spec.Entry{At: entry.At, Action: entry.Action})
+		case !entry.IsNarration() && entry.At < start:
+			return nil, fmt.Errorf("`%s` waits for an event from %v on, and the search must begin before that", entry.Notation(run), entry.At)
+		}
+	}
+	return timeline, nil
 }
 
 // recursAfter reports whether a fault that began earlier keeps causing new events after the given

@@ -97,6 +97,9 @@ func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explor
 	}
 	run := *s.Run
 	run.Parameters = config.Parameters
+	if run.Timeline, err = nemesis.PrefixTimeline(s.Run, from); err != nil {
+		return nil, fmt.Errorf("the search cannot start at from=%v: %w; choose another time with --set from=TIME", from, err)
+	}
 	config.Tick, config.Names, config.Members, config.NewStateMachine = s.Setup.Tick, s.Setup.Names, s.Setup.Members, s.Setup.NewStateMachine
 	config.Prefix = &nodes.Prefix{
 		MaxClients: values.Int("clients"), MaxOperations: values.Int("operations"),
@@ -104,7 +107,7 @@ func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explor
 	}
 	if count := values.Int("endings"); s.SuffixProperties != nil && count > 0 && values["eventually"] == "off" && cmp.Or(values["changes"], "0") == "0" {
 		withSteps := run
-		withSteps.Timeline = nemesis.PlanSearch(&run, from).Timeline
+		withSteps.Timeline = nemesis.PlanSearch(s.Run, from).Timeline
 		config.Suffixes = nodes.Suffixes{
 			Properties: s.SuffixProperties, MaxCount: count,
 			Simulate: func(ctx context.Context, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {

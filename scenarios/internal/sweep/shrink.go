@@ -155,8 +155,11 @@ type item struct {
 func removableItems(run spec.Run) []item {
 	var items []item
 	for i := range run.Timeline {
-		if !run.Timeline[i].IsNarration() {
-			items = append(items, item{at: run.Timeline[i].At, fault: &run.Timeline[i]})
+		// Narration stays only if a later fault may depend on the event or the time that it waits for.
+		isAwaited := i+1 < len(run.Timeline) && run.Timeline[i+1].FollowsPrevious
+		if entry := run.Timeline[i]; !entry.IsNarration() || isAwaited {
+			entry.Claims = spec.Claims{}
+			items = append(items, item{at: entry.At, fault: &entry})
 		}
 	}
 	for i := range run.Script {
@@ -170,7 +173,11 @@ func withItems(run spec.Run, items []item) spec.Run {
 	run.Timeline, run.Script = nil, nil
 	for _, it := range items {
 		if it.fault != nil {
-			run.Timeline = append(run.Timeline, *it.fault)
+			entry, last := *it.fault, len(run.Timeline)-1
+			if entry.On == nil && (last < 0 || run.Timeline[last].At < entry.At) {
+				entry.FollowsPrevious = false // The entry that gave it its time has been removed.
+			}
+			run.Timeline = append(run.Timeline, entry)
 		} else {
 			run.Script = append(run.Script, *it.operation)
 		}

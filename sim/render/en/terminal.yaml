@@ -43,8 +43,6 @@ terminal.verdicts.linearizable: "linearizable so far"
 # Narration
 terminal.narration: "narration"
 terminal.question: "{{.Question}} (a: predict, n: reveal)"
-terminal.answer: "In fact: {{.Answer}}"
-terminal.prediction-and-answer: "You said: {{.Prediction}}. In fact: {{.Answer}}"
 
 # Menus, texts and prompts
 terminal.menu.crash: "crash which node?"

@@ -37,8 +37,6 @@ terminal.verdicts.linearizable: "到目前为止线性一致"
 # Narration
 terminal.narration: "讲解"
 terminal.question: "{{.Question}}（a：预测，n：揭晓）"
-terminal.answer: "实际上：{{.Answer}}"
-terminal.prediction-and-answer: "你的回答：{{.Prediction}}。实际上：{{.Answer}}"
 
 # Menus, texts and prompts
 terminal.menu.crash: "让哪个节点崩溃？"

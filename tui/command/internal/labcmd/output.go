@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/tui"
@@ -82,7 +83,7 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	for _, v := range verdicts {
 		isUnremarkable := v.AsExpected && v.Expected == string(verdict.Holds) && v.Detail.IsZero()
 		switch {
-		case !v.IsFeatured() && !l.Verbose:
+		case !v.IsFeatured() && (!l.Verbose || v.Property == property.Timeline):
 		case isUnremarkable && !v.IsFeatured() && v.Measured.IsZero():
 			otherNames[v.Status] = append(otherNames[v.Status], v.Property)
 		case isUnremarkable && v.Status == verdict.Holds && !v.Measured.IsZero() && !l.Verbose:

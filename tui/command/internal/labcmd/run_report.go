@@ -1,7 +1,6 @@
 package labcmd
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,7 +34,7 @@ const minListedWait = 100 * time.Millisecond
 // scenario's runs.
 func (l *lab) addRunOutputFlags(cmd *cobra.Command) {
 	l.AddLanguageFlag(cmd)
-	l.AddVerboseFlag(cmd, "every check, the protocol's routine events, a lesson's questions, and the measurements")
+	l.AddVerboseFlag(cmd, "every check, the protocol's routine events, the answers to a lesson's questions, and the measurements")
 }
 
 // printReport prints the title of a scenario, followed by the events and verdicts of each of its
@@ -83,7 +82,7 @@ func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 }
 
 // mainEvents filters the timeline of a simulated run down to what is shown without --verbose. It
-// drops the protocol's routine events and the quiz questions for students. It also drops commentary
+// drops the protocol's routine events and questions that offer no choices. It also drops commentary
 // that an earlier run of the same scenario has already shown at the same simulated time.
 func mainEvents(events []runner.Event, earlier []runner.Result) []runner.Event {
 	return slices.DeleteFunc(slices.Clone(events), func(event runner.Event) bool {
@@ -91,7 +90,7 @@ func mainEvents(events []runner.Event, earlier []runner.Result) []runner.Event {
 		if event.Kind == runner.NarrationEvent {
 			return slices.ContainsFunc(earlier, func(r runner.Result) bool { return slices.ContainsFunc(r.Events, isSame) })
 		}
-		return event.IsDetail || event.Kind == runner.QuestionEvent
+		return event.IsDetail || len(event.Choices) == 1
 	})
 }
 
@@ -116,7 +115,7 @@ func eventsWithClients(result *runner.Result) []runner.Event {
 				i18n.New("command.event.response", "Client", client, "Node", op.Node, "Request", request, "Response", op.DescribeResponse()))
 		}
 	}
-	slices.SortStableFunc(events, func(a, b runner.Event) int { return cmp.Compare(a.At, b.At) })
+	runner.SortEvents(&result.Run, events)
 	return events
 }
 
@@ -136,12 +135,17 @@ func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 		if event.Kind == runner.FaultEvent {
 			kind = l.Paint.Violated(kind)
 		}
-		if slices.Contains(cited, event.Step) {
+		if slices.Contains(cited, event.Step) && !event.IsNarration() {
 			event.Text = i18n.New("verdict.at-step", "Text", event.Text, "Step", i18n.Step(event.Step))
 		}
 		printRow(event.At, kind, event.Text)
-		if event.Answer != "" {
-			printRow(event.At, l.Text(i18n.New("command.kind.answer")), i18n.Plain(event.Answer))
+		for i, choice := range event.Choices {
+			if choice.Text != "" {
+				cli.PrintParagraph(l.Out, eventIndent, eventIndent+"   ", l.Text(i18n.New("timeline.choice", "Number", i+1, "Text", choice.Text)))
+			}
+		}
+		if event.Choices != nil && l.Verbose {
+			printRow(event.At, l.Text(i18n.New("command.kind.answer")), stepper.Stop{Choices: event.Choices}.Explain(0))
 		}
 	}
 }

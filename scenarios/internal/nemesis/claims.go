@@ -1,0 +1,209 @@
+package nemesis
+
+import (
+	"cmp"
+	"slices"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+)
+
+// Playback says how the timeline of a run was played: when each entry took place, and how far the
+// narration is true.
+type Playback struct {
+	// Firings holds one element for each entry of the timeline.
+	Firings []Firing
+	// ValidEntries is the number of entries at the start of the timeline that took place in order,
+	// with true claims. Later narration must not be shown.
+	ValidEntries int
+	// Failure says what is wrong with the entry after those, and what happened instead. It is zero
+	// if nothing is known to be wrong.
+	Failure i18n.Message
+	// FailureStep is the step from which the narration no longer fits the run, if Failure is set.
+	FailureStep uint64
+}
+
+// Playback returns how the timeline has been played, as far as that is known before the run's
+// properties are checked. Narration from the first entry that waits for a violation on is not valid
+// yet.
+func (n *Nemesis) Playback() Playback { return n.playback(false) }
+
+// CheckedPlayback returns how the timeline of a finished run was played, given the verdicts on the
+// run's properties.
+func (n *Nemesis) CheckedPlayback(verdicts []verdict.Verdict) Playback {
+	if s := n.sequence; s != nil {
+		s.violations = nil
+		for _, v := range verdicts {
+			if v.Status == verdict.Violated && v.Measured.IsZero() {
+				step := min(cmp.Or(v.Step, s.lastStep()), s.lastStep())
+				s.violations = append(s.violations, s.newEvent(spec.EventViolation, v.Property, step, eventFields{}))
+			}
+		}
+		slices.SortStableFunc(s.violations, func(a, b event) int { return cmp.Compare(a.step, b.step) })
+		s.fireAtViolations()
+	}
+	return n.playback(true)
+}
+
+// playback checks the entries of the timeline in order, up to the first that fails. isChecked says
+// whether the run's violations are known.
+func (n *Nemesis) playback(isChecked bool) Playback {
+	p, s := Playback{Firings: slices.Clone(n.firings)}, n.sequence
+	if s == nil { // Real processes cannot play an entry that depends on an event.
+		if p.ValidEntries = slices.Index(dependsOnEvent(n.run.Timeline), true); p.ValidEntries < 0 {
+			p.ValidEntries = len(n.run.Timeline)
+		}
+		return p
+	}
+	var since stepRange // since holds the steps after the previous narration, up to the latest.
+	for i := range s.entries {
+		entry, firing := &s.entries[i], p.Firings[i]
+		if !isChecked && entry.On != nil && entry.On.Violation != "" {
+			break
+		}
+		if entry.IsNarration() && firing.Step > since.last {
+			since = stepRange{since.last + 1, firing.Step}
+		}
+		failure := s.checkOrder(i)
+		if failure.IsZero() && entry.IsNarration() {
+			failure = s.checkClaims(i, since, isChecked)
+		}
+		if !failure.IsZero() {
+			p.Failure = i18n.New("timeline.failure", "Entry", entry.Summary(n.run), "Reason", failure)
+			p.FailureStep = max(firing.Step, s.stepBefore(i), 1)
+			break
+		}
+		p.ValidEntries++
+	}
+	return p
+}
+
+// stepRange holds the steps from first to last, inclusive.
+type stepRange struct{ first, last uint64 }
+
+// checkOrder says why entry i did not take place after the entry before it. It returns the zero
+// Message if it did.
+func (s *sequence) checkOrder(i int) i18n.Message {
+	entry, firing, before := &s.entries[i], s.nemesis.firings[i], s.stepBefore(i)
+	switch {
+	case !firing.HasFired && entry.On != nil && !s.hasCome(i):
+		first, _ := slices.BinarySearch(s.stepTimes, entry.At)
+		steps := stepRange{max(before, uint64(first)), s.lastStep()}
+		return i18n.New("timeline.never-came", "Event", entry.On.Notation(s.nemesis.run), "Step", steps.first, "Instead", s.describeInstead(entry.On, steps))
+	case !firing.HasFired:
+		return i18n.New("timeline.not-reached")
+	case firing.Step < before:
+		return i18n.New("timeline.too-early", "Time", entry.At, "Previous", s.nemesis.firings[i-1].Time)
+	}
+	return i18n.Message{}
+}
+
+// hasCome reports whether entry i is a fault whose event has come, and which now waits for a leader.
+func (s *sequence) hasCome(i int) bool {
+	return slices.ContainsFunc(s.nemesis.tasks, func(t task) bool { return t.entry == i+1 })
+}
+
+// checkClaims describes the first false claim of entry i, or returns the zero Message if all are
+// true. The claims about events refer to the given steps. Claims about violations are skipped
+// unless isChecked is true.
+func (s *sequence) checkClaims(i int, steps stepRange, isChecked bool) i18n.Message {
+	claims, run := &s.entries[i].Claims, s.nemesis.run
+	for k := range claims.Shows {
+		pattern := &claims.Shows[k]
+		if len(s.find(pattern, steps)) < max(pattern.Count, 1) && (isChecked || pattern.Violation == "") {
+			return i18n.New("timeline.not-shown", "Event", pattern.Notation(run), "First", steps.first, "Last", steps.last, "Instead", s.describeInstead(pattern, steps))
+		}
+	}
+	for k := range claims.Never {
+		if found := s.find(&claims.Never[k], steps); found != nil {
+			return i18n.New("timeline.happened", "Event", claims.Never[k].Notation(run), "Found", found[0].describe())
+		}
+	}
+	var failure i18n.Message
+	for _, check := range s.stateChecks[i] {
+		if check.step <= s.nemesis.firings[i].Step || len(s.stateChecks[i]) == 1 {
+			failure = check.failure
+		}
+	}
+	if failure.IsZero() {
+		return failure
+	}
+	return i18n.New("timeline.wrong-state", "Step", s.nemesis.firings[i].Step, "Difference", failure)
+}
+
+// eventsIn returns the events in the given steps that are of the same kind as pattern.
+func (s *sequence) eventsIn(pattern *spec.Event, steps stepRange) (events []event) {
+	kind, _ := pattern.Subject()
+	all := s.violations
+	if kind != spec.EventViolation {
+		all = s.events[s.firstEventOf(steps.first):]
+	}
+	for _, e := range all {
+		if e.kind == kind && steps.first <= e.step && e.step <= steps.last {
+			events = append(events, e)
+		}
+	}
+	return events
+}
+
+// find returns the events in the given steps that match pattern, or nil if there are none.
+func (s *sequence) find(pattern *spec.Event, steps stepRange) (found []event) {
+	for _, e := range s.eventsIn(pattern, steps) {
+		if slices.Contains(e.patterns, pattern) {
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+// maxEventsListed is the most events that the description of a failed timeline lists.
+const maxEventsListed = 3
+
+// describeInstead says what happened in place of the events that pattern asks for in the given
+// steps: too few of them, the same event at another step, or similar events.
+func (s *sequence) describeInstead(pattern *spec.Event, steps stepRange) i18n.Message {
+	if found := s.find(pattern, steps); found != nil {
+		return i18n.New("timeline.instead.only", "Events", describeEvents(found))
+	}
+	if later := s.find(pattern, stepRange{steps.last + 1, s.lastStep()}); later != nil {
+		return i18n.New("timeline.instead.later", "Step", later[0].step)
+	}
+	if earlier := s.find(pattern, stepRange{0, steps.last}); earlier != nil {
+		return i18n.New("timeline.instead.earlier", "Step", earlier[len(earlier)-1].step)
+	}
+	var similar []event
+	var names []string
+	for _, e := range s.eventsIn(pattern, steps) {
+		if hasSubject(pattern, e.kind, e.name) {
+			similar = append(similar, e)
+		} else if !slices.Contains(names, e.name) {
+			names = append(names, e.name)
+		}
+	}
+	kind, _ := pattern.Subject()
+	switch {
+	case similar != nil:
+		return i18n.New("timeline.instead.only", "Events", describeEvents(similar))
+	case names != nil:
+		return i18n.New("timeline.instead.others", "Kind", string(kind), "Names", i18n.List(names...))
+	}
+	return i18n.New("timeline.instead.nothing", "Kind", string(kind))
+}
+
+// describeEvents lists the first few of the given events.
+func describeEvents(events []event) i18n.Message {
+	var listed []i18n.Message
+	for _, e := range events[:min(len(events), maxEventsListed)] {
+		listed = append(listed, e.describe())
+	}
+	if len(events) > maxEventsListed {
+		listed = append(listed, i18n.Plain("…"))
+	}
+	return i18n.List(listed...)
+}
+
+// describe returns the event with its fields and its step.
+func (e *event) describe() i18n.Message {
+	return i18n.New("timeline.event", "Event", e.detail, "Step", e.step)
+}

@@ -1,0 +1,286 @@
+package nemesis
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/record"
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+)
+
+// event is one thing that happened in a run, in the terms in which a timeline describes events.
+type event struct {
+	kind spec.EventKind
+	// name is the message type, note kind, timer, node, client or property that the event is about.
+	name string
+	step uint64
+	// patterns holds the events of the timeline that this one matches.
+	patterns []*spec.Event
+	// detail shows the event with its fields. It is set only if the timeline mentions an event of
+	// the same kind and name.
+	detail string
+	// isUsed is true once no further entry may wait for this event.
+	isUsed bool
+}
+
+// eventFields holds the properties of an event that a timeline can ask for, besides its kind and
+// name.
+type eventFields struct {
+	node, from, to protocols.NodeID
+	message        protocols.Message
+	note           *protocols.Note
+	operation      string
+	outcome        string
+	// value is the value of an operation or a note.
+	value string
+}
+
+// sentMessage is a message in flight whose loss the timeline may ask about.
+type sentMessage struct {
+	sim.PacketRef
+	message protocols.Message
+}
+
+// eventRecorder turns the steps of a run into events, and notes which events of the timeline each
+// matches.
+type eventRecorder struct {
+	narrator *narrate.Narrator
+	// patterns holds all events that the timeline waits for or makes claims about.
+	patterns []*spec.Event
+	// events holds the events so far. Within a step, the event that caused it comes first.
+	events []event
+	// stepTimes[i] is the time of step i. Step 0 is the start of the run.
+	stepTimes []time.Duration
+	inFlight  []sentMessage
+}
+
+// newEventRecorder returns a recorder for the events that a run's timeline mentions.
+func newEventRecorder(run *spec.Run, setup *sim.Setup) *eventRecorder {
+	r := &eventRecorder{narrator: narrate.Of(setup), stepTimes: []time.Duration{0}}
+	r.narrator.MaxValueLength = 0
+	for i := range run.Timeline {
+		entry := &run.Timeline[i]
+		if entry.On != nil {
+			r.patterns = append(r.patterns, entry.On)
+		}
+		for _, claimed := range [][]spec.Event{entry.Claims.Shows, entry.Claims.Never} {
+			for k := range claimed {
+				r.patterns = append(r.patterns, &claimed[k])
+			}
+		}
+	}
+	return r
+}
+
+// lastStep returns the number of the latest step that r has recorded.
+func (r *eventRecorder) lastStep() uint64 { return uint64(len(r.stepTimes) - 1) }
+
+// firstEventOf returns the index in r.events of the first event at or after the given step.
+func (r *eventRecorder) firstEventOf(step uint64) int {
+	i, _ := slices.BinarySearchFunc(r.events, step, func(e event, step uint64) int { return cmp.Compare(e.step, step) })
+	return i
+}
+
+// recordStep appends the events of a step that has just happened.
+func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
+	r.stepTimes = append(r.stepTimes, step.Time)
+	node := step.Node
+	switch e := step.Event.(type) {
+	case protocols.Received:
+		r.add(spec.EventReceive, narrate.TypeName(e.Message), eventFields{node: node, from: e.From, to: node, message: e.Message})
+		r.inFlight = slices.DeleteFunc(r.inFlight, func(m sentMessage) bool { return m.ID == step.Choice.ID })
+	case protocols.TimerFired:
+		r.add(spec.EventTimer, e.Timer.Name, eventFields{node: node})
+	case protocols.Persisted:
+		r.add(spec.EventFsync, r.narrator.NodeName(node), eventFields{})
+	case protocols.Recovered:
+		if step.Number > uint64(len(w.Nodes)) { // The first steps boot the nodes.
+			r.add(spec.EventRestart, r.narrator.NodeName(node), eventFields{})
+		}
+	}
+	if step.Stopped != 0 && step.Refusal == "" {
+		r.add(spec.EventCrash, r.narrator.NodeName(step.Stopped), eventFields{})
+	}
+	r.recordClient(&step.Client)
+	r.recordEffects(step)
+	r.inFlight = slices.DeleteFunc(r.inFlight, func(m sentMessage) bool {
+		_, isInFlight := w.Network.Link(m.From, m.To).Index(m.ID)
+		if !isInFlight {
+			r.addLoss(m)
+		}
+		return !isInFlight
+	})
+}
+
+// recordClient appends the events for the start and the end of a client's operation.
+func (r *eventRecorder) recordClient(c *sim.ClientStep) {
+	switch c.Command.(type) {
+	case nil, protocols.Reconfigure, protocols.TransferLeadership: // The last two come from the operator.
+		return
+	}
+	var op history.Operation
+	record.SetRequest(&op, c.Command)
+	client := r.narrator.ClientName(c.Client)
+	fields := eventFields{operation: string(record.KindOf(&op)), value: op.In.Text}
+	if c.Invoked {
+		r.add(spec.EventInvoke, client, fields)
+	}
+	if c.Returned {
+		if c.Outcome == sim.OK && record.SetResponse(&op, c.Result) && op.Out.Present {
+			fields.value = op.Out.Text
+		}
+		fields.outcome = string(c.Outcome)
+		r.add(spec.EventReturn, client, fields)
+	}
+}
+
+// recordEffects appends the events for what a node did in a step: its messages, notes and
+// truncations.
+func (r *eventRecorder) recordEffects(step *sim.Step) {
+	packets := slices.Clone(step.Sent)
+	for _, effect := range step.Effects {
+		switch e := effect.(type) {
+		case protocols.Send:
+			name := narrate.TypeName(e.Message)
+			r.add(spec.EventSend, name, eventFields{node: step.Node, from: step.Node, to: e.To, message: e.Message})
+			sent := sentMessage{sim.PacketRef{From: step.Node, To: e.To}, e.Message}
+			i := slices.IndexFunc(packets, func(p sim.PacketRef) bool { return !p.Marker && p.To == e.To })
+			if i < 0 {
+				r.addLoss(sent)
+				continue
+			}
+			sent.ID, packets = packets[i].ID, slices.Delete(packets, i, i+1)
+			if r.isMentioned(spec.EventLose, name) {
+				r.inFlight = append(r.inFlight, sent)
+			}
+		case protocols.Note:
+			r.add(spec.EventNote, string(e.Kind), eventFields{node: step.Node, note: &e})
+		case protocols.Persist:
+			if slices.ContainsFunc(e.Writes, func(w protocols.Write) bool { _, is := w.(protocols.Truncate); return is }) {
+				r.add(spec.EventTruncate, r.narrator.NodeName(step.Node), eventFields{})
+			}
+		}
+	}
+}
+
+// addLoss appends the event that the network has lost the message m.
+func (r *eventRecorder) addLoss(m sentMessage) {
+	r.add(spec.EventLose, narrate.TypeName(m.message), eventFields{node: m.To, from: m.From, to: m.To, message: m.message})
+}
+
+// add appends an event of the latest step.
+func (r *eventRecorder) add(kind spec.EventKind, name string, fields eventFields) {
+	r.events = append(r.events, r.newEvent(kind, name, r.lastStep(), fields))
+}
+
+// newEvent returns an event, with the events of the timeline that it matches.
+func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, fields eventFields) event {
+	e := event{kind: kind, name: name, step: step}
+	if !r.isMentioned(kind, name) {
+		return e
+	}
+	if fields.note != nil && fields.note.Value != nil {
+		fields.value = r.narrator.Value(fields.note.Value)
+	}
+	e.detail = r.describe(kind, name, &fields)
+	for _, pattern := range r.patterns {
+		if hasSubject(pattern, kind, name) && r.matches(pattern, &fields) {
+			e.patterns = append(e.patterns, pattern)
+		}
+	}
+	return e
+}
+
+// isMentioned reports whether the timeline mentions events of the given kind and name.
+func (r *eventRecorder) isMentioned(kind spec.EventKind, name string) bool {
+	return slices.ContainsFunc(r.patterns, func(p *spec.Event) bool { return hasSubject(p, kind, name) })
+}
+
+// hasSubject reports whether pattern is about events of the given kind and name.
+func hasSubject(pattern *spec.Event, kind spec.EventKind, name string) bool {
+	wantedKind, wantedName := pattern.Subject()
+	return wantedKind == kind && (wantedName == name || wantedName == spec.AnyName)
+}
+
+// matches reports whether an event with the given fields meets all restrictions of the pattern p.
+func (r *eventRecorder) matches(p *spec.Event, f *eventFields) bool {
+	for path, want := range p.With {
+		if !containsWords(r.fieldText(f.message, path), want) {
+			return false
+		}
+	}
+	if note := f.note; note != nil {
+		return isZeroOr(p.Node, f.node) && strings.Contains(note.Text, p.Text) && isZeroOr(p.Term, display.Term(note.Term)) &&
+			isZeroOr(p.Slot, display.Slot(note.Slot)) && (p.Value == nil || containsWords(f.value, *p.Value))
+	}
+	return isZeroOr(p.Node, f.node) && isZeroOr(p.From, f.from) && isZeroOr(p.To, f.to) && isZeroOr(p.Outcome, f.outcome) &&
+		(p.Operation == spec.AnyOperation || isZeroOr(string(p.Operation), f.operation)) && (p.Value == nil || *p.Value == f.value)
+}
+
+// isZeroOr reports whether want, a restriction, is absent or equal to got.
+func isZeroOr[T comparable](want, got T) bool {
+	var zero T
+	return want == zero || want == got
+}
+
+// fieldText formats the field of a message that a path such as "Vote.Ballot" names. It returns ""
+// if the message has no such field.
+func (r *eventRecorder) fieldText(message protocols.Message, path string) string {
+	v := reflect.ValueOf(message)
+	for name := range strings.SplitSeq(path, ".") {
+		if v = reflect.Indirect(v); v.Kind() != reflect.Struct {
+			return ""
+		}
+		if v = v.FieldByName(name); !v.IsValid() {
+			return ""
+		}
+	}
+	return r.narrator.Value(v.Interface())
+}
+
+// containsWords reports whether text equals want, or contains it as whole words. For example,
+// "write x=A" contains "A" and "x=A", but "1.12" does not contain "1.1" or "1".
+func containsWords(text, want string) bool {
+	isSeparator := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(".:-_", r)
+	}
+	words := func(s string) string { return " " + strings.Join(strings.FieldsFunc(s, isSeparator), " ") + " " }
+	return text == want || strings.TrimSpace(words(want)) != "" && strings.Contains(words(text), words(want))
+}
+
+// describe formats an event in the notation of a timeline, for an error message.
+func (r *eventRecorder) describe(kind spec.EventKind, name string, f *eventFields) string {
+	text, nodeName := fmt.Sprintf("%s: %s", kind, name), r.narrator.NodeName
+	switch {
+	case f.message != nil:
+		text = fmt.Sprintf("%s: %s, from: %s, to: %s", kind, r.narrator.Value(f.message), nodeName(f.from), nodeName(f.to))
+	case f.node != 0:
+		text += ", node: " + nodeName(f.node)
+	}
+	add := func(key, value string) {
+		if value != "" && value != "0" {
+			text += ", " + key + ": " + value
+		}
+	}
+	if f.note != nil {
+		add("text", f.note.Text)
+		add("term", display.Term(f.note.Term))
+		add("slot", display.Slot(f.note.Slot))
+	}
+	add("operation", f.operation)
+	add("outcome", f.outcome)
+	if f.value != "" {
+		text += ", value: " + f.value
+	}
+	return "{" + text + "}"
+}

@@ -1,0 +1,304 @@
+package spec
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols"
+)
+
+// Event describes something that can happen in a run, such as the arrival of a message. An entry of
+// the timeline can wait for an event, and narration can claim that an event did or did not happen.
+// Exactly one of the fields from Send to Violation is set. The other fields, where not zero,
+// restrict which events match.
+type Event struct {
+	// Send is the type of a message that a node sends, such as Prepare.
+	Send string `yaml:"send,omitempty" as:"name"`
+	// Receive is the type of a message that a node receives.
+	Receive string `yaml:"receive,omitempty" as:"name"`
+	// Lose is the type of a message that the network loses.
+	Lose string `yaml:"lose,omitempty" as:"name"`
+	// Note is the kind of a milestone that a node reports, such as leading or chosen.
+	Note string `yaml:"note,omitempty" as:"name"`
+	// Timer is the name of a timer that fires.
+	Timer string `yaml:"timer,omitempty"`
+	// Truncate is the node that removes the end of its log, or `any`.
+	Truncate string `yaml:"truncate,omitempty" as:"name"`
+	// Fsync is the node whose fsync completes, or `any`.
+	Fsync string `yaml:"fsync,omitempty" as:"name"`
+	// Crash is the node that crashes, or `any`.
+	Crash string `yaml:"crash,omitempty" as:"name"`
+	// Restart is the node that starts again after a crash, or `any`.
+	Restart string `yaml:"restart,omitempty" as:"name"`
+	// Invoke is the client that begins an operation, or `any`.
+	Invoke string `yaml:"invoke,omitempty" as:"name"`
+	// Return is the client whose operation ends, or `any`.
+	Return string `yaml:"return,omitempty" as:"name"`
+	// Violation is the property that becomes violated, or `any`. Only narration can wait for it.
+	Violation string `yaml:"violation,omitempty" as:"name"`
+
+	// Node is the node at which the event happens. That is the sender for `send`, and the receiver
+	// for `receive` and `lose`.
+	Node protocols.NodeID `yaml:"node,omitempty"`
+	// From is the sender of the message.
+	From protocols.NodeID `yaml:"from,omitempty"`
+	// To is the receiver of the message.
+	To protocols.NodeID `yaml:"to,omitempty"`
+	// With gives fields of the message as `quorumlab step` prints them, such as {Ballot: 1.1}. Whole
+	// words of a longer text suffice. Outer.Inner names a field of a field.
+	With map[string]string `yaml:"with,omitempty"`
+	// Text is a substring that the note's text must contain.
+	Text string `yaml:"text,omitempty"`
+	// Term is the note's term, epoch or ballot, such as 2 or 1.1.
+	Term string `yaml:"term,omitempty"`
+	// Slot is the note's log index, zxid or transaction, such as 3 or "1:2".
+	Slot string `yaml:"slot,omitempty"`
+	// Operation is the kind of the client's operation, such as read or write.
+	Operation OperationKind `yaml:"operation,omitempty"`
+	// Outcome is ok, fail (certainly not executed) or info (unknown).
+	Outcome string `yaml:"outcome,omitempty" as:"ok|fail|info"`
+	// Value is the value that the operation wrote or read, or whole words of the note's value.
+	Value *string `yaml:"value,omitempty"`
+	// Count selects the nth such event in `on`, and requires at least n of them in `shows`.
+	// Default 1.
+	Count int `yaml:"count,omitempty" above0:"a count"`
+}
+
+// EventKind is the YAML key that says what kind of thing an Event is, such as "send".
+type EventKind string
+
+// The kinds of event for which an entry of a timeline can wait.
+const (
+	EventSend      EventKind = "send"
+	EventReceive   EventKind = "receive"
+	EventLose      EventKind = "lose"
+	EventNote      EventKind = "note"
+	EventTimer     EventKind = "timer"
+	EventTruncate  EventKind = "truncate"
+	EventFsync     EventKind = "fsync"
+	EventCrash     EventKind = "crash"
+	EventRestart   EventKind = "restart"
+	EventInvoke    EventKind = "invoke"
+	EventReturn    EventKind = "return"
+	EventViolation EventKind = "violation"
+)
+
+// AnyName stands for every node, client or property in an Event.
+const AnyName = "any"
+
+// eventForms lists each kind of event with the further YAML keys that it accepts, besides `count`.
+var eventForms = []form{
+	{string(EventSend), messageKeys},
+	{string(EventReceive), messageKeys},
+	{string(EventLose), messageKeys},
+	{string(EventNote), []string{"node", "text", "term", "slot", "value"}},
+	{string(EventTimer), []string{"node"}},
+	{string(EventTruncate), nil},
+	{string(EventFsync), nil},
+	{string(EventCrash), nil},
+	{string(EventRestart), nil},
+	{string(EventInvoke), []string{"operation", "value"}},
+	{string(EventReturn), []string{"operation", "outcome", "value"}},
+	{string(EventViolation), nil},
+}
+
+// messageKeys lists the YAML keys that restrict an event about a message.
+var messageKeys = []string{"node", "from", "to", "with"}
+
+// Subject returns the kind of the event and the name that follows its key, such as "send" and
+// "Prepare".
+func (e *Event) Subject() (kind EventKind, name string) {
+	names := []string{e.Send, e.Receive, e.Lose, e.Note, e.Timer, e.Truncate, e.Fsync, e.Crash, e.Restart, e.Invoke, e.Return, e.Violation}
+	for i, name := range names { // The names are in the order of eventForms.
+		if name != "" {
+			return EventKind(eventForms[i].key), name
+		}
+	}
+	return "", ""
+}
+
+// Notation formats the event as a scenario file would have it, such as "{send: Prepare, from: n1}".
+// run supplies the names of the nodes.
+func (e *Event) Notation(run *Run) string {
+	return encoder{fieldCache{}, run}.encodeStructs(e).notation()
+}
+
+// decode reads an event from the YAML mapping t. It rejects keys that do not fit the kind of event,
+// and names that the run does not have.
+func (e *Event) decode(d *decoder, t *tree) {
+	f, ok := d.chooseForm(t, eventForms)
+	if !ok {
+		return
+	}
+	options, _ := f.fields.([]string)
+	before := len(d.problems)
+	d.rejectUnknownKeys(t, "key", slices.Concat([]string{f.key}, options, []string{"count"}))
+	if len(d.problems) > before || !d.decodeStructs(t, e) {
+		return
+	}
+	kind, name := e.Subject()
+	where := child(t, f.key).position
+	switch kind {
+	case "":
+		d.fail(where, "an empty text", "a name", "")
+	case EventSend, EventReceive, EventLose:
+		d.validateMessage(where, name, child(t, "with"))
+	case EventNote:
+		d.validateNoteKind(t, f.key, protocols.NoteKind(name))
+	case EventTruncate, EventFsync, EventCrash, EventRestart:
+		d.validateNameOrAny(where, "node", name, d.run.Cluster.Names())
+	case EventInvoke, EventReturn:
+		d.validateNameOrAny(where, "client", name, namesOf(d.run.Clients, func(c Client) string { return c.Name }))
+	case EventViolation:
+		d.validateNameOrAny(where, "property", name, d.propertyNames())
+	}
+}
+
+// validateNameOrAny reports an error at where unless name is AnyName or one of knownNames. noun says
+// what the name stands for, such as "node".
+func (d *decoder) validateNameOrAny(where position, noun, name string, knownNames []string) {
+	if name != AnyName && !slices.Contains(knownNames, name) {
+		d.failUnknown(where, noun, name, append(knownNames, AnyName))
+	}
+}
+
+// validateMessage reports an error if the protocol has no type of the given name, or if that type
+// lacks a field that the YAML mapping `with` names. with may be nil.
+func (d *decoder) validateMessage(where position, name string, with *tree) {
+	var known []string
+	var types []reflect.Type // Types of different packages may share a name.
+	for _, value := range d.protocol.Types {
+		t := withoutPointer(reflect.TypeOf(value))
+		if known = append(known, t.Name()); t.Name() == name {
+			types = append(types, t)
+		}
+	}
+	slices.Sort(known)
+	if types == nil && d.protocol.Name != "" {
+		d.failUnknown(where, "message type", name, slices.Compact(known))
+	}
+	if types == nil || with == nil {
+		return
+	}
+	var fields []string
+	for _, t := range types {
+		fields = appendFieldPaths(fields, t, "")
+	}
+	slices.Sort(fields)
+	if len(fields) == 0 {
+		d.report(with.position, "the message "+name+" has no fields", "")
+		return
+	}
+	d.rejectUnknownKeys(with, "field", slices.Compact(fields))
+}
+
+// maxFieldDepth is the most names that a path to a field of a message may have, as in A.B.C.
+const maxFieldDepth = 3
+
+// appendFieldPaths appends to paths the names of the fields of t, and of their fields in turn, as
+// in "Vote.Ballot". Each path begins with prefix.
+func appendFieldPaths(paths []string, t reflect.Type, prefix string) []string {
+	if t = withoutPointer(t); t.Kind() != reflect.Struct || strings.Count(prefix, ".") == maxFieldDepth {
+		return paths
+	}
+	for _, f := range reflect.VisibleFields(t) {
+		if f.IsExported() {
+			paths = appendFieldPaths(append(paths, prefix+f.Name), f.Type, prefix+f.Name+".")
+		}
+	}
+	return paths
+}
+
+// withoutPointer returns the type that t points to, or t if it is not a pointer.
+func withoutPointer(t reflect.Type) reflect.Type {
+	if t.Kind() == reflect.Pointer {
+		return t.Elem()
+	}
+	return t
+}
+
+// Claims holds what a line of narration or a question says about the run. A false claim violates
+// the verdict `timeline`.
+type Claims struct {
+	// Shows lists events that happened after the previous narration or question, up to this one.
+	Shows []Event `yaml:"shows,omitempty" as:"several"`
+	// Never lists events that did not happen after the previous narration or question, up to this one.
+	Never []Event `yaml:"never,omitempty" as:"several"`
+	// State says, by node name, what the picture of the cluster shows at this point.
+	State map[string]NodeState `yaml:"state,omitempty"`
+	// Explains marks narration that only explains, and does not say that anything happens.
+	Explains bool `yaml:"explains,omitempty"`
+}
+
+// HasClaims reports whether c says anything about the run that can be checked.
+func (c *Claims) HasClaims() bool { return len(c.Shows)+len(c.Never)+len(c.State) > 0 }
+
+// NodeState is a claim about what the picture of a run shows of one node. Fields that are zero
+// claim nothing.
+type NodeState struct {
+	// Status is up, down or paused.
+	Status string `yaml:"status,omitempty" as:"up|down|paused"`
+	// Role is the node's role in English, such as leader or acceptor.
+	Role string `yaml:"role,omitempty"`
+	// Term is the node's term or epoch, or the ballot that it has promised, such as 2 or 1.1.
+	Term string `yaml:"term,omitempty"`
+	// Log lists all cells of the node's log, such as [no-op, A]. Whole words of a cell suffice, so
+	// A stands for x=A.
+	Log []string `yaml:"log,omitempty"`
+	// Terms lists the term, epoch or ballot of each cell of the log, such as [1, 1, 2].
+	Terms []string `yaml:"terms,omitempty"`
+	// Committed is the number of cells of the log that the node knows to be committed.
+	Committed *int `yaml:"committed,omitempty"`
+	// Facts gives values that the picture shows in place of a log, such as {x: A} for a key.
+	Facts map[string]string `yaml:"facts,omitempty"`
+}
+
+// validate checks the claims in the YAML mapping t, an entry of the timeline.
+func (c *Claims) validate(d *decoder, t *tree) {
+	if state := child(t, "state"); state != nil {
+		d.validateKeys(state, "node", d.run.Cluster.Names())
+	}
+	if slices.ContainsFunc(c.Never, func(e Event) bool { return e.Count != 0 }) {
+		d.report(t.at("never"), "an event in `never` cannot have a `count`", "")
+	}
+}
+
+// IsAnchored reports whether the run's timeline is tied to events, and not only to times: some entry
+// waits for the one before it, or has Claims. Such a timeline is played in the order of its list,
+// and has the verdict `timeline`.
+func (r *Run) IsAnchored() bool { return slices.ContainsFunc(r.Timeline, isAnchored) }
+
+// isAnchored reports whether an entry waits for the one before it, or has Claims.
+func isAnchored(e Entry) bool { return e.FollowsPrevious || e.Claims.HasClaims() || e.Claims.Explains }
+
+// orderEntries gives each entry that follows its predecessor the earliest time at which it can take
+// place. It reports entries that cannot be played in the order of the list. items[i] is the YAML
+// from which entries[i] was decoded.
+func (d *decoder) orderEntries(entries []Entry, items []*tree) {
+	var previous Entry
+	isAfterViolation := false
+	for i := range entries {
+		e, t := &entries[i], items[i]
+		if i == 0 && e.FollowsPrevious && e.On == nil && !e.IsNarration() {
+			d.failIfResolving(t.position, "no `at`", "the key \"at\" or \"on\", because no entry comes before this one", "")
+		}
+		if t.entry("at") == nil { // This includes a crash that waits for an fsync.
+			e.FollowsPrevious = true
+		}
+		if e.FollowsPrevious {
+			e.At = max(e.At, previous.At)
+		} else if e.At < previous.At {
+			d.failIfResolving(child(t, "at").position, e.At.String(), "a time from "+previous.At.String()+" on",
+				"a timeline that waits for events is played in the order of its list")
+		}
+		isAfterViolation = e.FollowsPrevious && (isAfterViolation || e.On != nil && e.On.Violation != "")
+		if isAfterViolation && !e.IsNarration() {
+			d.report(t.position, "only narration can wait for a violation, which is known only after the run", "give this entry an `at` and no `on`")
+		}
+		if disk, _ := e.Action.(DiskFault); disk.Older > 0 && e.FollowsPrevious {
+			d.report(t.at("older"), "`older` needs a fixed time", "give this entry an `at` and no `on`")
+		}
+		previous = *e
+	}
+}
