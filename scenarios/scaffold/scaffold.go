@@ -3,18 +3,14 @@
 package scaffold
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"go/doc"
 	"go/format"
 	"go/token"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -30,7 +26,7 @@ type Module struct {
 	Dir string
 	// LabPath is the path of quorumlab's Go module.
 	LabPath string
-	// LabDir is the folder of quorumlab's source, or "" to search for it.
+	// LabDir is the absolute path of quorumlab's source.
 	LabDir string
 	// TakenNames holds the names of the existing protocols, models and scenarios.
 	TakenNames []string
@@ -54,8 +50,8 @@ func main() { command.Main(skeleton.Protocol()) }
 
 // Files returns the contents of the module's files, by their paths relative to m.Dir. It writes
 // nothing. It returns an error with a hint if the name is malformed or taken, if m.Dir is not empty,
-// or if quorumlab's source cannot be found.
-func (m Module) Files(ctx context.Context) (map[string][]byte, error) {
+// or if quorumlab's source cannot be read.
+func (m Module) Files() (map[string][]byte, error) {
 	if err := m.checkName(); err != nil {
 		return nil, err
 	}
@@ -64,7 +60,7 @@ func (m Module) Files(ctx context.Context) (map[string][]byte, error) {
 	}
 	name, pkg := m.Name, m.Package()
 	module := "example.com/" + name + "-lab" // The suffix keeps `go build` from naming the program like the package's folder.
-	files, err := m.dependencyFiles(ctx, module)
+	files, err := m.dependencyFiles(module)
 	if err != nil {
 		return nil, err
 	}
@@ -109,24 +105,16 @@ func (m Module) checkName() error {
 // dependencyFiles returns the contents of go.mod and go.sum, by file name, for the new module with
 // the path module. The files copy quorumlab's own requirements, so that the module builds without
 // `go mod tidy`.
-func (m Module) dependencyFiles(ctx context.Context, module string) (map[string][]byte, error) {
-	checkout := m.LabDir
-	if checkout == "" {
-		checkout = m.findCheckout(ctx)
-	}
-	mod, err := os.ReadFile(filepath.Join(checkout, "go.mod"))
-	requires, isLab := strings.CutPrefix(string(mod), "module "+m.LabPath+"\n")
-	if err != nil || !isLab {
-		return nil, fmt.Errorf("quorumlab's source is not in %s\n  hint: name its folder with --lab", cmp.Or(checkout, "this folder"))
-	}
-	sum, err := os.ReadFile(filepath.Join(checkout, "go.sum"))
+func (m Module) dependencyFiles(module string) (map[string][]byte, error) {
+	mod, err := os.ReadFile(filepath.Join(m.LabDir, "go.mod"))
 	if err != nil {
 		return nil, err
 	}
-	to, err := filepath.Abs(checkout)
+	sum, err := os.ReadFile(filepath.Join(m.LabDir, "go.sum"))
 	if err != nil {
 		return nil, err
 	}
+	requires, to := strings.TrimPrefix(string(mod), "module "+m.LabPath+"\n"), m.LabDir
 	if from, _ := filepath.Abs(m.Dir); filepath.Dir(from) == to { // A relative path survives moving the checkout.
 		to = ".."
 	}
@@ -135,16 +123,4 @@ func (m Module) dependencyFiles(ctx context.Context, module string) (map[string]
 		"go.mod": fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => %[4]q\n", module, requires, m.LabPath, filepath.ToSlash(to)),
 		"go.sum": sum,
 	}, nil
-}
-
-// findCheckout returns the folder of quorumlab's source. It asks the go command first, and then
-// uses the path from which this file was compiled. It returns "" if neither is known.
-func (m Module) findCheckout(ctx context.Context) string {
-	if out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", m.LabPath).Output(); err == nil {
-		return strings.TrimSpace(string(out))
-	}
-	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) {
-		return filepath.Join(filepath.Dir(file), "..", "..")
-	}
-	return ""
 }

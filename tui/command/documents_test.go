@@ -10,6 +10,8 @@ package command
 //	yaml     The block is a whole scenario, which is run, or an excerpt like a go block.
 //	text     The block is a diagram, and is not checked.
 //
+// The tutorial's blocks build on each other, and are checked by TestTutorial instead.
+//
 // Outside the blocks, relative links must lead somewhere, and the paths and Go identifiers that a
 // README.md has in backticks must exist.
 
@@ -54,10 +56,11 @@ type document struct {
 
 // fencedBlock is a block of a document between two lines of three backticks.
 type fencedBlock struct {
-	kind   string // kind is the word after the opening backticks.
-	line   int    // line is the number of the line with the opening backticks.
-	source string // source is the file of which the block is an excerpt, or "".
-	lines  []string
+	kind      string // kind is the word after the opening backticks.
+	line      int    // line is the number of the line with the opening backticks.
+	directive string // directive is the first word of the comment before the block: from, file or edit.
+	source    string // source is the file that this comment names, or "".
+	lines     []string
 }
 
 // TestDocuments runs the commands, and checks the code, links and names, of every document. It is
@@ -78,6 +81,9 @@ func TestDocuments(t *testing.T) {
 			repo.checkLinks(t, file, doc.prose)
 			if path.Base(file) == "README.md" { // The reference of settings quotes ZooKeeper's names.
 				repo.checkNames(t, doc.prose)
+			}
+			if path.Dir(file) == tutorialFolder {
+				return
 			}
 			for _, block := range doc.blocks {
 				t.Run("line "+strconv.Itoa(block.line), func(t *testing.T) { repo.checkBlock(t, block) })
@@ -135,7 +141,7 @@ func (r *repository) read(t *testing.T, file string) string {
 	return string(data)
 }
 
-var sourceComment = regexp.MustCompile(`^<!-- from (\S+) -->$`)
+var sourceComment = regexp.MustCompile(`^<!-- (from|file|edit) (\S+) -->$`)
 
 // parseDocument separates the fenced blocks of a Markdown text from its prose.
 func parseDocument(t *testing.T, text string) document {
@@ -149,7 +155,7 @@ func parseDocument(t *testing.T, text string) document {
 		case isFence && open == nil:
 			open = &fencedBlock{kind: kind, line: i + 1}
 			if match := sourceComment.FindStringSubmatch(previous); match != nil {
-				open.source = match[1]
+				open.directive, open.source = match[1], match[2]
 			}
 		case isFence:
 			doc.blocks, open = append(doc.blocks, *open), nil
@@ -233,7 +239,7 @@ func (r *repository) checkBlock(t *testing.T, block fencedBlock) {
 	t.Chdir(t.TempDir())
 	switch {
 	case block.kind == "text":
-	case block.source != "":
+	case block.directive == "from":
 		r.checkExcerpt(t, block)
 	case block.kind == "go":
 		t.Error("a go block needs the comment <!-- from PATH --> on the line before it")
@@ -247,7 +253,7 @@ func (r *repository) checkBlock(t *testing.T, block fencedBlock) {
 			r.runCommand(t, line)
 		}
 	case block.kind == "console":
-		r.checkTranscript(t, block.lines)
+		checkTranscript(t, block.lines, func(line string) (string, bool) { return r.runCommand(t, line), false })
 	default:
 		t.Errorf("a block of kind %q cannot be checked; use sh, console, go, yaml or text", block.kind)
 	}
@@ -266,8 +272,8 @@ func (r *repository) checkExcerpt(t *testing.T, block fencedBlock) {
 }
 
 // checkTranscript runs the commands of a console block, and looks for the other lines in the output
-// of the command above them.
-func (r *repository) checkTranscript(t *testing.T, lines []string) {
+// of the command above them. run executes a command, or reports that it leaves that to the long run.
+func checkTranscript(t *testing.T, lines []string, run func(line string) (output string, isSkipped bool)) {
 	t.Helper()
 	entries := strings.Split("\n"+strings.Join(lines, "\n"), "\n$ ")
 	if entries[0] != "" {
@@ -275,7 +281,10 @@ func (r *repository) checkTranscript(t *testing.T, lines []string) {
 	}
 	for _, entry := range entries[1:] {
 		command, shown, _ := strings.Cut(entry, "\n")
-		output := r.runCommand(t, command)
+		output, isSkipped := run(command)
+		if isSkipped {
+			continue
+		}
 		if part, isMissing := findMissingPart(output, strings.Split(strings.ReplaceAll(shown, "…", "\n"), "\n")); isMissing {
 			t.Errorf("%s does not print\n%s\nIt prints:\n%s", command, part, output)
 		}
@@ -340,19 +349,23 @@ func (r *repository) runCommand(t *testing.T, line string) (output string) {
 		}
 		return ""
 	}
-	want := "0"
-	if match := exitComment.FindStringSubmatch(comment); match != nil {
-		want = match[1]
-	}
 	if args[0] == "new" { // A reader is in the checkout, where the command finds the source by itself.
 		args = append(args, "--lab", r.root)
 	}
 	r.copyInputFiles(t, args)
 	stdout, stderr, code := quorumlab(t, args...)
-	if strconv.Itoa(code) != want {
-		t.Fatalf("%s: exit code %d, want %s\n%s%s", line, code, want, stdout, stderr)
+	if want := expectedExitCode(comment); code != want {
+		t.Fatalf("%s: exit code %d, want %d\n%s%s", line, code, want, stdout, stderr)
 	}
 	return stdout + stderr
+}
+
+// expectedExitCode returns N if the comment of a command begins with "exits N", and otherwise 0.
+func expectedExitCode(comment string) (code int) {
+	if match := exitComment.FindStringSubmatch(comment); match != nil {
+		code, _ = strconv.Atoi(match[1])
+	}
+	return code
 }
 
 // parseCommandLine returns an error if the program would refuse the command's name, its flags or

@@ -116,6 +116,7 @@ scenarios/...: protocols/... network sim sim/narrate sim/trace checker/... scena
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
+reports/guides: reports/site github.com/yuin/goldmark
 reports/...: protocols/... network sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2

@@ -94,9 +94,10 @@ func (a *app) printClusterIntro(dir string) error {
 	for _, node := range layout.Nodes {
 		fmt.Fprintf(a.Out, "n%d  clients %s%s  admin http://%s\n", node.ID, scheme, node.Clients, node.Admin)
 	}
-	a.Hint("try:\n" + try + "  quorumlab cluster status\n" +
+	try += "  quorumlab cluster status\n" +
 		"  quorumlab cluster crash 1\n  quorumlab cluster restart 1\n  quorumlab cluster partition '1|2,3'\n" +
-		"  quorumlab cluster heal\n  quorumlab cluster down")
+		"  quorumlab cluster heal\n  quorumlab cluster down"
+	a.Hint("try:\n%s", strings.ReplaceAll(try, cli.ProgramName, cli.CalledAs))
 	return nil
 }
 

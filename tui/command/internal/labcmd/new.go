@@ -2,7 +2,6 @@ package labcmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -24,26 +23,30 @@ func newNew(l *lab) *cobra.Command {
 		Short: "Write a Go module with a small working protocol to start from",
 		Long: "It writes a module with a node, its messages, an invariant, a mutant, a scenario and tests,\n" +
 			"all of which pass. Its main.go is this program with your protocol added, so every command\n" +
-			"works on it. Start by reading NAME/node.go.\n\n" +
+			"works on it. Start by reading NAME/node.go, or follow the tutorial in protocols/tutorial.\n\n" +
 			"The module uses a checkout of quorumlab through a replace directive in its go.mod.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab new protocol mine && cd mine && go test ./... && go run . step mine",
 		Args:    cli.OneArg("a name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.writeProtocolModule(cmd.Context(), scaffold.Module{
-				Name: args[0], Dir: cmp.Or(dir, args[0]), LabPath: cli.ModulePath(), LabDir: checkout,
+			source, err := cli.FindSource(cmd.Context(), checkout)
+			if err != nil {
+				return err
+			}
+			return l.writeProtocolModule(scaffold.Module{
+				Name: args[0], Dir: cmp.Or(dir, args[0]), LabPath: cli.ModulePath(), LabDir: source,
 				TakenNames: slices.Concat(l.BuiltinNames(), reports.ConfigurationNames(l.Lab), l.modelNames()),
 			})
 		},
 	}
 	protocol.Flags().StringVar(&dir, "dir", "", "the new or empty `folder` of the module (default: NAME)")
-	protocol.Flags().StringVar(&checkout, "lab", "", "the `folder` of quorumlab's source (default: the one that go finds, or this program was built from)")
+	cli.AddSourceFlag(protocol, &checkout)
 	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol of your own"}, " of new", protocol)
 }
 
 // writeProtocolModule writes the Go module of a new protocol into the folder module.Dir, and lists
 // its files.
-func (l *lab) writeProtocolModule(ctx context.Context, module scaffold.Module) error {
-	files, err := module.Files(ctx)
+func (l *lab) writeProtocolModule(module scaffold.Module) error {
+	files, err := module.Files()
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"math"
 	"os"
 	"os/exec"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/reports/guides"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
@@ -107,25 +109,42 @@ const simulatorFolder = "reports/site/wasm"
 // newSite returns the command `site`, which writes a static web site in which users step through
 // simulations in their browser.
 func newSite(l *lab) *cobra.Command {
-	return &cobra.Command{
+	var source string
+	cmd := &cobra.Command{
 		Use:   "site FOLDER",
 		Short: "Write the lab as a web page: the simulator runs in the browser",
 		Long: "Site writes a folder that works without a network and without this program: double-click its\n" +
 			"index.html, or put the folder on any web server. The simulator itself runs in the page: step\n" +
 			"through a run, cut a link, crash a node, choose the next message. The page's address contains\n" +
 			"your position, so a link takes others to the same moment.\n\n" +
-			"It uses Go to build the simulator for browsers, so run it in quorumlab's source folder.\n\n" + cli.ExitCodesHelp,
+			"Beside the course it publishes the tutorial and the guides to the source, in FOLDER/docs.\n\n" +
+			"It needs the go command and a checkout of quorumlab, from which it builds the simulator for\n" +
+			"browsers. An installed program finds the checkout that it was built from; otherwise use --lab.\n" +
+			"The page has the built-in protocols only. To show a run of your own protocol, use `export`.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab site lab && xdg-open lab/index.html",
 		Args:    cli.OneArg("a folder"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return l.site(cmd.Context(), args[0]) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return l.site(cmd.Context(), args[0], source) },
 	}
+	cli.AddSourceFlag(cmd, &source)
+	return cmd
 }
 
-// site builds the simulator for browsers, and writes it with its web page into the folder. It is
-// the body of the command `site`.
-func (l *lab) site(ctx context.Context, folder string) error {
+// site writes the web page, the simulator for browsers and the guides into the folder. source is
+// the value of the flag --lab. It is the body of the command `site`.
+func (l *lab) site(ctx context.Context, folder, source string) error {
+	if _, err := exec.LookPath("go"); err != nil {
+		return cli.UsageError("install Go from https://go.dev/dl, and put it on your PATH", "site needs the go command, to build the simulator for browsers")
+	}
+	source, err := cli.FindSource(ctx, source)
+	if err != nil {
+		return err
+	}
+	files, err := guides.Pages(os.DirFS(source))
+	if err != nil {
+		return cli.WithFileName(source, err)
+	}
 	l.Progress.Show("building the simulator for browsers")
-	simulator, runtime, err := buildSimulator(ctx)
+	simulator, runtime, err := buildSimulator(ctx, source)
 	if err != nil {
 		return err
 	}
@@ -133,8 +152,12 @@ func (l *lab) site(ctx context.Context, folder string) error {
 	if err := site.StepperPage("wasm_exec.js", "simulator.js").Write(&index); err != nil {
 		return cli.InternalError(err)
 	}
-	if err := cli.WriteFiles(folder, map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator, "wasm_exec.js": runtime}); err != nil {
+	maps.Copy(files, map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator, "wasm_exec.js": runtime})
+	if err := cli.WriteFiles(folder, files); err != nil {
 		return err
+	}
+	if cli.CalledAs != cli.ProgramName {
+		l.Hint("the page has only the built-in protocols; `%s export TRACE` makes a page of any run of yours", cli.CalledAs)
 	}
 	l.Hint("open %s in a browser", filepath.Join(folder, "index.html"))
 	return nil
@@ -143,17 +166,17 @@ func (l *lab) site(ctx context.Context, folder string) error {
 // buildSimulator compiles the simulator to WebAssembly and returns two JavaScript files. simulator
 // contains the program, compressed and in base64, because a page that is opened from disk may load
 // nothing but scripts. runtime is Go's wasm_exec.js.
-func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) {
+func buildSimulator(ctx context.Context, source string) (simulator, runtime []byte, err error) {
 	folder, err := os.MkdirTemp("", "quorumlab-site-")
 	if err != nil {
 		return nil, nil, err
 	}
 	defer os.RemoveAll(folder)
 	built := filepath.Join(folder, "lab.wasm")
-	if _, err = runGoForWasm(ctx, "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", built, cli.ModulePath()+"/"+simulatorFolder); err != nil {
+	if _, err = runGoForWasm(ctx, source, "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", built, "./"+simulatorFolder); err != nil {
 		return nil, nil, err
 	}
-	root, err := runGoForWasm(ctx, "env", "GOROOT")
+	root, err := runGoForWasm(ctx, source, "env", "GOROOT")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -166,15 +189,17 @@ func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) 
 	return fmt.Appendf(nil, "const simulator = %q;\n", base64.StdEncoding.EncodeToString(packed.Bytes())), runtime, cmp.Or(err, missing)
 }
 
-// runGoForWasm runs the go command with the browser as its target, and returns its output.
-func runGoForWasm(ctx context.Context, args ...string) ([]byte, error) {
+// runGoForWasm runs the go command in the folder source, with the browser as its target, and returns
+// its output.
+func runGoForWasm(ctx context.Context, source string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
+	cmd.Dir = source
+	cmd.Env = append(os.Environ(), "GOWORK=off", "GOOS=js", "GOARCH=wasm")
 	var problem strings.Builder
 	cmd.Stderr = &problem
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, cli.UsageError("site needs Go; run it in quorumlab's source folder", "go %s: %w\n%s", args[0], err, strings.TrimSpace(problem.String()))
+		return nil, cli.UsageError("check that `go build .` works in that folder", "go %s in %s: %w\n%s", args[0], source, err, strings.TrimSpace(problem.String()))
 	}
 	return out, nil
 }

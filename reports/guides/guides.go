@@ -1,0 +1,156 @@
+// Package guides turns the project's Markdown documents into web pages for the site: the README,
+// the guide of each folder, and the tutorial.
+//
+// It starts at the README and follows every relative link. A link to a source file or a folder gets
+// a page too, which shows that file or lists that folder, so no link dangles and the site needs no
+// server for the source. The pages have the same layout of folders as the source.
+package guides
+
+import (
+	"bytes"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"path"
+	"strings"
+
+	"quorumlab/reports/site"
+)
+
+// These are the paths of the entry pages, relative to the site's folder.
+const (
+	// IndexPage is the page of the README, which links to the guide of each folder.
+	IndexPage = folder + "/index.html"
+	// TutorialPage is the table of contents of the tutorial.
+	TutorialPage = folder + "/protocols/tutorial/index.html"
+)
+
+const (
+	// folder is the folder of the site that holds the pages.
+	folder = "docs"
+	// readme is the name of the document that describes a folder.
+	readme = "README.md"
+)
+
+// style is the style sheet of the pages.
+//
+//go:embed guides.css
+var style string
+
+// publisher holds the pages that have been made from the source so far.
+type publisher struct {
+	// source is the root folder of quorumlab's source.
+	source fs.FS
+	// queue holds the files and folders that are linked to, and have no page yet.
+	queue []string
+	// pages holds each page by its path in the site. The content is nil while it is in the queue.
+	pages map[string][]byte
+}
+
+// Pages returns the web pages by their paths in the site. source is the root folder of quorumlab's
+// source. It is an error if a document links to a file that source does not have.
+func Pages(source fs.FS) (map[string][]byte, error) {
+	p := &publisher{source: source, pages: map[string][]byte{}}
+	if _, err := p.publish(readme); err != nil {
+		return nil, err
+	}
+	for ; len(p.queue) > 0; p.queue = p.queue[1:] {
+		if err := p.writePage(p.queue[0]); err != nil {
+			return nil, fmt.Errorf("%s: %w", p.queue[0], err)
+		}
+	}
+	return p.pages, nil
+}
+
+// publish arranges for a file or folder of the source to get a page, and returns the page's path.
+// The page of a folder that has a README is the page of that README.
+func (p *publisher) publish(name string) (page string, err error) {
+	if _, err := fs.Stat(p.source, path.Join(name, readme)); err == nil {
+		name = path.Join(name, readme)
+	}
+	if page, err = p.pagePath(name); err != nil {
+		return "", err
+	}
+	if _, isKnown := p.pages[page]; !isKnown {
+		p.pages[page], p.queue = nil, append(p.queue, name)
+	}
+	return page, nil
+}
+
+// pagePath returns the path in the site of the page that shows a file or folder of the source.
+func (p *publisher) pagePath(name string) (string, error) {
+	info, err := fs.Stat(p.source, name)
+	switch {
+	case err != nil:
+		return "", err
+	case info.IsDir():
+		return path.Join(folder, name, "index.html"), nil
+	case path.Base(name) == readme:
+		return path.Join(folder, path.Dir(name), "index.html"), nil
+	}
+	return path.Join(folder, strings.TrimSuffix(name, ".md")+".html"), nil
+}
+
+// link publishes the file or folder target, and returns the URL of its page relative to the page of
+// the file from.
+func (p *publisher) link(from, target string) (string, error) {
+	page, err := p.publish(target)
+	return siteRoot(path.Join(folder, from)) + page, err
+}
+
+// siteRoot returns the URL of the site's folder, relative to a page.
+func siteRoot(page string) string { return strings.Repeat("../", strings.Count(page, "/")) }
+
+// writePage makes the page of a document, a source file or a folder.
+func (p *publisher) writePage(name string) error {
+	page, err := p.pagePath(name)
+	if err != nil {
+		return err
+	}
+	title, body, err := p.renderBody(name)
+	if err != nil {
+		return err
+	}
+	navigation := fmt.Sprintf(`<nav><a href="%[1]sindex.html">quorumlab</a> <a href="%[1]s%[2]s">Tutorial</a> <a href="%[1]s%[3]s#layout">Guides</a></nav>`,
+		siteRoot(page), TutorialPage, IndexPage)
+	var content bytes.Buffer
+	err = site.Page{Title: title, Style: template.CSS(style), Body: template.HTML(navigation + "\n<main>\n" + body + "</main>\n")}.Write(&content)
+	p.pages[page] = content.Bytes()
+	return err
+}
+
+// renderBody returns the title and the HTML of a document, a source file or a folder.
+func (p *publisher) renderBody(name string) (title, body string, err error) {
+	heading := "<h1>" + template.HTMLEscapeString(name) + "</h1>\n"
+	if entries, err := fs.ReadDir(p.source, name); err == nil {
+		list, err := p.renderFolder(name, entries)
+		return name, heading + list, err
+	}
+	text, err := fs.ReadFile(p.source, name)
+	if err != nil {
+		return "", "", err
+	}
+	if path.Ext(name) == ".md" {
+		return p.renderMarkdown(name, text)
+	}
+	return name, heading + "<pre><code>" + template.HTMLEscapeString(string(text)) + "</code></pre>\n", nil
+}
+
+// renderFolder returns a list of links to the files in a folder. It leaves out subfolders, which
+// would add most of the source to the site.
+func (p *publisher) renderFolder(name string, entries []fs.DirEntry) (string, error) {
+	var list strings.Builder
+	for _, entry := range entries {
+		if entry.IsDir() || strings.HasPrefix(entry.Name(), ".") {
+			continue
+		}
+		file := path.Join(name, entry.Name())
+		url, err := p.link(file, file)
+		if err != nil {
+			return "", err
+		}
+		fmt.Fprintf(&list, "<li><a href=\"%s\">%s</a></li>\n", template.HTMLEscapeString(url), template.HTMLEscapeString(entry.Name()))
+	}
+	return "<ul>\n" + list.String() + "</ul>\n", nil
+}
