@@ -18,9 +18,9 @@ import (
 const maxTextLength = 800
 
 // WriteText prints the run that is selected in t as plain text, in the language lang. It prints one
-// line for each step from firstStep on, with commentary and violations at their steps. The run's
-// properties must have been checked.
-func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string) error {
+// line for each step from firstStep on, with commentary and violations at their steps. Of a lesson, it
+// prints the routine steps only if verbose is true. The run's properties must have been checked.
+func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string, verbose bool) error {
 	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
 	title := i18n.Plain(b.Run.Title)
 	if t.Recorded != nil { // A recording has no run title, so say which nodes it is from.
@@ -46,12 +46,20 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string) error {
 		}
 	}
 	printCommentsUpTo(0)
+	hidesRoutine, notable, hidden := !verbose && b.Run.IsAnchored(), b.NotableSteps(), 0
 	for row := range b.AllRows() {
 		if row.Step < firstStep {
 			continue
 		}
-		printLine(fmt.Sprint(row.Step), b.Time(row.Step), row.Text, string(row.Kind.Glyph()))
+		if _, isNotable := slices.BinarySearch(notable, row.Step); hidesRoutine && !isNotable && row.Step != firstStep {
+			hidden++
+		} else {
+			printLine(fmt.Sprint(row.Step), b.Time(row.Step), row.Text, string(row.Kind.Glyph()))
+		}
 		printCommentsUpTo(row.Step)
+	}
+	if hidden > 0 {
+		fmt.Fprintln(out, render.In(lang, i18n.New("timeline.routine-hidden", "Count", hidden)))
 	}
 	fmt.Fprintln(out, render.In(lang, i18n.New("terminal.text.totals", "Count", b.Len(), "Time", stepper.FormatTime(b.EndTime()))))
 	return out.Flush()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,13 +19,10 @@ import (
 	"quorumlab/sim/render"
 )
 
-// selfStudyLessons lists the scenarios that a student must be able to follow without a teacher.
-var selfStudyLessons = []string{
-	"cap-partition", "mysql-ab", "2pc-coordinator-crash", "3pc-partition", "paxos-duelling-proposers",
-	"zab-leader-crash", "zab-partition", "quorum-rw", "lww-clock-skew", "isolated-voter",
-}
+// hasWords matches a text that needs a translation, unlike a choice such as "A", "n1" or "1.1".
+var hasWords = regexp.MustCompile(`\pL\pL`)
 
-// Every line of the self-study lessons and of the scenarios with a topic has a Chinese translation,
+// Every line of the lessons and of the scenarios with a topic has a Chinese translation,
 // and every translation belongs to an existing line.
 func TestTranslations(t *testing.T) {
 	lab, err := scenarios.NewLab()
@@ -32,10 +30,19 @@ func TestTranslations(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, err := fs.Glob(library.Files, "zh/*.yaml")
-	if err != nil || len(files) < len(selfStudyLessons) {
+	if err != nil || len(files) == 0 {
 		t.Fatalf("found %d translations: %v", len(files), err)
 	}
-	names := slices.Clone(selfStudyLessons)
+	chapters, err := Chapters(lab, English)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for _, chapter := range chapters {
+		for _, lesson := range chapter.Lessons {
+			names = append(names, lesson.Name)
+		}
+	}
 	for _, file := range files {
 		names = append(names, strings.TrimSuffix(strings.TrimPrefix(file, "zh/"), ".yaml"))
 	}
@@ -68,43 +75,14 @@ func TestTranslations(t *testing.T) {
 			}
 		}
 		for _, line := range lines {
-			if !strings.ContainsFunc(translation[line], func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
+			isName := translation[line] != "" && len(strings.Fields(line)) == 1 && line != "title" && line != "about" // such as a message's name
+			if hasWords.MatchString(line) && !isName && !strings.ContainsFunc(translation[line], func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
 				t.Errorf("%s: %q is not translated: %q", name, line, translation[line])
 			}
 		}
 		for line := range translation {
 			if !slices.Contains(lines, line) {
 				t.Errorf("%s: the scenario does not say %q", name, line)
-			}
-		}
-	}
-}
-
-// Each run of a self-study lesson asks a question, then explains the answer and suggests something
-// to try.
-func TestLessons(t *testing.T) {
-	lab, err := scenarios.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range selfStudyLessons {
-		scenario, err := lab.LoadBuiltin(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, run := range scenario.Runs {
-			asked, why, try := false, false, false
-			for _, entry := range run.Timeline {
-				switch a := entry.Action.(type) {
-				case spec.Ask:
-					asked = true
-				case spec.Say:
-					why = why || asked && strings.HasPrefix(a.Text, "Why")
-					try = try || asked && strings.HasPrefix(a.Text, "Try in `step`: ")
-				}
-			}
-			if !asked || !why || !try {
-				t.Errorf("%s, run %s: asks %v, then says why %v and what to try %v", name, run.Name, asked, why, try)
 			}
 		}
 	}

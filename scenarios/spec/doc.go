@@ -75,6 +75,36 @@
 // `deliver`, `fire` and `fsync` override the seeded scheduler. They deliver a message, fire a
 // timer or complete an fsync at the given time.
 //
+// # Events and claims
+//
+// In place of a time, an entry of the timeline can wait for an event:
+//
+//	timeline:
+//	  - {at: 3s, say: "The client writes A."}
+//	  - on: {receive: AppendEntries, node: n2, with: {Entries: A}}
+//	    say: "n2 appends A to its log."
+//	    shows: [{invoke: a}]               # happened since the previous narration
+//	    never: [{return: a}]               # did not
+//	    state: {n2: {log: [no-op, A]}}     # is true now
+//	  - {crash: leader}                    # neither at nor on: right after the previous entry
+//	  - ask: "Is A lost?"
+//	    choices:
+//	      - {text: "Yes", why: "n2 still has it."}
+//	      - {text: "No", correct: true, why: "n2 has the longest log, and wins the election."}
+//
+// [Event] lists the events, and [NodeState] what `state` can say. `on` waits for the first such
+// event after the previous entry of the list, or for the nth with `count`. Another message or note
+// of the previous entry's step counts, so two entries can share a step. Together with `on`, `at`
+// is the earliest time. A fault is injected right after the step of its event, before any other
+// event of that instant. Only narration can wait for a `violation`.
+//
+// A timeline that uses these keys is called anchored. It is played in the order of its list, and
+// its run has the verdict `timeline`. That verdict is violated if an event never comes, a claim is
+// false, or an entry's time comes while an earlier entry still waits. Narration is shown only up to
+// that entry. The verdict is waived if --set, --mutant, random faults or a user change the run.
+// Real processes cannot wait for events, and list such faults as not played. The model checker
+// injects them at any time.
+//
 // # Model checking
 //
 // `check` sets the bounds within which `quorumlab check` explores the run. `{from: 7s,

@@ -250,7 +250,12 @@ type NodeState struct {
 	Terms []string `yaml:"terms,omitempty"`
 	// Committed is the number of cells of the log that the node knows to be committed.
 	Committed *int `yaml:"committed,omitempty"`
-	// Facts gives values that the picture shows in place of a log, such as {x: A} for a key.
+	// State is the English line below the role in a commit protocol, such as "voted yes".
+	State string `yaml:"state,omitempty"`
+	// Data gives the values of keys in the node's store, such as {x: A}. An empty text stands for a
+	// key that does not exist.
+	Data map[string]string `yaml:"data,omitempty"`
+	// Facts gives further values that the picture shows, by their English names, such as {vote: n1}.
 	Facts map[string]string `yaml:"facts,omitempty"`
 }
 

@@ -20,6 +20,7 @@ func testVocabulary() Vocabulary {
 			{
 				Name:       "zab",
 				Links:      protocols.Stream,
+				Types:      protocols.Types{"zab.NewLeader": NewLeader{}},
 				Parameters: []protocols.Parameter{{Name: "reads", Default: "sync", Choices: []string{"sync", "local"}}, {Name: "syncLimit"}},
 				Lab: protocols.Lab{
 					Invariants: protocols.StandardInvariants("prefix", "durability"),
@@ -329,3 +330,6 @@ func TestTolerance(t *testing.T) {
 		}
 	}
 }
+
+// NewLeader is the only message of the protocol zab in testVocabulary.
+type NewLeader struct{ Epoch uint64 }

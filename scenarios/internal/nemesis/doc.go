@@ -7,6 +7,9 @@
 // a [Backend]. It also acts as the operator who requests membership changes and leadership
 // transfers.
 //
+// In a timeline that is anchored to events, the nemesis also watches the run. It fires each entry
+// when its event comes, checks what the narration claims, and reports both in a [Playback].
+//
 // [Swarm] and [SlowSwarm] replace the timeline of a run with random faults. [PlanSearch] divides
 // a timeline between the simulator and the model checker.
 //

@@ -159,7 +159,8 @@ func (r *eventRecorder) recordEffects(step *sim.Step) {
 				r.addLoss(sent)
 				continue
 			}
-			sent.ID, packets = packets[i].ID, slices.Delete(packets, i, i+1)
+			sent.ID = packets[i].ID
+			packets = slices.Delete(packets, i, i+1)
 			if r.isMentioned(spec.EventLose, name) {
 				r.inFlight = append(r.inFlight, sent)
 			}

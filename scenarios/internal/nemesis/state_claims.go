@@ -1,15 +1,99 @@
 package nemesis
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
 )
 
-// compareState refuses every claim about the nodes' state, because nodes cannot describe themselves
-// yet.
+// compareState describes the first way in which the nodes now differ from the claimed states, which
+// are given by node name. It returns the zero Message if they do not differ.
 func (s *sequence) compareState(claimed map[string]spec.NodeState) i18n.Message {
-	if len(claimed) == 0 {
-		return i18n.Message{}
+	w := s.nemesis.world
+	for i := range w.Nodes {
+		id := protocols.NodeID(i + 1)
+		name := s.narrator.NodeName(id)
+		claim, isClaimed := claimed[name]
+		if !isClaimed {
+			continue
+		}
+		node := s.narrator.DescribeNode(w, id)
+		if key, want, got := compareNode(&claim, &node, statusOf(&w.Nodes[i])); key != "" {
+			return i18n.New("timeline.difference", "Node", name, "Key", key, "Claimed", want, "Found", got)
+		}
+		for _, key := range slices.Sorted(maps.Keys(claim.Data)) {
+			want, got := cmp.Or(claim.Data[key], narrate.None), s.narrator.StoredValue(w.Nodes[i].Node, key)
+			if got.Text != want && got.Text != strconv.Quote(want) {
+				return i18n.New("timeline.difference", "Node", name, "Key", key, "Claimed", want, "Found", i18n.First(got, i18n.New("timeline.no-store")))
+			}
+		}
 	}
-	return i18n.Plain("`state` cannot be checked yet")
+	return i18n.Message{}
+}
+
+// statusOf returns whether a node is up, down or paused, in the words of spec.NodeState.
+func statusOf(machine *sim.Machine) string {
+	switch {
+	case !machine.Up:
+		return "down"
+	case machine.Paused:
+		return "paused"
+	}
+	return "up"
+}
+
+// compareNode returns the first YAML key of claim that is false for a node with the given picture
+// and status, with the claimed and the actual value. The key is "" if the whole claim is true.
+func compareNode(claim *spec.NodeState, node *display.Node, status string) (key, want string, got i18n.Message) {
+	var texts, terms []string
+	committed := 0
+	for _, cell := range node.Log {
+		texts, terms = append(texts, cell.Text), append(terms, display.Term(cell.Term))
+		if cell.Committed {
+			committed++
+		}
+	}
+	list := func(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
+	switch {
+	case !isZeroOr(claim.Status, status):
+		return "status", claim.Status, i18n.Plain(status)
+	case !isZeroOr(claim.Role, node.Role):
+		return "role", claim.Role, i18n.Plain(strconv.Quote(node.Role))
+	case !isZeroOr(claim.Term, display.Term(node.Term)):
+		return "term", claim.Term, i18n.Plain(display.Term(node.Term))
+	case !isZeroOr(claim.State, node.State.Text):
+		return "state", claim.State, node.State
+	case claim.Log != nil && !slices.EqualFunc(texts, claim.Log, containsWords):
+		return "log", list(claim.Log), i18n.Plain(list(texts))
+	case claim.Terms != nil && !slices.Equal(terms, claim.Terms):
+		return "terms", list(claim.Terms), i18n.Plain(list(terms))
+	case claim.Committed != nil && *claim.Committed != committed:
+		return "committed", strconv.Itoa(*claim.Committed), i18n.Plain(strconv.Itoa(committed))
+	}
+	for _, name := range slices.Sorted(maps.Keys(claim.Facts)) {
+		value := claim.Facts[name]
+		if !slices.ContainsFunc(node.Facts, func(f display.Fact) bool { return f.Name.Text == name && f.Value.Text == value }) {
+			return "facts", fmt.Sprintf("{%s: %s}", name, value), describeFacts(node.Facts)
+		}
+	}
+	return "", "", got
+}
+
+// describeFacts lists the named values that the picture of a node shows.
+func describeFacts(facts []display.Fact) i18n.Message {
+	listed := make([]i18n.Message, len(facts))
+	for i, f := range facts {
+		listed[i] = i18n.New("timeline.fact", "Name", f.Name, "Value", f.Value)
+	}
+	return i18n.New("timeline.facts", "Facts", i18n.List(listed...))
 }

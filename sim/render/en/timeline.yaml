@@ -32,3 +32,5 @@ timeline.answer.revealed: "{{if .Answer}}The answer is “{{.Answer}}”. {{else
 timeline.no-such-choice: "The question has no choice {{.Number}}."
 timeline.no-such-stop: "This run has no stop {{.Number}}."
 timeline.stop: "[{{.Number}}/{{.Count}}] {{.Text}}"
+timeline.no-store: "nothing (it is down, or does not store the key)"
+timeline.routine-hidden: "{{.Count}} routine steps (ticks, heartbeats, fsyncs) are not shown; see --verbose."

@@ -31,3 +31,5 @@ timeline.answer.revealed: "{{if .Answer}}答案是“{{.Answer}}”。{{else}}�
 timeline.no-such-choice: "这道题没有选项 {{.Number}}。"
 timeline.no-such-stop: "本次运行没有第 {{.Number}} 站。"
 timeline.stop: "[{{.Number}}/{{.Count}}] {{.Text}}"
+timeline.no-store: "空（该节点已停机，或不存储这个键）"
+timeline.routine-hidden: "省略了 {{.Count}} 个例行步骤（时钟滴答、心跳、fsync）；用 --verbose 查看。"

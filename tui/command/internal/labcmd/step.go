@@ -58,6 +58,7 @@ func newStep(l *lab) *cobra.Command {
 	}
 	flags.registerWithSeed(l, cmd)
 	l.AddLanguageFlag(cmd)
+	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs when the steps are printed")
 	flags.program.register(cmd, noFaults)
 	f := cmd.Flags()
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
@@ -218,7 +219,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 		from := l.firstPrintedStep(t.Branch(), start)
 		if l.JSON {
 			printed.Runs = append(printed.Runs, cli.JSONObject{"run": t.Branch().Run.Name, "steps": eventsOf(t, from), "verdicts": result.Verdicts})
-		} else if err := tui.WriteText(l.Out, t, from, l.Lang); err != nil {
+		} else if err := tui.WriteText(l.Out, t, from, l.Lang, l.Verbose); err != nil {
 			return cli.InternalError(err)
 		} else if result.Failure != nil {
 			cli.PrintStack(l.Out, result.Failure.Stack)
