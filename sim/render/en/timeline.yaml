@@ -1,5 +1,4 @@
 # Timelines that wait for events: why one failed, and the answers to a lesson's questions.
-verdict.property.timeline: "timeline"
 timeline.failure: "the entry `{{.Entry}}` does not fit the run: {{.Reason}}"
 timeline.never-came: "it waits for {{.Event}}, which does not happen from step {{.Step}} on; {{.Instead}}"
 timeline.not-reached: "the run ends before it can take place"

@@ -1,4 +1,3 @@
-verdict.property.timeline: "时间线"
 timeline.failure: "条目 `{{.Entry}}` 与本次运行不符：{{.Reason}}"
 timeline.never-came: "它等待 {{.Event}}，但从第 {{.Step}} 步起该事件没有发生；{{.Instead}}"
 timeline.not-reached: "它还没来得及执行，运行就结束了"
