@@ -13,11 +13,15 @@
   lessons: [mysql-ab, quorum-rw, lww-clock-skew]
 - title: {en: BASE, zh: BASE}
   lessons: [overload, primarybackup-failover, quorum-sloppy, out-of-base]
-- title: {en: "Committing together: 2PC, 3PC, Paxos Commit", zh: 一起提交：2PC、3PC、Paxos Commit}
-  lessons: [2pc-coordinator-crash, 3pc-crash, 3pc-partition, paxoscommit-coordinator-crash]
-- title: {en: "Agreeing: Paxos, Zab", zh: 达成一致：Paxos、Zab}
-  lessons: [paxos-duelling-proposers, zab-leader-crash, zab-partition]
+- title: {en: "Committing together: 2PC, 3PC", zh: 一起提交：2PC、3PC}
+  lessons: [2pc-coordinator-crash, 3pc-crash, 3pc-partition]
+- title: {en: Paxos, zh: Paxos}
+  lessons: [paxos-one-value, paxos-second-proposer, paxos-duel, paxos-log, paxoscommit-takeover]
+- title: {en: Zab, zh: Zab}
+  lessons: [zab-leader-crash, zab-partition]
+- title: {en: Raft, zh: Raft}
+  lessons: [raft-election, raft-log-repair, raft-old-term]
 - title: {en: "Locks, transactions and jobs on top", zh: 建立在共识之上：锁、事务和任务}
   lessons: [locks, lock-queue, leader-election, paused-owners, fencing, transfer, tcc, outbox, scheduled-jobs, operated-jobs, sharded-jobs]
 - title: {en: When things go wrong, zh: 出错的时候}
-  lessons: [audit, isolated-voter, paxos-leader-lease-skew, zab-damaged-log]
+  lessons: [audit, raft-one-way-link, paxos-lease, zab-damaged-log]

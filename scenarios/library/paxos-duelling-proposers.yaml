@@ -31,8 +31,6 @@ swarm: {faults: [partition, crash, pause], from: 100ms, until: 1800ms, every: [5
 runs:
   without-backoff:
     title: each starts again at once when it is refused
-    topics:
-      Paxos: "Proposers that start again at once depose each other: this is safe, but nothing is ever chosen."
     parameters: {proposers: all, prevote: off, backoff: off, electionTimeout: 60}
     liveness: {within: 10s}
     timeline:
@@ -58,8 +56,6 @@ runs:
       - {at: 10s, say: "Try in `step`: go back and delay a message of the winner (w). Does the duel start again?"}
   one-leader:
     title: the others forward their requests to the leader
-    topics:
-      Paxos: "One leader at a time, as in Chubby, Spanner and TiKV's Raft: every value is chosen once."
     parameters: {proposers: leader}
     timeline:
       - {at: 1s, say: "A leader was elected before any client asked."}
