@@ -54,6 +54,10 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	result := &ShrinkResult{Failure: failure}
 	items := removableItems(s.run)
 	result.FaultsBefore, result.OperationsBefore = len(items)-len(s.run.Script), len(s.run.Script)
+	if failure.Property == property.Timeline { // Narration describes the whole run, so nothing can be removed.
+		result.Faults, result.Operations = result.FaultsBefore, result.OperationsBefore
+		return result, nil
+	}
 	if !s.failsWith(items) {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property))
 	}
