@@ -14,14 +14,14 @@
 - title: {en: BASE, zh: BASE}
   lessons: [overload, primarybackup-failover, quorum-sloppy, out-of-base]
 - title: {en: "Committing together: 2PC, 3PC", zh: 一起提交：2PC、3PC}
-  lessons: [2pc-coordinator-crash, 3pc-crash, 3pc-partition]
+  lessons: [2pc-commit, 2pc-abort, 2pc-blocking, 3pc-extra-phase, 3pc-split]
 - title: {en: Paxos, zh: Paxos}
   lessons: [paxos-one-value, paxos-second-proposer, paxos-duel, paxos-log, paxoscommit-takeover]
 - title: {en: Zab, zh: Zab}
-  lessons: [zab-leader-crash, zab-partition]
+  lessons: [zab-broadcast, zab-election, zab-diff, zab-trunc, zab-snap, zab-primary-order, zab-isolated-leader]
 - title: {en: Raft, zh: Raft}
   lessons: [raft-election, raft-log-repair, raft-old-term]
 - title: {en: "Locks, transactions and jobs on top", zh: 建立在共识之上：锁、事务和任务}
   lessons: [locks, lock-queue, leader-election, paused-owners, fencing, transfer, tcc, outbox, scheduled-jobs, operated-jobs, sharded-jobs]
 - title: {en: When things go wrong, zh: 出错的时候}
-  lessons: [audit, raft-one-way-link, paxos-lease, zab-damaged-log]
+  lessons: [audit, raft-one-way-link, paxos-lease, zab-corrupt-record]

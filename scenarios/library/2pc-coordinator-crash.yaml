@@ -52,8 +52,6 @@ timeline:
 runs:
   no-crash:
     title: Head does not crash, and nobody waits
-    topics:
-      XA: "XA, today Seata's XA mode: as long as nothing fails, a transfer that spans databases costs milliseconds."
     timeline:
       - {at: 0s, say: "Anna's account is at North, John's at South; each holds 100. Head moves money between them."}
       - {at: 5900ms, say: "Head moves 20 from Anna to John. Both branches are in doubt only for one round trip and two forced writes."}
@@ -65,9 +63,6 @@ runs:
 
   undecided:
     title: Head crashes before it has decided, and is back ten seconds later
-    topics:
-      XA: "XA, today Seata's XA mode: without the transaction manager, databases stay in doubt and keep their locks."
-      2PC: "Nobody decides differently, but a participant that has voted YES cannot decide at all while the coordinator is down."
     check: {clients: 3}
 
   decided:
@@ -98,8 +93,6 @@ runs:
 
   heuristic:
     title: the branches give up waiting and abort, but Head had committed
-    topics:
-      2PC: "A participant that decides on its own is free at once, and may be wrong."
     parameters: {heuristic: abort, heuristic_after: 15}
     check: {clients: 3, idle: 2}
     timeline:

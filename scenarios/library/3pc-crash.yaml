@@ -44,8 +44,6 @@ swarm: {faults: [crash], from: 1s, until: 15s, down: 3}
 runs:
   waiting:
     title: the coordinator crashes when all have voted and nobody has been told
-    topics:
-      3PC: "The coordinator crashes, and the others decide without it."
     timeline:
       - {at: 5s, say: "The teller asks n1 to move 30 from kim (on n2) to zoe (on n3). Both vote YES, and lock the accounts."}
       - {at: 5080ms, say: "n1 crashes before it has received the votes."}

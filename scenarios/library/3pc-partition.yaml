@@ -1,7 +1,7 @@
 name: 3pc-partition
 title: A silent node is not necessarily dead
 about: |
-  Three-phase commit does not block because it treats a silent node as dead. In a
+  Three-phase commit survives a crash because it treats a silent node as dead. In a
   partition that is wrong. The side that has precommitted commits and the other side
   aborts: one transaction ends in two ways. With quorums only one side may decide, and
   the other waits until the partition is healed.
@@ -58,8 +58,6 @@ timeline:
 runs:
   simple:
     title: a silent node is treated as dead
-    topics:
-      3PC: "A partition looks like a crash: one side commits, and the other aborts."
     parameters: {termination: simple}
     check: {from: 4900ms, clients: 1, timeout: 2} # a longer timeout takes more steps and shows nothing more
     timeline:
@@ -76,8 +74,6 @@ runs:
       - {at: 21s, say: "Try in `step`: compare the runs (R); or cut n3 off (P) before anybody has precommitted. How does it end?"}
   quorum:
     title: quorums, and no node ever changes sides
-    topics:
-      3PC: "With quorums nobody is wrong, but the smaller side waits, as in 2PC."
     parameters: {termination: quorum}
     check: {from: 4999ms, clients: 1}
   e3pc:

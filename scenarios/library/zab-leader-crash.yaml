@@ -1,14 +1,12 @@
 name: zab-leader-crash
 title: The leader of a Zab cluster crashes, and nothing acknowledged is lost
 about: |
-  The leader crashes between proposing and committing. What a quorum had on disk
+  The leader crashes twice while clients write and read. What a quorum had on disk
   survives, because every quorum of the next election overlaps with it; what only the
   old leader had may vanish, but was never acknowledged. When the old leader returns it
   becomes a follower, and its log is made equal to the new leader's.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV
 
-topics:
-  Zab: "ZooKeeper's leader crashes, and nothing acknowledged is lost: the newest history wins the election."
 protocol: zab
 parameters: {reads: sync}
 
@@ -30,7 +28,7 @@ timeline:
   - {at: 6s, crash: leader, keep: random}
   - {at: 8s, say: "The other two have elected a leader for the next epoch. Clients that heard nothing ask another node."}
   - {at: 9s, say: "Why: two quorums of three nodes share a node, and the newest history among the voters wins."}
-  - {at: 12s, say: "The crashed node recovers from its disk and follows: DIFF sends what it lacks, TRUNC removes what no quorum had."}
+  - {at: 12s, say: "The crashed node recovers from its disk and follows. The leader sends it what it lacks."}
   - {at: 12s, restart: all}
   - {at: 16s, say: "Once more: now the new leader crashes, and returns soon after."}
   - {at: 16s, crash: leader, keep: all, torn: true}

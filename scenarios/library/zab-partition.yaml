@@ -3,8 +3,8 @@ title: "A partition splits a Zab cluster: the minority stops, the majority serve
 about: |
   The leader is cut off with a minority of the nodes. It can no longer get a quorum to
   acknowledge anything, so it stops; the majority elects a new leader and goes on. When
-  the partition is healed, the minority catches up: what the old leader had logged
-  without a quorum is truncated (TRUNC), and what it missed is sent (DIFF). Nothing that
+  the partition is healed, the minority catches up. It is so far behind that a snapshot
+  (SNAP) replaces its log, with whatever it had logged without a quorum. Nothing that
   was acknowledged is lost, and no read is stale.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), sections III and IV
 
@@ -64,7 +64,7 @@ runs:
         answer: "No: together they are two of five. Their proposals are logged by two nodes and never committed."
       - {at: 11s, say: "The other three have elected a new leader, and serve clients. Two nodes may believe that they lead, but only one has a quorum."}
       - {at: 13s, say: "Why: at most one side has a quorum, and its epoch is higher. Nobody there follows the old leader any more."}
-      - {at: 18s, say: "The partition is healed. The two catch up: their orphaned proposals are truncated, and missed ones are sent."}
+      - {at: 18s, say: "The partition is healed. The two catch up: a snapshot from the leader replaces their logs."}
       - {at: 18s, heal: all}
       - {at: 22s, say: "Try in `step`: cut off one more node of the majority (P). Who serves now?"}
 

@@ -21,7 +21,7 @@ const (
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:       "threepc",
-		Summary:    "three-phase commit: no participant blocks, provided that every silent node has really crashed",
+		Summary:    "three-phase commit: the survivors of a crash decide, provided that every silent node has really crashed",
 		Links:      protocols.Datagram,
 		Sharded:    true,
 		Parameters: parameters(),

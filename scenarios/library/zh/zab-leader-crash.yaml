@@ -1,6 +1,6 @@
 # The narration of zab-leader-crash in Chinese, by the English line.
 title: "Zab 集群的领导者宕机，已确认的写入一个不丢"
-about: "领导者在提议和提交之间崩溃。法定人数已写入磁盘的内容会保留下来，因为下一次选举的任何法定人数都与它有交集；只有旧领导者才有的内容可能消失，但它从未被确认过。旧领导者回来后成为跟随者，它的日志被改得与新领导者的一致。"
+about: "客户端不断读写，其间领导者两次崩溃。法定人数已写入磁盘的内容会保留下来，因为下一次选举的任何法定人数都与它有交集；只有旧领导者才有的内容可能消失，但它从未被确认过。旧领导者回来后成为跟随者，它的日志被改得与新领导者的一致。"
 "Three nodes elect a leader, and clients write and read.":
   "三个节点选出领导者，客户端开始读写。"
 "Watch the leader: it proposes, waits until a quorum has the proposal on disk, then commits.":
@@ -13,8 +13,8 @@ about: "领导者在提议和提交之间崩溃。法定人数已写入磁盘的
   "另外两个节点选出了下一纪元（epoch）的领导者。没得到回音的客户端改问别的节点。"
 "Why: two quorums of three nodes share a node, and the newest history among the voters wins.":
   "为什么安全：三个节点中任何两个法定人数必有公共节点，投票者中历史最新者获胜。"
-"The crashed node recovers from its disk and follows: DIFF sends what it lacks, TRUNC removes what no quorum had.":
-  "崩溃的节点从磁盘恢复，成为跟随者：DIFF 补上它缺的，TRUNC 截断没有得到法定人数确认的。"
+"The crashed node recovers from its disk and follows. The leader sends it what it lacks.":
+  "崩溃的节点从磁盘恢复，成为跟随者。领导者把它缺少的内容发给它。"
 "Once more: now the new leader crashes, and returns soon after.":
   "再来一次：这回新领导者崩溃，不久又回来。"
 "Try in `step`: crash another node (c) while the leader is down. What can the last one do, and why not more?":

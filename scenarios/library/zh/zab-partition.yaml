@@ -1,6 +1,6 @@
 # The narration of zab-partition in Chinese, by the English line.
 title: "分区把 Zab 集群分成两半：少数派停下，多数派继续服务"
-about: "领导者和少数节点一起被隔离。它再也得不到法定人数的确认，于是停下；多数派选出新的领导者，继续服务。分区恢复后，少数派追赶上来：旧领导者未获法定人数就记入日志的内容被截断（TRUNC），它错过的内容被补发（DIFF）。已确认的内容一条不丢，也没有读到旧值。"
+about: "领导者和少数节点一起被隔离。它再也得不到法定人数的确认，于是停下；多数派选出新的领导者，继续服务。分区恢复后，少数派追赶上来。它落后太多，日志连同其中未获法定人数的内容都被快照（SNAP）取代。已确认的内容一条不丢，也没有读到旧值。"
 run three-nodes: "三个节点：少数派只有领导者"
 run five-nodes: "五个节点：少数派是领导者和一个跟随者"
 "Three nodes elect a leader. Any two of them are a quorum.":
@@ -31,7 +31,7 @@ run five-nodes: "五个节点：少数派是领导者和一个跟随者"
   "不够：加上它自己，五个里只有两个。它的提议只记在两个节点的日志里，永远不会提交。"
 "The other three have elected a new leader, and serve clients. Two nodes may believe that they lead, but only one has a quorum.":
   "另外三个节点选出新领导者，开始服务。可能有两个节点自以为是领导者，但只有一个拥有法定人数。"
-"The partition is healed. The two catch up: their orphaned proposals are truncated, and missed ones are sent.":
-  "链路恢复。那两个节点补齐：孤立的提议被截断，错过的补发。"
+"The partition is healed. The two catch up: a snapshot from the leader replaces their logs.":
+  "链路恢复。那两个节点补齐：领导者的快照取代了它们的日志。"
 "Try in `step`: cut off one more node of the majority (P). Who serves now?":
   "在 `step` 里试试：用 P 从多数派中再隔离一个节点。现在谁还能服务？"
