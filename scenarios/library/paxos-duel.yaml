@@ -76,6 +76,8 @@ runs:
         never: [{send: Prepare, from: n1}]
 
 expect:
+  all:
+    linearizable: any # nobody reads
   at-once:
     happens:
       - {note: deposed, count: ">= 8"}

@@ -79,6 +79,7 @@ timeline:
 
 expect:
   all:
+    linearizable: any # nobody reads
     agreement: holds
     prefix: holds
     happens:

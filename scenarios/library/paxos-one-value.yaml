@@ -75,6 +75,7 @@ timeline:
 
 expect:
   all:
+    linearizable: any # nobody reads
     agreement: holds
     happens:
       - {note: chosen, count: 1}

@@ -91,6 +91,7 @@ runs:
 
 expect:
   all:
+    linearizable: any # nobody reads
     agreement: holds
     p2c: holds
     happens:

@@ -68,6 +68,7 @@ runs:
 
 expect:
   all:
+    linearizable: any # nobody reads
     ac1: holds
     agreement: holds
     happens:

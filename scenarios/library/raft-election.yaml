@@ -71,6 +71,7 @@ timeline:
 
 expect:
   all:
+    linearizable: any # nobody reads
     election-safety: holds
     leader-completeness: holds
     happens:

@@ -72,6 +72,7 @@ timeline:
 
 expect:
   all:
+    linearizable: any # nobody reads
     log-matching: holds
     state-machine-safety: holds
     happens:

@@ -72,6 +72,7 @@ runs:
 
 expect:
   all:
+    linearizable: any # nobody reads
     election-safety: holds
     happens:
       - {operation: write, during: partition, outcome: ok}
