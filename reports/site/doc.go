@@ -1,9 +1,9 @@
 // Package site produces the lab's web pages and the other portable formats of a run.
 //
-// There is one stepper for browsers (stepper.html, stepper.css and stepper.js). Its script only
-// draws a [View], which comes from one of two places:
+// One page shows runs in a browser; its HTML, styles and scripts are in the folder assets. The
+// scripts only draw and animate a [View], which comes from one of two places:
 //
-//   - In the folder that the site command writes, a [Session] runs inside the browser, compiled to
+//   - In the site that [Files] returns, a [Session] runs in a Web Worker of the browser, compiled to
 //     WebAssembly (reports/site/wasm). It passes each command to a stepper.Controller, as the
 //     terminal does, and answers with a View.
 //   - A page that the export or report command writes contains the precomputed views of part of

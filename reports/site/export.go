@@ -3,14 +3,8 @@ package site
 import (
 	"bytes"
 	"cmp"
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
-	"reflect"
-	"slices"
-	"strconv"
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
@@ -103,79 +97,9 @@ func (e *excerpt) title() string {
 	return e.render(i18n.List(i18n.Plain(e.tree.Scenario.Name), e.tree.Branch().Title(), e.tree.Describe()))
 }
 
-// writePage writes a self-contained web page for stepping through the exported steps. It stores
-// what is shown at each step as a patch to the previous step.
+// writePage writes a self-contained web page for stepping through the exported steps.
 func (e *excerpt) writePage(w io.Writer) error {
-	c := stepper.NewController(context.Background(), stepper.Config{Source: e.tree.Source, Render: e.render})
-	c.OpenTree(e.tree)
-	views := viewBuilder{controller: c, lang: e.Lang, withFullState: true, isExport: true}
-	recording := struct {
-		Labels  Labels `json:"labels"`
-		First   int    `json:"first"`
-		At      int    `json:"at"`
-		Rows    []Row  `json:"rows"`
-		Patches []any  `json:"patches"`
-	}{Labels: newLabels(e.tree.Lab, e.Lang), First: e.From, At: e.At, Rows: views.rows(e.From, e.To)}
-	if e.From == 1 {
-		recording.First = 0 // Step 0 shows the introduction.
-	}
-	var previousJSON any
-	for step := recording.First; step <= e.To; step++ {
-		stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStep, Number: step}))
-		view := views.view()
-		views.previous = view
-		if step == e.At && !e.Reason.IsZero() {
-			view.Violations = []string{e.render(e.Reason)}
-		}
-		var viewJSON any
-		data, err := json.Marshal(view)
-		if err == nil {
-			err = json.Unmarshal(data, &viewJSON)
-		}
-		if err != nil {
-			return err
-		}
-		recording.Patches, previousJSON = append(recording.Patches, makePatch(previousJSON, viewJSON)), viewJSON
-	}
-	page := StepperPage()
-	page.Title, page.Lang, page.Data = e.title(), e.Lang, recording
+	page := stagePage(pageData{Recording: e.record()})
+	page.Title, page.Lang = e.title(), e.Lang
 	return page.Write(w)
-}
-
-// makePatch returns a patch that turns before into after, both of which are decoded JSON values.
-// The patch is either an array whose only element replaces the whole value, or an object that holds
-// a nested patch for each member that differs. Arrays are compared like objects, with their indices
-// and "length" as members.
-func makePatch(before, after any) any {
-	oldMembers, newMembers := jsonMembers(before), jsonMembers(after)
-	_, isArray := after.([]any)
-	needsRemoval := !isArray && slices.ContainsFunc(slices.Collect(maps.Keys(oldMembers)), func(name string) bool {
-		_, kept := newMembers[name]
-		return !kept
-	})
-	if len(oldMembers) == 0 || len(newMembers) == 0 || needsRemoval {
-		return []any{after}
-	}
-	patches := map[string]any{}
-	for name, value := range newMembers {
-		if old, existed := oldMembers[name]; !existed || !reflect.DeepEqual(old, value) {
-			patches[name] = makePatch(old, value)
-		}
-	}
-	return patches
-}
-
-// jsonMembers returns the members of a decoded JSON object, or the elements of an array by their
-// indices together with "length". For any other value it returns nil.
-func jsonMembers(value any) map[string]any {
-	array, ok := value.([]any)
-	if !ok {
-		object, _ := value.(map[string]any)
-		return object
-	}
-	object := map[string]any{"length": len(array)}
-	for i, element := range array {
-		object[strconv.Itoa(i)] = element
-	}
-	return object
 }

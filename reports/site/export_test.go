@@ -62,19 +62,16 @@ func TestFormats(t *testing.T) {
 // checkPage applies the patches of a page as its script does. The last view must be the one that
 // the simulator shows at that step.
 func checkPage(t *testing.T, page []byte) {
-	if loads := regexp.MustCompile(`<[^>]* (src|href)="[^#]|url\(|@import`).Find(page); loads != nil {
+	if loads := regexp.MustCompile(`<[^>]* (src|href)="[^#]|url\([^#]|@import`).Find(page); loads != nil {
 		t.Errorf("the page loads something: %s", loads)
 	}
-	var recording struct {
-		First   int
-		Patches []any
-	}
-	match := regexp.MustCompile(`const recording = (.*);</script>`).FindSubmatch(page)
-	if match == nil || json.Unmarshal(match[1], &recording) != nil || recording.First != 10 || len(recording.Patches) != 111 {
-		t.Fatalf("the page has %d steps from %d on", len(recording.Patches), recording.First)
+	var data struct{ Recording struct{ Patches []any } }
+	match := regexp.MustCompile(`const pageData = (.*);</script>`).FindSubmatch(page)
+	if match == nil || json.Unmarshal(match[1], &data) != nil || len(data.Recording.Patches) < 111 {
+		t.Fatalf("the page has %d views", len(data.Recording.Patches))
 	}
 	var last any
-	for _, patch := range recording.Patches {
+	for _, patch := range data.Recording.Patches {
 		last = patched(last, patch)
 	}
 	var got site.View
@@ -83,8 +80,8 @@ func checkPage(t *testing.T, page []byte) {
 	}
 	s := newSession(t)
 	mustSend(t, s, openRequest(site.Link{Scenario: "3pc-crash", Seed: 1, Step: 120}))
-	want := mustSend(t, s, request(stepper.Command{Name: "full-state", Number: 1}))
-	if want.Rows = nil; !reflect.DeepEqual(&got, want) {
+	want := mustSend(t, s, request(stepper.Command{Name: site.SetDetail, Number: 2}))
+	if want.Details.Rows = nil; !reflect.DeepEqual(&got, want) {
 		t.Errorf("the page shows\n%+v\nand the simulator\n%+v", got, want)
 	}
 }

@@ -31,19 +31,14 @@ type Term struct {
 	Meaning string `json:"meaning"`
 }
 
-// labelPrefixes lists the prefixes of the IDs of those translatable texts that the web page's
-// script and HTML (stepper.js and stepper.html) may use.
-var labelPrefixes = []string{"page.", "keys.help."}
+// quotedLabelID matches the ID of one of the web page's translatable texts, in quotes.
+var quotedLabelID = regexp.MustCompile(`"page\.[a-z.-]+"`)
 
-// labelIDs returns the IDs of the translatable texts that the web page's script and HTML
-// (stepper.js and stepper.html) use. It finds them as the string literals and attribute values that
-// begin with one of the labelPrefixes.
+// labelIDs returns the IDs of the translatable texts that the web page's scripts and HTML use. It finds
+// them as the string literals and attribute values that begin with "page.".
 func labelIDs() (ids []string) {
-	for _, prefix := range labelPrefixes {
-		quotedID := regexp.MustCompile(`"` + regexp.QuoteMeta(prefix) + `[a-z.-]+"`)
-		for _, match := range quotedID.FindAllString(stepperScript+stepperBody, -1) {
-			ids = append(ids, strings.Trim(match, `"`))
-		}
+	for _, match := range quotedLabelID.FindAllString(joinAssets(".js")+joinAssets(".html"), -1) {
+		ids = append(ids, strings.Trim(match, `"`))
 	}
 	return ids
 }

@@ -2,25 +2,34 @@ package site
 
 import (
 	"cmp"
-	_ "embed"
+	"embed"
 	"html/template"
 	"io"
+	"io/fs"
 
 	"quorumlab/scenarios/course"
 )
 
-// These are the embedded files of the web pages: the style sheet that all pages share, and the
-// style sheet, HTML body and script of the interactive debugger.
+// These are the embedded files of the web pages: the style sheet that all pages share, and the HTML
+// body, style sheets and scripts of the page that shows a run.
 var (
 	//go:embed base.css
 	baseStyle string
-	//go:embed stepper.css
-	stepperStyle string
-	//go:embed stepper.html
-	stepperBody string
-	//go:embed stepper.js
-	stepperScript string
+	//go:embed assets
+	assets embed.FS
 )
+
+// joinAssets returns the contents of all files in the folder assets with the given extension, in the
+// order of their names.
+func joinAssets(extension string) string {
+	var joined []byte
+	names, _ := fs.Glob(assets, "assets/*"+extension) // The pattern is well formed.
+	for _, name := range names {
+		content, _ := assets.ReadFile(name) // An embedded file can always be read.
+		joined = append(joined, content...)
+	}
+	return string(joined)
+}
 
 // Page is a generated web page: the interactive debugger, an exported run or a report.
 type Page struct {
@@ -32,29 +41,28 @@ type Page struct {
 	Style template.CSS
 	// Body is the content of the body element.
 	Body template.HTML
-	// Data is encoded as JSON and becomes the constant `recording` in Script.
+	// Data is encoded as JSON and becomes the constant `pageData` in Script.
 	Data any
-	// ScriptFiles names files beside the page that are loaded before Script.
-	ScriptFiles []string
+	// LoadsFiles is true if the page's script loads files beside the page.
+	LoadsFiles bool
 	// Script is the page's own script, or "".
 	Script template.JS
 }
 
-// pageTemplate is the HTML skeleton of every page. A page that loads no script files gets a content
+// pageTemplate is the HTML skeleton of every page. A page that loads no files gets a content
 // security policy that forbids all external resources.
 const pageTemplate = `<!DOCTYPE html>
 <html lang="{{.Lang}}">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-{{if not .ScriptFiles}}<meta http-equiv="Content-Security-Policy" content="default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
+{{if not .LoadsFiles}}<meta http-equiv="Content-Security-Policy" content="default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
 {{else}}<link rel="icon" href="data:,">
 {{end}}<title>{{.Title}}</title>
 <style>{{.Style}}</style>
 </head>
 <body>
-{{.Body}}{{range .ScriptFiles}}<script src="{{.}}"></script>
-{{end}}{{if .Script}}<script>const recording = {{.Data}};</script>
+{{.Body}}{{if .Script}}<script>const pageData = {{.Data}};</script>
 <script>{{.Script}}</script>
 {{end}}</body>
 </html>
@@ -66,8 +74,18 @@ func (p Page) Write(w io.Writer) error {
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 
-// StepperPage returns the web page for stepping through runs. scriptFiles names the JavaScript
-// files that load the simulator; a page that only shows an exported run needs none.
-func StepperPage(scriptFiles ...string) Page {
-	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), ScriptFiles: scriptFiles, Script: template.JS(stepperScript)}
+// pageData is the data that is embedded in a page that shows runs. Exactly one of its fields is set.
+type pageData struct {
+	// Home is the content of the site's home page.
+	Home *home `json:",omitempty"`
+	// Recording is the run that an exported page shows.
+	Recording *recording `json:",omitempty"`
+}
+
+// stagePage returns the web page that shows runs, with the given data embedded.
+func stagePage(data pageData) Page {
+	return Page{
+		Title: "quorumlab", Style: template.CSS(joinAssets(".css")), Body: template.HTML(joinAssets(".html")),
+		Data: data, LoadsFiles: data.Home != nil, Script: template.JS("\"use strict\";\n" + joinAssets(".js") + "start();\n"),
+	}
 }

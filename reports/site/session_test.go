@@ -12,6 +12,7 @@ import (
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render/rendertest"
 )
 
 func newSession(t testing.TB) *site.Session {
@@ -20,7 +21,9 @@ func newSession(t testing.TB) *site.Session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return site.NewSession(lab)
+	s := site.NewSession(lab)
+	mustSend(t, s, request(stepper.Command{Name: site.SetLanguage}))
+	return s
 }
 
 // mustSend sends a request that must be answered with a view.
@@ -65,24 +68,24 @@ func send(t testing.TB, s *site.Session, c site.Request) (v *site.View, problem 
 func TestLesson(t *testing.T) {
 	s := newSession(t)
 	v := mustSend(t, s, openRequest(site.Link{Scenario: "cap-partition", Run: "figure-3-answer", Seed: 1}))
-	if v.Link.Step != 0 || len(v.Branches) != 3 || !v.Branches[1].IsCurrent || len(v.Nodes) != 2 || v.Violations != nil {
+	if v.Link.Step != 0 || len(v.Branches) != 3 || !v.Branches[1].IsCurrent || len(v.Picture.Nodes) != 2 || v.Violations != nil {
 		t.Fatalf("at the start one sees %+v", v)
 	}
 	v = mustSend(t, s, request(stepper.Command{Name: "go", Number: v.Landmarks[len(v.Landmarks)-1].Step}))
-	if len(v.Violations) != 1 || !strings.Contains(v.Violations[0], "V0") || len(v.Cut) != 2 {
+	if len(v.Violations) != 1 || !strings.Contains(v.Violations[0], "V0") || len(v.Picture.Cut) != 2 {
 		t.Fatalf("at the violation one sees %+v", v)
 	}
 	violation := v.Link.Step
 	v = mustSend(t, s, request(stepper.Command{Name: "prevent"}))
-	if !strings.Contains(v.Notice, "Nothing is violated any more") || !v.Branches[3].IsCurrent {
+	if !rendertest.Says(v.Notice, "<stepper.notice.no-longer-violated>") || !v.Branches[3].IsCurrent {
 		t.Errorf("once prevented: %q, lines %v", v.Notice, v.Branches)
 	}
 	if v = mustSend(t, s, request(stepper.Command{Name: "go", Number: v.StepCount})); v.Violations != nil {
 		t.Errorf("once prevented, the end violates %q", v.Violations)
 	}
 	mustSend(t, s, request(stepper.Command{Name: "go", Number: 20}))
-	if v = mustSend(t, s, request(stepper.Command{Name: "crash", Node: 2})); v.Nodes[1].Status != "down" {
-		t.Errorf("N2 has crashed and is %q", v.Nodes[1].Status)
+	if v = mustSend(t, s, request(stepper.Command{Name: "crash", Node: 2})); v.Picture.Nodes[1].Status != "down" {
+		t.Errorf("N2 has crashed and is %q", v.Picture.Nodes[1].Status)
 	}
 	v.Notice = ""
 	other := newSession(t)
@@ -102,17 +105,18 @@ func TestLinksThatAreCut(t *testing.T) {
 	s := newSession(t)
 	mustSend(t, s, openRequest(site.Link{Scenario: "zab-partition", Seed: 1}))
 	mustSend(t, s, request(stepper.Command{Name: "go", Number: 12}))
+	mustSend(t, s, request(stepper.Command{Name: site.SetDetail, Number: 1}))
 	v := mustSend(t, s, request(stepper.Command{Name: "cut", Links: bothWays(1, 2)}))
-	if len(v.Cut) != 2 {
-		t.Fatalf("cut are %v", v.Cut)
+	if len(v.Picture.Cut) != 2 {
+		t.Fatalf("cut are %v", v.Picture.Cut)
 	}
-	if v = mustSend(t, s, request(stepper.Command{Name: "cut", Links: bothWays(1, 3)})); len(v.Cut) != 4 {
-		t.Fatalf("cut are %v", v.Cut)
+	if v = mustSend(t, s, request(stepper.Command{Name: "cut", Links: bothWays(1, 3)})); len(v.Picture.Cut) != 4 {
+		t.Fatalf("cut are %v", v.Picture.Cut)
 	}
-	if v = mustSend(t, s, request(stepper.Command{Name: "heal", Links: bothWays(2, 1)})); len(v.Cut) != 2 || v.Cut[0].From+v.Cut[0].To != 4 {
-		t.Errorf("after one is healed cut are %v", v.Cut)
+	if v = mustSend(t, s, request(stepper.Command{Name: "heal", Links: bothWays(2, 1)})); len(v.Picture.Cut) != 2 || v.Picture.Cut[0].From+v.Picture.Cut[0].To != 4 {
+		t.Errorf("after one is healed cut are %v", v.Picture.Cut)
 	}
-	for number, item := range v.Inbox {
+	for number, item := range v.Details.Inbox {
 		if item.Kind == stepper.ItemMessage && len(item.Commands) > 0 && item.Commands[0] == stepper.Deliver {
 			next := mustSend(t, s, request(stepper.Command{Name: "deliver", Number: number}))
 			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.LastStep, item.Detail) {
@@ -121,7 +125,7 @@ func TestLinksThatAreCut(t *testing.T) {
 			return
 		}
 	}
-	t.Errorf("no message can be delivered: %+v", v.Inbox)
+	t.Errorf("no message can be delivered: %+v", v.Details.Inbox)
 }
 
 // TestWrongCommands checks that an impossible request is answered with a reason and changes
@@ -133,15 +137,20 @@ func TestWrongCommands(t *testing.T) {
 		command site.Request
 		says    string
 	}{
-		{request(stepper.Command{Name: "go"}), "no scenario is open"},
-		{openRequest(site.Link{Scenario: "no-such"}), "no-such"},
-		{openRequest(site.Link{Scenario: "cap-partition", Run: "x"}), `no run "x"`},
-		{openRequest(site.Link{Scenario: "cap-partition", Branch: "!"}), "cannot be read"},
-		{openRequest(site.Link{Scenario: "cap-partition", Branch: branch(`[{"after":3}]`)}), "does not fit this run"},
-		{openRequest(site.Link{Scenario: "cap-partition", Branch: branch(`[{"choose":{"kind":"deliver","node":1,"peer":2,"id":999}}]`)}), "does not fit this run"},
+		{request(stepper.Command{Name: "go"}), "<page.error.nothing-open>"},
+		{openRequest(site.Link{Scenario: "no-such"}), "<page.link.no-scenario Scenario=no-such>"},
+		{openRequest(site.Link{Scenario: "cap-partition", Run: "x"}), "<page.link.no-run Run=x>"},
+		{openRequest(site.Link{Scenario: "cap-partition", Branch: "!"}), "<page.link.unreadable>"},
+		{openRequest(site.Link{Scenario: "cap-partition", Branch: branch(`[{"after":3}]`)}), "<page.link.misfit>"},
+		{openRequest(site.Link{Scenario: "cap-partition", Branch: branch(`[{"choose":{"kind":"deliver","node":1,"peer":2,"id":999}}]`)}), "<page.link.misfit>"},
+		{openRequest(site.Link{Scenario: "cap-partition", Lang: "xx"}), "<page.link.malformed Name=lang>"},
+		{openRequest(playground("gossip", 3)), "<page.link.no-protocol Protocol=gossip>"},
+		{openRequest(playground("raft", 99)), "<page.link.size>"},
+		{openRequest(site.Link{Playground: site.Playground{Protocol: "raft", Nodes: 3, Requests: "w4-1"}}), "<page.link.malformed Name=requests>"},
+		{openRequest(site.Link{Playground: site.Playground{Protocol: "raft", Nodes: 3, Seconds: 1 << 30}}), "<page.link.malformed Name=seconds>"},
 		{openRequest(cap), ""},
 	} {
-		if _, problem := send(t, s, c.command); !strings.Contains(problem, c.says) || (c.says == "") != (problem == "") {
+		if _, problem := send(t, s, c.command); !rendertest.Says(problem, c.says) || (c.says == "") != (problem == "") {
 			t.Errorf("%+v is answered by %q, want %q", c.command, problem, c.says)
 		}
 	}
@@ -164,6 +173,22 @@ func TestWrongCommands(t *testing.T) {
 	}
 }
 
+// TestMalformedLinks checks that the error for a link names the part that is wrong, and that a link to a
+// step which the run lacks says so.
+func TestMalformedLinks(t *testing.T) {
+	s := newSession(t)
+	for name, value := range map[string]string{"seed": "-1", "step": "ten", "colour": "red"} {
+		var response struct{ Error string }
+		data := s.Handle([]byte(`{"do":"open","link":{"scenario":"cap-partition","` + name + `":"` + value + `"}}`))
+		if err := json.Unmarshal(data, &response); err != nil || !rendertest.Says(response.Error, "<page.link.malformed Name="+name+" Value="+value+">") {
+			t.Errorf("%s=%s is answered by %s", name, value, data)
+		}
+	}
+	if v := mustSend(t, s, openRequest(site.Link{Scenario: "cap-partition", Step: 1 << 20})); v.Link.Step != v.StepCount || !rendertest.Says(v.Notice, "<page.link.no-step>") {
+		t.Errorf("a link beyond the end opens step %d of %d with the notice %q", v.Link.Step, v.StepCount, v.Notice)
+	}
+}
+
 func branch(interventions string) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(interventions))
 }
@@ -174,13 +199,15 @@ func FuzzBranch(f *testing.F) {
 	f.Add(`[{"after":12,"cancel":4},{"after":12,"fault":{"kind":"cut","pairs":[{"From":1,"To":2}],"cut":"by hand"}}]`)
 	f.Add(`[{"after":20,"fault":{"kind":"crash","node":2}},{"after":21,"fault":{"kind":"restart","node":2}}]`)
 	s := newSession(f)
+	mustSend(f, s, openRequest(site.Link{Scenario: "cap-partition"}))
+	mustSend(f, s, request(stepper.Command{Name: site.SetDetail, Number: 1}))
 	f.Fuzz(func(t *testing.T, interventions string) {
 		link := site.Link{Scenario: "cap-partition", Run: "figure-3-answer", Seed: 1, Branch: branch(interventions), Step: 30}
 		v, problem := send(t, s, openRequest(link))
 		if problem != "" {
 			return
 		}
-		if again := mustSend(t, s, openRequest(v.Link)); again.Hash != v.Hash || again.Link != v.Link {
+		if again := mustSend(t, s, openRequest(v.Link)); again.Details.Hash != v.Details.Hash || again.Link != v.Link {
 			t.Errorf("%+v leads to %+v", v.Link, again.Link)
 		}
 	})

@@ -175,7 +175,7 @@ func (b *Branch) KeySteps() []int {
 	}
 	if len(b.Interventions) > 0 && len(b.Run.Script) <= maxKeyResponses {
 		for step := int(b.Interventions[0].After) + 1; step <= b.Len(); step++ {
-			if b.outline(step).Kind == StepResponse {
+			if b.Outline(step).Kind == StepResponse {
 				steps = append(steps, step)
 			}
 		}

@@ -113,7 +113,7 @@ func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) 
 		// The name of a partition means nothing to readers, so list its links instead.
 		step.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: b.FaultsAt(number - 1).cutByPartition[f.Cut]}
 	}
-	row := Row{Step: number, Outline: b.outline(number), Label: narrator.Label(step), Text: narrator.Step(step)}
+	row := Row{Step: number, Outline: b.Outline(number), Label: narrator.Label(step), Text: narrator.Step(step)}
 	if received, ok := step.Event.(protocols.Received); ok {
 		row.Type = narrate.TypeName(received.Message)
 	}
@@ -133,7 +133,7 @@ func (b *Branch) CausalPast(targetStep, first, last int) map[int]bool {
 	latest := map[protocols.NodeID]int{}     // latest holds each node's last step in the causal past.
 	causes := map[int]bool{targetStep: true} // causes holds the steps that sent something to the causal past.
 	for step := targetStep; step >= max(first, 1); step-- {
-		o := b.outline(step)
+		o := b.Outline(step)
 		if !causes[step] && (o.Node == 0 || latest[o.Node] < step) {
 			continue
 		}

@@ -57,7 +57,7 @@ func (k StepKind) Glyph() rune { return stepGlyphs[k] }
 func (k StepKind) Describe() i18n.Message { return i18n.New("stepper.legend." + string(k)) }
 
 // stepKindOfChoice maps each kind of simulator event to the kind of step that a diagram shows for
-// it. Branch.outline corrects the cases that depend on more than the event's kind.
+// it. Branch.Outline corrects the cases that depend on more than the event's kind.
 var stepKindOfChoice = map[sim.Kind]StepKind{
 	sim.Deliver: StepReceive, sim.Drop: StepLoss, sim.Duplicate: StepDuplicate, sim.Corrupt: StepCorrupt, sim.Break: StepDisconnect,
 	sim.Fire: StepTimer, sim.Sync: StepFsync, sim.FailSync: StepCrash, sim.Crash: StepCrash, sim.Restart: StepStart,
@@ -77,9 +77,9 @@ type Outline struct {
 	Cause int
 }
 
-// outline returns the kind of a step, the nodes that take part and the step that caused it, without
+// Outline returns the kind of a step, the nodes that take part and the step that caused it, without
 // replaying the step.
-func (b *Branch) outline(step int) Outline {
+func (b *Branch) Outline(step int) Outline {
 	record := b.steps.at(step)
 	if record.fault != nil {
 		return Outline{Kind: StepFault, Node: record.fault.Node}

@@ -157,7 +157,7 @@ func summaryKeys(w *sim.World) []string {
 // during the first steps of a run for a node that has simply not been started yet.
 func (t *Tree) IsCrashed(node protocols.NodeID) bool {
 	start := int(node)
-	awaitsStart := t.Step() < start && start <= t.StepCount() && t.Branch().outline(start) == Outline{Kind: StepStart, Node: node}
+	awaitsStart := t.Step() < start && start <= t.StepCount() && t.Branch().Outline(start) == Outline{Kind: StepStart, Node: node}
 	return !t.World().Nodes[node-1].Up && !awaitsStart
 }
 

@@ -117,32 +117,42 @@ func TestExportedPagesInABrowser(t *testing.T) {
 	}
 	b.screen(1280, 800, false, "screen")
 	export("cap", cli.ExitOK, "run", "cap-partition")
-	b.shows("#position", "23/")
-	b.shows("#narration", `✗ `+linearizableViolated)
-	b.shows("#summary", "V1\tV0")
-	b.shows("#inbox", "N1→N2 Append")
+	b.shows("#caption", `✗ `+linearizableViolated)
+	b.shows("#cards", `V: V1[^V]*V: V0`)
+	b.shows("#messages", "Append")
 	suitsAllMedia(t, b, "export")
-	b.press("g", keyRight, "l", "l", "h")
-	b.shows("#position", "2/")
-	b.shows("#verdicts", `<stepper.property.holds-until Step=23>`)
+	b.press("d", "g", "l", "l", "l", "h")
+	b.shows("#position", " 2/")
+	b.shows("#verdicts", `<stepper.property.holds-until>`)
 	b.click("#verdicts button")
-	b.shows("#narration", `<narrate.event.receives Node=B From=N2 Content=V0>`)
-	b.press("s")
+	b.shows("#last-step", `<narrate.event.receives Node=B From=N2 Content=V0>`)
+	b.click("#full-state summary")
 	b.shows("#state", "N1 Role: primary")
 
+	// A lesson can be played and its questions answered, although the page has no simulator.
+	export("lesson", cli.ExitOK, "run", "paxos-second-proposer", "--run", "one-value")
+	b.press("g", "+", "+", "+", "+", "+", "+", " ")
+	b.waitFor(`document.querySelector(".choice")`)
+	b.clickAndWait(".choice")
+	b.expect(`document.querySelector(".choice.wrong") && document.querySelector("#caption .why")`)
+	b.clickAndWait("#next")
+	b.shows("#messages", `Accept\s+2\.3`)
+
 	export("zab", cli.ExitOK, "run", "zab-partition")
-	b.shows("#picture", "✕") // it opens during the partition, thousands of steps into the run
+	b.waitFor(`document.querySelector(".partition")`) // It opens during the partition.
 
 	// Runs of reference models, of explored worlds and of real nodes are pages like any other.
 	export("model", cli.ExitViolated, "check", "register-single", "--set", "servers=2")
-	b.shows("#narration", `GetOk\(4, nothing\)`)
+	b.press("d")
+	b.shows("#variables", `\S`)
+	b.shows("#last-step", `GetOk\(4, nothing\)`)
 	sound(t, b, "model")
 	export("world", cli.ExitViolated, "check", "primarybackup", "--set", "nodes=2", "--set", "reads=local", "--set", "replication=async")
-	b.shows("#narration", linearizableViolated)
+	b.shows("#caption", linearizableViolated)
 	recordIncarnation(t, filepath.Join(folder, "life.jsonl"), "", &sim.Disk{}, 1)
 	export("life", 0)
 	b.press("g", "G")
-	b.shows("#narration", `<narrate.fault.crash Node=n1>`)
+	b.shows("#cards", `<stepper.status.down>`)
 	sound(t, b, "life")
 }
 
@@ -159,7 +169,7 @@ func TestReportPageInABrowser(t *testing.T) {
 	suitsAllMedia(t, b, "report")
 	reason := strings.TrimSuffix(b.text(".violation p"), ".")
 	b.click(".violation .button")
-	b.shows("#narration", regexp.QuoteMeta(reason))
+	b.shows("#caption", regexp.QuoteMeta(reason))
 	b.keep("report-witness")
 	sound(t, b, "witness")
 }

@@ -3,163 +3,356 @@ package command
 import (
 	"encoding/json"
 	"net/http"
-	"path/filepath"
+	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
-	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// click clicks what a selector finds as a person would: it must be there to be seen, and
-// nothing may cover it.
-func (b *browser) click(selector string) {
-	b.t.Helper()
-	var found map[string]string
-	b.call(http.MethodPost, "/element", map[string]any{"using": "css selector", "value": selector}, &found)
-	for _, element := range found {
-		b.call(http.MethodPost, "/element/"+element+"/click", map[string]any{}, nil)
-	}
-}
-
-// simulating opens a page of the site, and waits until the simulator runs.
-func simulating(b *browser, url string) {
-	b.t.Helper()
-	b.call(http.MethodPost, "/timeouts", map[string]any{"script": 120_000}, nil) // a busy machine takes long to compile it
-	b.open(url)
-	b.call(http.MethodPost, "/execute/async", map[string]any{"args": []any{}, "script": `
-		const done = arguments[0], look = () => document.getElementById("loading") ? setTimeout(look, 10) : done();
-		look();`}, nil)
-}
-
-// TestSiteInABrowser: on a phone, a laptop and a projector somebody opens a lesson, comes to its
-// violation and prevents it, by clicks alone; and a link leads others to the same moment.
+// TestSiteInABrowser builds the site once, and uses it as a visitor would. The parts share one browser,
+// because starting the simulator takes seconds.
 func TestSiteInABrowser(t *testing.T) {
 	b := newBrowser(t)
 	folder := t.TempDir()
 	mustExit(t, cli.ExitOK, "site", folder)
-	page := "file://" + filepath.Join(folder, "index.html")
-	for _, screen := range []struct {
-		name          string
-		width, height int
-		dark          bool
-	}{{"phone", 390, 844, true}, {"laptop", 1280, 800, false}, {"projector", 1920, 1080, false}} {
-		b.screen(screen.width, screen.height, screen.dark, "screen")
-		simulating(b, page)
-		b.keep("site-contents-" + screen.name)
-		b.shows("#contents", "The CAP proof")
-		b.click(`#contents a[href*="cap-partition"]`)
-		b.shows("#narration", "Two nodes, N1 and N2")
-		for clicks := 0; !rendertest.Says(b.text("#narration"), `\A✗ <verdict.property.linearizable>`); clicks++ {
-			if b.click(`[data-key="n"]`); clicks > 30 {
-				t.Fatalf("%s: Next does not lead to the violation: %s", screen.name, b.text("#narration"))
+	b.screen(1366, 768, false, "screen")
+	b.part("picture before the simulator", func() { showsPictureBeforeSimulator(b, folder) })
+	page := "file://" + folder + "/index.html"
+	b.openSite(page)
+	b.part("lesson by clicks", func() { playsLessonByClicks(b) })
+	b.part("keyboard", func() { worksByKeyboard(b) })
+	b.part("playground", func() { worksAsPlayground(b) })
+	b.part("frame rate", func() { holdsFrameRate(b) })
+	b.part("sizes", func() { fitsAllScreens(b) })
+	b.part("reduced motion", func() { honoursReducedMotion(b) })
+	b.part("same as native", func() { agreesWithNativeCode(b) })
+	b.part("links", func() { followsLinks(b, page) })
+}
+
+// part runs f as a subtest, which also fails if the page reports an error.
+func (b *browser) part(name string, f func()) {
+	parent := b.t
+	defer func() { b.t = parent }()
+	parent.Run(name, func(t *testing.T) {
+		b.t = t
+		f()
+		for _, message := range b.errors() {
+			t.Error(message)
+		}
+	})
+}
+
+// openSite loads a page of the site afresh, and waits until its simulator runs.
+func (b *browser) openSite(url string) {
+	b.t.Helper()
+	b.open("about:blank")
+	b.open(url)
+	b.waitFor(`document.body.dataset.simulator === "ready"`)
+}
+
+// goTo follows a link within the site, and waits until the page has opened it and stands still.
+func (b *browser) goTo(fragment string) {
+	b.t.Helper()
+	await[any](b, `await new Promise((resolve) => {
+		addEventListener("hashchange", resolve, { once: true });
+		history.replaceState(null, "", "#elsewhere");
+		location.hash = "`+fragment+`";
+	});
+	await player.queue;
+	await pause();`)
+}
+
+// clickAndWait clicks what a selector finds, and waits until the run has come to rest.
+func (b *browser) clickAndWait(selector string) {
+	b.t.Helper()
+	b.click(selector)
+	b.waitForRest()
+}
+
+// expect fails the test unless a JavaScript expression is true.
+func (b *browser) expect(expression string) {
+	b.t.Helper()
+	if !ask[bool](b, "return Boolean("+expression+")") {
+		b.t.Errorf("%s is false at %s", expression, ask[string](b, "return location.hash"))
+	}
+}
+
+// showsPictureBeforeSimulator serves the site but withholds the simulator. The home page must play its
+// run anyway, and a lesson must open as soon as the simulator arrives.
+func showsPictureBeforeSimulator(b *browser, folder string) {
+	released := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/simulator.js" {
+			select {
+			case <-released:
+			case <-b.t.Context().Done():
 			}
 		}
-		b.shows("#summary", "V1\tV0")
-		b.keep("site-violation-" + screen.name)
-		b.click(`[data-does="X"]`)
-		b.shows("#narration", `<stepper.notice.no-longer-violated>`)
-		b.click(".node") // crashes N1
-		if got := b.text("#picture"); !rendertest.Says(got, `<stepper.status.down>`) {
-			t.Errorf("%s: N1 has crashed and the picture says %q", screen.name, got)
-		}
-		b.keep("site-crash-" + screen.name)
-		if over := ask[int](b, `return document.documentElement.scrollWidth - window.innerWidth`); over > 0 {
-			t.Errorf("%s: the page is %d pixels wider than the screen", screen.name, over)
-		}
-	}
-	b.click("#copy")
-	where, state := ask[string](b, `return location.href`), b.text("#position")+b.text("#summary")+b.text("#diagram")
-	var tab struct{ Handle string }
-	b.call(http.MethodPost, "/window/new", map[string]any{"type": "tab"}, &tab)
-	b.call(http.MethodPost, "/window", map[string]any{"handle": tab.Handle}, nil)
-	b.screen(1920, 1080, false, "screen")
-	simulating(b, where)
-	if got := b.text("#position") + b.text("#summary") + b.text("#diagram"); got != state {
-		t.Errorf("%s shows\n%s\nand was copied from\n%s", where, got, state)
-	}
-	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=1000000")
-	if got := b.text("#inbox"); !rendertest.Says(got, `\A<page.inbox-empty>\z`) {
-		t.Errorf("at the end of a run what may happen next is %q", got)
-	}
-	firstLesson(b, page)
-	sameAsHere(t, b)
-	for _, message := range b.errors() {
-		t.Error(message)
-	}
+		http.FileServer(http.Dir(folder)).ServeHTTP(w, r)
+	}))
+	b.t.Cleanup(server.Close)
+	b.open(server.URL)
+	b.shows("#caption", `<page.demo.election>`)
+	b.waitFor(`document.querySelector(".node.leads") && document.querySelector(".message")`)
+	b.expect(`document.querySelectorAll(".node").length === 5 && !document.body.dataset.simulator`)
+	b.keep("home")
+	b.click("#start")
+	b.shows("#notice", `<page.loading>`)
+	close(released)
+	b.waitFor(`document.body.dataset.page === "stage"`)
 }
 
-// firstLesson is TestFirstLesson in a browser: start, a prediction, the violation, its
-// prevention and the next lesson, by the buttons on the page. It ends in Chinese.
-func firstLesson(b *browser, page string) {
-	const next = `[data-key="n"]`
-	ask[any](b, `localStorage.clear(); return null`)
-	b.screen(1280, 800, false, "screen")
-	// The page is about to write its position into the address when the reader leaves.
-	ask[any](b, `document.getElementById("home").click(); saveAddress(); return null`)
-	b.shows("#contents", `<page.start-here>`)
-	for _, step := range []struct{ click, then string }{
-		{".here", "one application"},
-		{next, "n1 runs the whole application"},
-		{next, "For how long do the"},
-		{"#prediction", ""},
-		{"#reveal", `<page.your-prediction>six`},
-		{next, `<narrate.fault.crash Node=n1>`},
-		{next, "122"},
-		{`[data-does="X"]`, `<stepper.notice.no-longer-violated>`},
-		{next, `<stepper.ending.given-up>`},
-		{`[data-does="n"]`, "three servers run it"},
-	} {
-		b.click(step.click)
-		if step.click == "#prediction" {
-			b.press("s", "i", "x")
+// playsLessonByClicks plays a lesson from the home page to its end, and answers its questions wrongly.
+func playsLessonByClicks(b *browser) {
+	b.click(`#course a[href*="=paxos-second-proposer&"]`)
+	b.waitFor(`document.body.dataset.page === "stage"`)
+	ask[any](b, `byId("speed").value = 3; return null`)
+	b.expect(`document.querySelector("#caption .about")`)
+	questions, sawPromise := 0, false
+	for clicks := 0; !ask[bool](b, "return view.IsFinished"); clicks++ {
+		if b.clickAndWait("#next"); clicks > 30 {
+			b.t.Fatalf("Next does not lead to the end: %s", b.text("#caption"))
 		}
-		b.shows("#narration", step.then)
+		sawPromise = sawPromise || regexp.MustCompile(`Promise\s+2\.3, accepted\s+x=A`).MatchString(b.text("#messages"))
+		if !ask[bool](b, "return view.Narration.AwaitsPrediction") {
+			continue
+		}
+		questions++
+		b.expect(`!document.querySelector("#caption :is(.why, .correct)")`)
+		b.keep("question")
+		b.clickAndWait(".choice") // The first choice of both questions is wrong.
+		b.expect(`document.querySelector(".choice.wrong") && document.querySelector(".choice.correct")`)
+		wrongWhy := b.text("#caption .why")
+		b.keep("wrong-answer")
+		if b.clickAndWait(".choice.correct"); b.text("#caption .why") == wrongWhy {
+			b.t.Errorf("the wrong and the right answer are both explained by %q", wrongWhy)
+		}
 	}
-	b.press("G")
-	b.keep("site-ending")
-	b.click(`[data-does="n"]`)
-	b.shows("#title", "A chain of tiers")
-	b.click(`[data-key="i"]`)
-	b.shows("#terms", ": ")
-	b.keep("site-terms")
-	b.click("dialog button")
+	if questions != 2 || !sawPromise {
+		b.t.Errorf("the lesson asked %d questions; a Promise showed what it carries: %t", questions, sawPromise)
+	}
 	b.click("#home")
-	b.shows("#contents", "✓ One application")
-	b.shows(".here", `<page.next-lesson>A chain of tiers`)
-	b.click("#contents input")
-	b.shows("#library", "zab-observer")
+	b.shows(`#course a[href*="=paxos-second-proposer&"]`, "✓")
 
-	b.open("about:blank")
-	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=23&lang=zh")
-	b.showsIn("zh", "#narration", `<verdict.property.linearizable>`)
-	b.showsIn("zh", "#picture", `<stepper.status.leader>`)
-	b.showsIn("zh", "#buttons", `<page.next>`)
-	b.keep("site-chinese")
-	b.open("about:blank")
-	simulating(b, page)
+	// A violation is explained, and can be prevented.
+	b.goTo("scenario=cap-partition&run=figure-3-answer&seed=1")
+	b.press("v")
+	b.shows("#caption .violated", linearizableViolated)
+	b.expect(`document.querySelector(".partition")`)
+	b.clickAndWait(`[data-does="prevent"]`)
+	b.shows("#caption", `<stepper.notice.no-longer-violated>`)
 }
 
-// sameAsHere: what the browser shows at the end of a lesson of each chapter, its hash included,
-// is what this machine makes of it.
-func sameAsHere(t *testing.T, b *browser) {
+// tabTo presses Tab until the element that a selector finds has the focus, which must be visible.
+func (b *browser) tabTo(selector string) {
+	b.t.Helper()
+	for presses := 0; !ask[bool](b, `return document.activeElement.matches('`+selector+`')`); presses++ {
+		if b.press(keyTab); presses > 60 {
+			b.t.Fatalf("Tab does not reach %s", selector)
+		}
+	}
+	b.expect(`getComputedStyle(document.activeElement).outlineStyle === "solid"`)
+}
+
+// worksByKeyboard plays to a question, answers it, drops a message and crashes a node, without a mouse.
+func worksByKeyboard(b *browser) {
+	b.goTo("scenario=paxos-second-proposer&seed=1")
+	b.press(keyTab)
+	b.tabTo("#play")
+	b.press(keyEnter)
+	b.waitFor(`view.Narration.AwaitsPrediction`)
+	b.waitForRest()
+	b.tabTo(".choice:nth-child(2)")
+	b.press(keyEnter)
+	b.waitFor(`document.activeElement.matches(".choice.wrong")`)
+	b.tabTo(".message:enabled")
+	b.press(keyEnter)
+	b.waitFor(`byId("menu").open`)
+	b.press(keyDown, keyEnter)
+	b.waitFor(`document.querySelector(".message.lost")`)
+	b.tabTo(`.node[data-key="n2"]`)
+	b.press(keyEnter)
+	b.waitFor(`byId("menu").open`)
+	b.press(keyEnter)
+	b.waitFor(`document.activeElement.matches(".node.down")`)
+	b.press("z", "z", "d")
+	b.waitFor(`view.Link.branch === "" && byId("summary").checkVisibility() && byId("summary").rows.length > 1`)
+	b.keep("details")
+	b.expect(`[...document.querySelectorAll("button, input, select, a")].every((e) => !e.checkVisibility() || e.ariaLabel || e.innerText)`)
+	b.press(keyEscape)
+	b.waitFor(`byId("details").hidden`)
+}
+
+// worksAsPlayground picks a protocol and a size, commits a write, and crashes the leader.
+func worksAsPlayground(b *browser) {
+	const committed = `[...document.querySelectorAll(".cell.committed .text")].filter((e) => e.textContent === "x=A").length`
+	b.goTo("")
+	b.click(`#playgrounds a[href*="=zab&"]`)
+	b.waitFor(`view?.Link.protocol === "zab"`)
+	b.click(`#size option[value="5"]`)
+	b.waitFor(`view?.Link.nodes === "5" && view.IsIdle`)
+	b.click("#write")
+	b.waitFor(committed + ` === 5 && view.IsIdle`)
+	b.waitForRest()
+	b.clickAndWait(".node.leads")
+	b.click(`#menu [data-does="crash"]`)
+	b.waitFor(`document.querySelector(".node.down") && document.querySelector(".node.leads:not(.down)")`)
+	b.click("#read")
+	b.waitFor(`view.Picture.Clients.some((c) => c.State.endsWith("A") && !c.Waiting)`)
+	b.keep("playground")
+}
+
+// holdsFrameRate plays five nodes with their heartbeats. A busy machine may delay any one measurement,
+// so the best of several seconds counts.
+func holdsFrameRate(b *browser) {
+	b.goTo("protocol=raft&nodes=5&seed=1")
+	ask[any](b, `byId("speed").value = 0; return null`)
+	b.click("#routine")
+	rate := await[float64](b, `
+		const nextFrame = () => new Promise(requestAnimationFrame);
+		const positions = () => [...document.querySelectorAll(".message")].map((e) => getComputedStyle(e).translate).join();
+		let best = 0;
+		for (let window = 0; window < 40 && best < 55; window++) {
+			const start = await nextFrame();
+			let now = start, frames = 0, moves = 0, before = positions();
+			for (; now - start < 1000; frames++) {
+				now = await nextFrame();
+				if (before !== (before = positions())) moves++;
+			}
+			if (moves > 0.8 * frames) best = Math.max(best, 1000 * frames / (now - start)); // Only time in motion counts.
+		}
+		return best;`)
+	if b.t.Logf("%.0f frames a second", rate); rate < 50 {
+		b.t.Errorf("the picture moves at only %.0f frames a second", rate)
+	}
+	b.click("#routine")
+}
+
+// layoutProblems is a script that lists what is wrong with the page's layout: scrolling, anything that
+// lies outside the screen or the picture, text that is clipped, and nodes that cover each other.
+const layoutProblems = `
+	await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+	const all = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
+	const box = (e) => e.getBoundingClientRect(), problems = [];
+	const check = (selector, isFine, problem) => problems.push(...all(selector).filter((e) => !isFine(e)).map((e) => (e.id || e.className) + problem));
+	const isInside = (e, outer) => ["left", "top"].every((s) => box(e)[s] >= box(outer)[s] - 1) && ["right", "bottom"].every((s) => box(e)[s] <= box(outer)[s] + 1);
+	const covers = (a, b) => a !== b && box(a).left < box(b).right - 2 && box(b).left < box(a).right - 2 && box(a).top < box(b).bottom - 2 && box(b).top < box(a).bottom - 2;
+	check("html, #caption, #title, #controls, #toolbar, .node, .client", (e) => e.scrollWidth <= e.clientWidth + 1 && e.scrollHeight <= e.clientHeight + 3, " overflows");
+	check("#top *, #controls button, #caption *", (e) => isInside(e, document.body), " is off the screen");
+	check(".node, .client, .message, .log > *, .legend", (e) => isInside(e, byId("picture")), " is outside the picture");
+	check(".node, .client", (e) => !all(".node, .client").some((other) => covers(e, other)), " is covered");
+	return problems;`
+
+// fitsAllScreens checks the layout of lessons and of playgrounds of all sizes on four screens.
+func fitsAllScreens(b *browser) {
+	check := func(name string) {
+		for _, screen := range []struct {
+			name          string
+			width, height int
+		}{{"projector", 1920, 1080}, {"phone", 390, 844}, {"small-phone", 360, 640}, {"laptop", 1366, 768}} {
+			b.screen(screen.width, screen.height, screen.name == "phone", "screen")
+			if problems := await[[]string](b, layoutProblems); len(problems) > 0 {
+				b.t.Errorf("%s on a %s: %s", name, screen.name, strings.Join(problems, "; "))
+			}
+			b.keep(name + "-" + screen.name)
+		}
+	}
+	for _, lesson := range []string{"paxos-second-proposer", "raft-old-term", "cap-partition", "two-thousand-machines"} {
+		b.goTo("scenario=" + lesson + "&seed=1")
+		check(lesson + "-introduction")
+		await[any](b, `while (!view.Narration.AwaitsPrediction && !view.IsFinished) await send({ do: "next" });`)
+		check(lesson + "-question")
+		b.press("1")
+		b.waitForRest()
+		check(lesson + "-answer")
+	}
+	for _, nodes := range []string{"2", "4", "7"} {
+		b.goTo("protocol=raft&seed=1&step=200&nodes=" + nodes)
+		await[any](b, `for (const command of ["write", "advance"]) await send({ do: command });`)
+		check("playground-" + nodes)
+	}
+}
+
+// honoursReducedMotion checks that Next starts no animation if the reader has asked for none.
+func honoursReducedMotion(b *browser) {
+	animations := func() int {
+		b.goTo("scenario=raft-election&seed=1")
+		ask[any](b, `window.animations = 0;
+			window.nativeAnimate ??= Element.prototype.animate;
+			Element.prototype.animate = function (...args) { animations++; return nativeAnimate.apply(this, args); };
+			return null`)
+		for range 3 {
+			b.clickAndWait("#next")
+		}
+		return ask[int](b, "return animations")
+	}
+	ask[any](b, `byId("speed").value = 3; return null`)
+	usual := animations()
+	b.devtools("Emulation.setEmulatedMedia", map[string]any{"features": []any{map[string]any{"name": "prefers-reduced-motion", "value": "reduce"}}})
+	if reduced := animations(); usual == 0 || reduced != 0 {
+		b.t.Errorf("Next starts %d animations, and %d with reduced motion", usual, reduced)
+	}
+	b.screen(1366, 768, false, "screen")
+}
+
+// followsLinks checks that a copied link shows the same moment in a fresh page, also in Chinese, and
+// that a bad link is explained.
+func followsLinks(b *browser, page string) {
+	b.goTo("scenario=raft-log-repair&seed=1")
+	for range 3 {
+		b.clickAndWait("#next")
+	}
+	b.clickAndWait(".node:not(.down)")
+	b.clickAndWait(`#menu [data-does="crash"]`)
+	const moment = `return JSON.stringify([view.Link, view.Picture])`
+	b.click("#copy")
+	link, want := ask[string](b, `return location.href`), ask[string](b, moment)
+	b.openSite(link)
+	if b.waitFor("view"); ask[string](b, moment) != want || !strings.Contains(link, "branch=") {
+		b.t.Errorf("%s shows\n%s\nand was copied from\n%s", link, ask[string](b, moment), want)
+	}
+	for fragment, message := range map[string]string{
+		"scenario=no-such":                 `<page.link.no-scenario Scenario=no-such>`,
+		"scenario=raft-election&step=x":    `<page.link.malformed Name=step>`,
+		"scenario=raft-election&branch=W3": `<page.link.unreadable>`,
+	} {
+		b.goTo(fragment)
+		b.shows("#notice", message)
+	}
+	b.openSite(page + "#scenario=cap-partition&run=figure-3-answer&seed=1&lang=zh")
+	b.waitFor("view")
+	b.press("v")
+	b.showsIn("zh", "#caption", `<verdict.property.linearizable>`)
+	b.showsIn("zh", "#picture", `<display.word.primary>`)
+	b.showsIn("zh", "#controls", `<page.next>`)
+	b.keep("chinese")
+}
+
+// agreesWithNativeCode checks that what the browser computes for the end of a lesson of each chapter,
+// including the hash of the state, is what this machine computes.
+func agreesWithNativeCode(b *browser) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
-		t.Fatal(err)
+		b.t.Fatal(err)
 	}
-	here := site.NewSession(lab)
-	var chapters []struct{ Lessons []struct{ Name string } }
-	if err := json.Unmarshal(here.Handle([]byte(`{"do":"contents"}`)), &chapters); err != nil || len(chapters) != 10 {
-		t.Fatalf("%d chapters: %v", len(chapters), err)
+	native := site.NewSession(lab)
+	native.Handle([]byte(`{"do":"language"}`))
+	hash := func(request string) (got, want string) {
+		var view site.View
+		if json.Unmarshal(native.Handle([]byte(request)), &view) == nil && view.Details != nil {
+			want = view.Details.Hash
+		}
+		return await[string](b, `return (await request(`+request+`)).Details?.Hash ?? ""`), want
 	}
-	for _, chapter := range chapters {
-		name := chapter.Lessons[0].Name
-		command := `{"do":"open","link":{"scenario":"` + name + `","seed":"1","step":"1000000"}}`
-		want := string(here.Handle([]byte(command)))
-		if got := ask[string](b, "return quorumlab('"+command+"')"); got != want || !strings.Contains(want, `"Hash":"`) {
-			t.Errorf("%s: the browser shows\n%.2000s\nand this machine\n%.2000s", name, got, want)
+	for _, name := range ask[[]string](b, `return homeContent().Chapters.map((c) => c.lessons[0].name)`) {
+		hash(`{"do":"open","link":{"scenario":"` + name + `","seed":"1","step":"1000000"}}`)
+		if got, want := hash(`{"do":"details","number":1}`); got != want || want == "" {
+			b.t.Errorf("%s: the browser's hash is %q, and this machine's %q", name, got, want)
 		}
 	}
+	hash(`{"do":"details"}`)
 }

@@ -53,6 +53,7 @@ func newBrowser(t *testing.T) *browser {
 	var made struct{ SessionID string }
 	b.call(http.MethodPost, "", map[string]any{"capabilities": map[string]any{"alwaysMatch": map[string]any{
 		"browserName": "chrome", "goog:chromeOptions": map[string]any{"args": args},
+		"timeouts":          map[string]int{"script": 110_000}, // A busy machine takes long to start the simulator.
 		"goog:loggingPrefs": map[string]string{"browser": "ALL"},
 	}}}, &made)
 	b.session += "/" + made.SessionID
@@ -121,6 +122,36 @@ func ask[T any](b *browser, script string) T {
 	return value
 }
 
+// await runs the body of an asynchronous JavaScript function, and returns its result.
+func await[T any](b *browser, body string) T {
+	b.t.Helper()
+	return ask[T](b, "return (async () => {"+body+"})()")
+}
+
+// waitFor waits until a JavaScript expression is true. The test fails if that takes longer than the
+// session's timeout for scripts.
+func (b *browser) waitFor(expression string) {
+	b.t.Helper()
+	await[any](b, "while (!("+expression+")) await new Promise(requestAnimationFrame);")
+}
+
+// waitForRest waits until the page has carried out all commands and its picture stands still.
+func (b *browser) waitForRest() {
+	b.t.Helper()
+	b.waitFor(`document.body.dataset.mode === "rest"`)
+}
+
+// click clicks what a selector finds as a person would: it must be there to be seen, and
+// nothing may cover it.
+func (b *browser) click(selector string) {
+	b.t.Helper()
+	var found map[string]string
+	b.call(http.MethodPost, "/element", map[string]any{"using": "css selector", "value": selector}, &found)
+	for _, element := range found {
+		b.call(http.MethodPost, "/element/"+element+"/click", map[string]any{}, nil)
+	}
+}
+
 // press presses keys, one after the other; those without a sign have a number of
 // their own in the protocol.
 func (b *browser) press(keys ...string) {
@@ -136,7 +167,10 @@ func (b *browser) press(keys ...string) {
 
 // The keys without a sign.
 const (
-	keyRight = "\ue014"
+	keyTab    = "\ue004"
+	keyEnter  = "\ue007"
+	keyEscape = "\ue00c"
+	keyDown   = "\ue015"
 )
 
 // devtools sends a command that only Chromium has.

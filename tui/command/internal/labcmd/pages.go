@@ -3,9 +3,7 @@ package labcmd
 import (
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"context"
-	"encoding/base64"
 	"fmt"
 	"maps"
 	"math"
@@ -114,9 +112,9 @@ func newSite(l *lab) *cobra.Command {
 		Use:   "site FOLDER",
 		Short: "Write the lab as a web page: the simulator runs in the browser",
 		Long: "Site writes a folder that works without a network and without this program: double-click its\n" +
-			"index.html, or put the folder on any web server. The simulator itself runs in the page: step\n" +
-			"through a run, cut a link, crash a node, choose the next message. The page's address contains\n" +
-			"your position, so a link takes others to the same moment.\n\n" +
+			"index.html, or put the folder on any web server. It has the course and a playground. The simulator\n" +
+			"itself runs in the page: play a run, cut a link, crash a node, drop a message. The page's address\n" +
+			"contains your position, so a link takes others to the same moment.\n\n" +
 			"Beside the course it publishes the tutorial and the guides to the source, in FOLDER/docs.\n\n" +
 			"It needs the go command and a checkout of quorumlab, from which it builds the simulator for\n" +
 			"browsers. An installed program finds the checkout that it was built from; otherwise use --lab.\n" +
@@ -144,15 +142,15 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 		return cli.WithFileName(source, err)
 	}
 	l.Progress.Show("building the simulator for browsers")
-	simulator, runtime, err := buildSimulator(ctx, source)
+	program, runtime, err := buildSimulator(ctx, source)
 	if err != nil {
 		return err
 	}
-	var index bytes.Buffer
-	if err := site.StepperPage("wasm_exec.js", "simulator.js").Write(&index); err != nil {
+	pages, err := site.Files(l.Lab, program, runtime)
+	if err != nil {
 		return cli.InternalError(err)
 	}
-	maps.Copy(files, map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator, "wasm_exec.js": runtime})
+	maps.Copy(files, pages)
 	if err := cli.WriteFiles(folder, files); err != nil {
 		return err
 	}
@@ -163,10 +161,9 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 	return nil
 }
 
-// buildSimulator compiles the simulator to WebAssembly and returns two JavaScript files. simulator
-// contains the program, compressed and in base64, because a page that is opened from disk may load
-// nothing but scripts. runtime is Go's wasm_exec.js.
-func buildSimulator(ctx context.Context, source string) (simulator, runtime []byte, err error) {
+// buildSimulator compiles the simulator to WebAssembly. It returns that program, and Go's
+// wasm_exec.js, which a browser needs to run it.
+func buildSimulator(ctx context.Context, source string) (program, runtime []byte, err error) {
 	folder, err := os.MkdirTemp("", "quorumlab-site-")
 	if err != nil {
 		return nil, nil, err
@@ -181,12 +178,8 @@ func buildSimulator(ctx context.Context, source string) (simulator, runtime []by
 		return nil, nil, err
 	}
 	runtime, missing := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js"))
-	program, err := os.ReadFile(built)
-	var packed bytes.Buffer
-	packer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // Compressing into memory at a valid level cannot fail.
-	packer.Write(program)
-	packer.Close()
-	return fmt.Appendf(nil, "const simulator = %q;\n", base64.StdEncoding.EncodeToString(packed.Bytes())), runtime, cmp.Or(err, missing)
+	program, err = os.ReadFile(built)
+	return program, runtime, cmp.Or(err, missing)
 }
 
 // runGoForWasm runs the go command in the folder source, with the browser as its target, and returns

@@ -1,0 +1,85 @@
+package site
+
+import (
+	"slices"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
+)
+
+// maxNodesWithLinkActions is the size of the largest cluster in which a node's menu has an entry for each
+// of the node's links.
+const maxNodesWithLinkActions = 7
+
+// actions answers the request GetActions. It leaves out what is impossible at the current step.
+func (b *viewBuilder) actions(request stepper.Command) []stepper.MenuEntry {
+	var entries []stepper.MenuEntry
+	switch t := b.controller.Tree; {
+	case request.Node != 0:
+		entries = b.nodeActions(request.Node)
+	case request.Text != "":
+		entries = b.messageActions(request.Text)
+	case len(b.controller.Scene().Nodes) > 0:
+		entries = append([]stepper.MenuEntry{action("heal-all", stepper.Command{Name: stepper.HealLinks})}, t.PartitionPresets(max(t.Leader(), 1))...)
+	}
+	return slices.DeleteFunc(entries, func(entry stepper.MenuEntry) bool {
+		if entry.Command.Name == Write || entry.Command.Name == Read {
+			return b.playground.Protocol == ""
+		}
+		_, _, refusal := b.controller.Tree.Intervention(entry.Command)
+		return !refusal.IsZero() || !entry.Refusal.IsZero()
+	})
+}
+
+// action returns a menu entry for a command. Its label is the message "page.action." followed by name,
+// with the given arguments.
+func action(name string, command stepper.Command, arguments ...any) stepper.MenuEntry {
+	return stepper.MenuEntry{Label: i18n.New("page.action."+name, arguments...), Command: command}
+}
+
+// nodeActions returns the menu entries for a node and its links, including the impossible ones.
+func (b *viewBuilder) nodeActions(node protocols.NodeID) (entries []stepper.MenuEntry) {
+	for _, name := range []stepper.CommandName{stepper.Crash, stepper.Restart, stepper.Pause, stepper.Resume, Write, Read} {
+		entries = append(entries, action(string(name), stepper.Command{Name: name, Node: node}))
+	}
+	scene := b.controller.Scene()
+	var links []stepper.MenuEntry
+	canIsolate := false
+	for _, peer := range scene.Nodes {
+		pairs := []network.Pair{{From: node, To: peer.ID}, {From: peer.ID, To: node}}
+		switch {
+		case peer.ID == node:
+		case slices.Contains(scene.Cut, pairs[0]) || slices.Contains(scene.Cut, pairs[1]):
+			links = append(links, action("heal", stepper.Command{Name: stepper.HealLinks, Links: pairs}, "Node", peer.Name))
+		default:
+			links, canIsolate = append(links, action("cut", stepper.Command{Name: stepper.CutLinks, Links: pairs}, "Node", peer.Name)), true
+		}
+	}
+	if canIsolate {
+		entries = append(entries, action("isolate", stepper.Command{Name: stepper.Isolate, Node: node}))
+	}
+	if len(scene.Nodes) <= maxNodesWithLinkActions {
+		entries = append(entries, links...)
+	}
+	return append(entries, action("heal-all", stepper.Command{Name: stepper.HealLinks}))
+}
+
+// messageActions returns the menu entries for the message of the current scene with the given ID,
+// including the impossible ones.
+func (b *viewBuilder) messageActions(id string) (entries []stepper.MenuEntry) {
+	for _, m := range b.controller.Scene().Messages {
+		if m.ID != id || m.Item < 0 {
+			continue
+		}
+		for _, name := range stepper.ItemCommands() {
+			entries = append(entries, action(string(name), stepper.Command{Name: name, Number: m.Item}))
+		}
+		// A connection such as TCP's loses a message only if it breaks.
+		if _, refusal := b.controller.Inbox()[m.Item].Intervention(stepper.Drop); !refusal.IsZero() {
+			entries = append(entries, action("disconnect", stepper.Command{Name: stepper.Disconnect, Node: m.From.Node, Peer: m.To.Node}))
+		}
+	}
+	return entries
+}

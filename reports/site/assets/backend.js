@@ -1,0 +1,102 @@
+// This file obtains views (view.go): from the simulator, which runs in a Web Worker so that it never
+// delays an animation, or from the recording in an exported page (recording.go).
+
+// recording is the run in an exported page. It is undefined on the site.
+const recording = pageData.Recording;
+
+// serveRequests is the program of the Web Worker. Its first message holds the WebAssembly program,
+// compressed and in base64. It answers that message, and every request after it, in order.
+function serveRequests() {
+  const start = async (base64) => {
+    const compressed = await fetch("data:application/gzip;base64," + base64);
+    const program = new Response(compressed.body.pipeThrough(new DecompressionStream("gzip")));
+    const runtime = new Go();
+    runtime.run((await WebAssembly.instantiate(await program.arrayBuffer(), runtime.importObject)).instance);
+    return "{}";
+  };
+  onmessage = async (e) => {
+    try {
+      postMessage(self.quorumlab ? quorumlab(e.data) : await start(e.data));
+    } catch (error) {
+      postMessage(JSON.stringify({ error: String(error) }));
+    }
+  };
+}
+
+// simulatorStarted is the result of startSimulator, once that has been called.
+let simulatorStarted;
+
+// startSimulator loads and starts the simulator. It returns a function that sends it a request in
+// JSON and returns the response. A page that is opened from disk may load nothing but scripts, so the
+// program arrives as a script, which defines the constant `simulator`.
+async function startSimulator() {
+  await new Promise((resolve, reject) => document.head.append(element("script", {
+    src: "simulator.js", onload: resolve, onerror: () => reject(new Error(label("page.no-simulator"))),
+  })));
+  const worker = new Worker(URL.createObjectURL(new Blob([simulator.runtime, `;(${serveRequests})()`], { type: "text/javascript" })));
+  const waiting = [];
+  worker.onmessage = (e) => waiting.shift()(parseJSON(e.data));
+  const call = async (json) => {
+    const response = await new Promise((resolve) => { waiting.push(resolve); worker.postMessage(json); });
+    if (response.error) throw new Error(response.error);
+    return response;
+  };
+  await call(simulator.program);
+  await call(JSON.stringify({ do: "language", link: { lang } }));
+  document.body.dataset.simulator = "ready";
+  return call;
+}
+
+// loadSimulator starts the simulator unless that has been done.
+const loadSimulator = () => simulatorStarted ??= startSimulator();
+
+// request executes a Request (session.go) and returns the response. It throws if the request fails.
+async function request(message) {
+  if (recording) return recordedView(message);
+  const call = await loadSimulator();
+  return call(JSON.stringify(message));
+}
+
+// applyPatch returns a copy of a value with a patch from makePatch (recording.go) applied.
+function applyPatch(value, patch) {
+  if (Array.isArray(patch)) return patch[0];
+  const copy = Array.isArray(value) ? [...value] : { ...value };
+  for (const name in patch) copy[name] = applyPatch(copy[name], patch[name]);
+  return copy;
+}
+
+// applyPatches returns the values that a list of patches describes, each by its difference from the
+// one before.
+function applyPatches(patches) {
+  const values = [];
+  for (const patch of patches) values.push(applyPatch(values.at(-1), patch));
+  return values;
+}
+
+// recordedViews holds the views of an exported page in order. Several may show the same step.
+const recordedViews = applyPatches(recording?.Patches ?? []);
+
+// recordedPosition is the index in recordedViews of the view that is shown.
+let recordedPosition = 0;
+
+// recordedAnswers maps the text of each question in an exported page to the reader's choice.
+const recordedAnswers = new Map();
+
+const firstStep = () => recording ? +recordedViews[0].Link.step : 0;
+const lastStep = () => recording ? +recordedViews.at(-1).Link.step : view.StepCount;
+
+// recordedView returns the view that follows a command in an exported page. Such a page has no
+// controller, so it looks up where the controller went for that command (recording.Targets).
+function recordedView(command) {
+  if (command.do === "predict" || command.do === "next" && view.Narration.AwaitsPrediction) {
+    recordedAnswers.set(view.Narration.Text, command.number ?? 0);
+  } else if (command.do === "go") {
+    recordedPosition = recordedViews.findIndex((v) => +v.Link.step === clamp(command.number, firstStep(), lastStep()));
+  } else {
+    recordedPosition = recording.Targets[command.do]?.[recordedPosition] ?? recordedPosition;
+  }
+  const next = { ...recordedViews[recordedPosition] }, { Text, IsAtStop } = next.Narration;
+  if (IsAtStop && recordedAnswers.has(Text)) next.Narration = recording.Answers[Text][recordedAnswers.get(Text)];
+  if (recordedPosition === recordedViews.length - 1) next.IsStop = next.StopsPlayback = true;
+  return parseJSON(JSON.stringify(next));
+}

@@ -1,0 +1,186 @@
+// This file starts the page, follows its address, and shows a View (view.go).
+
+// view is the View that is shown. It is undefined on the home page.
+let view;
+
+// viewListeners holds the functions that draw the parts of the page around the picture. They are called
+// whenever the view has changed.
+const viewListeners = [drawHeader, drawProgress, drawToolbar, drawDetails];
+
+const currentStep = () => +view.Link.step;
+
+// The fragment of the page's address holds a Link (link.go).
+const linkInAddress = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+const addressOf = (link) => "#" + new URLSearchParams(Object.entries(link).filter(([name, value]) => value && (value !== "0" || name === "seed")));
+
+// lang is the code of the reader's language, or "" for English.
+const lang = !recording && Object.hasOwn(pageData.Home.Content, linkInAddress().lang ?? "") ? linkInAddress().lang : "";
+
+let addressTimer = 0;
+let lastAddress; // This is the fragment of the address that the page last opened or wrote.
+
+// saveAddress writes the position into the address. It does nothing if the reader has just chosen
+// another address: the browser reports that choice a moment later, and it would be lost.
+function saveAddress() {
+  if (!view || location.hash !== lastAddress) return;
+  history.replaceState(null, "", recording ? "#step=" + view.Link.step : addressOf(view.Link));
+  lastAddress = location.hash;
+}
+
+// copyLink copies the address of the current moment, or shows it if the browser forbids that.
+async function copyLink() {
+  saveAddress();
+  try {
+    await navigator.clipboard.writeText(location.href);
+    byId("copy").lastElementChild.textContent = label("page.copied");
+    byId("copy").classList.add("done");
+  } catch {
+    openDialog(label("page.copy-link"), element("input", { type: "text", readonly: "", value: location.href, "aria-label": label("page.copy-link") }));
+    byId("dialog").querySelector("input").select();
+  }
+}
+
+function switchLanguage() {
+  history.replaceState(null, "", addressOf({ ...view?.Link, lang: lang === "zh" ? "" : "zh" }));
+  location.reload();
+}
+
+// showPage switches to the page "home", "stage" or "notice", with an empty picture.
+function showPage(name) {
+  document.body.dataset.page = name;
+  byId("caption").className = byId("title").textContent = "";
+  resetPicture();
+  scrollTo(0, 0);
+}
+
+// showNotice replaces the page with a heading, a text and a link to the home page.
+function showNotice(heading, text) {
+  view = undefined;
+  showPage("notice");
+  byId("notice").replaceChildren(element("h2", {}, heading), paragraph("", text), element("a", { class: "button", href: addressOf({ lang }) }, label("page.home")));
+}
+
+// showError tells the reader why a command or a link has failed.
+function showError(error) {
+  if (view) openDialog(label("page.error.command"), paragraph("violated", error.message));
+  else showNotice(label("page.error.link"), error.message);
+}
+
+// showView makes a view the current one and draws it. If duration is set, the picture takes about that
+// many milliseconds to change, and the caption follows it.
+async function showView(next, duration) {
+  const isNewScenario = !isSameRun(next);
+  view = next;
+  if (isNewScenario) showPage("stage");
+  if (isNewScenario) isIntroductionRead = false;
+  for (const listener of viewListeners) listener();
+  if (duration && !isNewScenario) {
+    byId("caption").classList.toggle("passing", isNarrated());
+    await animatePicture(view.Picture, duration);
+    drawCaption();
+  } else {
+    drawCaption();
+    drawPicture(view.Picture);
+  }
+  if (!recording && view.IsFinished && view.Link.scenario) completedLessons(view.Link.scenario);
+  clearTimeout(addressTimer); // Browsers refuse to change the address many times a second.
+  addressTimer = setTimeout(saveAddress, 250);
+}
+
+// drawHeader shows the title, and the menu of runs and branches if there is more than one.
+function drawHeader() {
+  document.title = view.Title + " – quorumlab";
+  byId("title").textContent = view.Title;
+  byId("copy").lastElementChild.textContent = label("page.copy-link");
+  byId("copy").classList.remove("done");
+  const menu = byId("branches"), options = view.Branches.map((b) => element("option", {}, b.Label));
+  menu.hidden = Boolean(recording || view.Link.protocol) || options.length < 2;
+  if (menu.textContent !== view.Branches.map((b) => b.Label).join("")) menu.replaceChildren(...options);
+  menu.selectedIndex = view.Branches.findIndex((b) => b.IsCurrent);
+}
+
+// drawProgress shows the position on the slider, on which the stops of the run are evenly spaced.
+function drawProgress() {
+  const steps = sliderSteps(), now = currentStep(), after = Math.max(1, steps.findIndex((step) => step >= now));
+  const position = after - 1 + (now - steps[after - 1]) / Math.max(1, steps[after] - steps[after - 1]);
+  Object.assign(byId("slider"), { max: steps.length - 1, value: position, ariaValueText: `${label("page.step")} ${now}, ${view.Time}` });
+  byId("scrubber").style.setProperty("--position", position / (steps.length - 1));
+  byId("clock").textContent = view.Time;
+  const glyphs = new Map(view.Landmarks.filter((s) => "✗?".includes(s.Glyph)).map((s) => [s.Step, s]));
+  byId("landmarks").replaceChildren(...steps.flatMap((step, i) => steps.length > 40 && !glyphs.has(step) ? [] : [element("span", {
+    style: `left:${100 * i / (steps.length - 1)}%`, class: classes(step <= now && "passed", glyphs.has(step) && "glyph", glyphs.get(step)?.Glyph === "✗" && "bad"),
+  }, glyphs.get(step)?.Glyph)]));
+}
+
+// sliderSteps returns the steps that are evenly spaced on the slider: the first, the stops and the last.
+const sliderSteps = () => [firstStep(), ...view.Stops.filter((step) => step > firstStep() && step < lastStep()), lastStep()];
+
+// seek goes to the step at the slider's position. Near a stop, it goes to the stop.
+function seek() {
+  const steps = sliderSteps(), position = +byId("slider").value, before = Math.floor(position), nearest = Math.round(position);
+  const number = Math.abs(position - nearest) < 0.15 ? steps[nearest] : Math.round(steps[before] + (position - before) * (steps[before + 1] - steps[before]));
+  perform("busy", async () => isInterrupted() || showView(await request({ do: "go", number })));
+}
+
+function drawSpeed() {
+  byId("speed").ariaValueText = byId("speed-value").textContent = +speed().toFixed(2) + "×";
+}
+
+// openAddress shows what the page's address refers to: a moment of a run, or else the home page.
+function openAddress() {
+  const link = linkInAddress();
+  lastAddress = location.hash;
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+  if (recording) return goToStep(/^\d+$/.test(link.step) ? +link.step : recording.At);
+  if (Object.hasOwn(pageData.Home.Content, link.lang || "en") && (link.lang || "en") !== (lang || "en")) return location.reload();
+  perform("busy", async () => {
+    if (isInterrupted()) return;
+    if (Object.keys(link).every((name) => name === "lang") && (link.lang ?? "") === lang) return showHome();
+    showNotice(label("page.loading"), "");
+    await showView(await request({ do: "open", link }));
+    if (view.Link.protocol && currentStep() === 0 && !reducedMotion.matches && !isInterrupted()) play();
+  });
+}
+
+// connectControls gives the fixed controls of the page their labels and their handlers.
+function connectControls() {
+  for (const e of document.querySelectorAll("[data-label]")) e.textContent = label(e.dataset.label);
+  for (const e of document.querySelectorAll("[data-aria]")) e.ariaLabel = e.title = label(e.dataset.aria);
+  const clicks = {
+    previous: goToPreviousStop, next: goToNextStop, copy: copyLink, language: switchLanguage, help: openHelp,
+    play: () => view ? togglePlayback() : player.mode === "play" ? pause() : playDemo(),
+    "show-details": () => showDetails(byId("details").hidden), "hide-details": () => showDetails(false),
+  };
+  for (const [id, onclick] of Object.entries(clicks)) byId(id).onclick = onclick;
+  byId("branches").onchange = (e) => send(view.Branches[e.target.selectedIndex].Command);
+  byId("slider").oninput = seek;
+  byId("slider").onkeydown = (e) => { // The slider's own steps are too small to lead anywhere.
+    const steps = { ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1 }[e.key];
+    if (steps) { e.preventDefault(); stepBy(steps); }
+  };
+  byId("speed").oninput = drawSpeed;
+  byId("full-state").ontoggle = requestDetails;
+  byId("menu").onkeydown = moveFocusInMenu;
+  for (const dialog of document.querySelectorAll("dialog")) dialog.onclick = (e) => {
+    const box = dialog.getBoundingClientRect(), isOutside = e.clientX < box.left || e.clientX > box.right || e.clientY < box.top || e.clientY > box.bottom;
+    if (e.target === dialog && isOutside) dialog.close();
+  };
+  document.addEventListener("keydown", handleKey);
+  addEventListener("hashchange", openAddress);
+  addEventListener("resize", fitCaption);
+  new ResizeObserver(() => picture && drawPicture(picture)).observe(byId("picture"));
+}
+
+function start() {
+  labels = recording?.Labels ?? homeContent().Labels;
+  byId("language").textContent = lang === "zh" ? "English" : "中文";
+  byId("language").hidden = Boolean(recording);
+  connectControls();
+  drawSpeed();
+  openAddress();
+  if (recording) return;
+  document.documentElement.lang = lang || "en";
+  byId("home").href = addressOf({ lang });
+  // The simulator loads after the first picture. A failure is reported when a run needs it.
+  requestAnimationFrame(() => setTimeout(() => loadSimulator().catch(() => {})));
+}

@@ -1,0 +1,93 @@
+package site
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/runner"
+)
+
+// home is the content of the site's home page. It is embedded in the page, which therefore appears
+// before the simulator has loaded.
+type home struct {
+	// Protocols lists the protocols that the playground offers.
+	Protocols []string
+	// Sizes lists the numbers of nodes that the playground offers.
+	Sizes []int
+	// Content maps the code of each language to the texts in that language.
+	Content map[string]*homeContent
+}
+
+// homeContent is the part of the home page that depends on the reader's language.
+type homeContent struct {
+	// Labels holds the fixed texts of the page.
+	Labels Labels
+	// Chapters lists the lessons of the course.
+	Chapters []course.Chapter
+	// Library lists all built-in scenarios.
+	Library []runner.LibraryEntry
+	// Demo holds the frames (demoFrame) of the run that the home page plays, each as a patch to the one
+	// before (see makePatch).
+	Demo []any
+}
+
+// Files returns the files of the site by their names. program is reports/site/wasm compiled to
+// WebAssembly, and runtime is the file wasm_exec.js of the Go release that compiled it.
+func Files(lab *scenarios.Lab, program, runtime []byte) (map[string][]byte, error) {
+	h := &home{Protocols: lab.Catalog.Names(), Content: map[string]*homeContent{}}
+	for size := minPlaygroundNodes; size <= maxPlaygroundNodes; size++ {
+		h.Sizes = append(h.Sizes, size)
+	}
+	for _, lang := range course.Languages() {
+		content, err := newHomeContent(lab, lang)
+		if err != nil {
+			return nil, err
+		}
+		h.Content[lang] = content
+	}
+	var index bytes.Buffer
+	if err := stagePage(pageData{Home: h}).Write(&index); err != nil {
+		return nil, err
+	}
+	return map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulatorScript(program, runtime)}, nil
+}
+
+// newHomeContent returns the texts and the run of the home page in the language with the given code.
+func newHomeContent(lab *scenarios.Lab, lang string) (content *homeContent, err error) {
+	content = &homeContent{Labels: newLabels(lab, lang)}
+	if content.Chapters, err = course.Chapters(lab, lang); err != nil {
+		return nil, err
+	}
+	if content.Library, err = lab.Library(); err != nil {
+		return nil, err
+	}
+	for i, entry := range content.Library {
+		if content.Library[i].Title, err = course.TranslateTitle(entry.Name, entry.Title, lang); err != nil {
+			return nil, err
+		}
+	}
+	frames, err := playDemo(lab, lang)
+	var patches patchList
+	for _, frame := range frames {
+		patches.add(frame)
+	}
+	content.Demo = patches.patches
+	return content, err
+}
+
+// simulatorScript returns a script that defines the constant `simulator`, which holds the WebAssembly
+// program, compressed and in base64, and the source of its runtime. They are wrapped in a script
+// because a page that is opened from disk may load nothing else.
+func simulatorScript(program, runtime []byte) []byte {
+	var packed bytes.Buffer
+	packer := gzip.NewWriter(&packed)
+	packer.Write(program) // Writing to memory cannot fail.
+	packer.Close()
+	content, _ := json.Marshal(map[string]string{"program": base64.StdEncoding.EncodeToString(packed.Bytes()), "runtime": string(runtime)})
+	return fmt.Appendf(nil, "const simulator = %s;\n", content)
+}

@@ -1,0 +1,165 @@
+package site
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/trace"
+)
+
+// Link identifies one step of a run, with all that is needed to execute the run again. The web page
+// keeps it in its URL, so that the URL can be shared.
+type Link struct {
+	// Scenario is the name of a built-in scenario, or "" in the playground.
+	Scenario string `json:"scenario"`
+	// Playground holds the playground's settings. It is the zero value if Scenario is set.
+	Playground
+	// Run is the name of one of the scenario's runs, or "" for the first.
+	Run string `json:"run"`
+	// Seed is the simulator's seed.
+	Seed uint64 `json:"seed,string"`
+	// Step is the number of the step to show, where 0 is the start of the run.
+	Step int `json:"step,string"`
+	// Stop is the number, from 1, of the narration or question to show, or 0 for the step's first. A
+	// step can have several.
+	Stop int `json:"stop,string"`
+	// Branch holds the user's manual actions in the run, such as crashing a node, as JSON in
+	// URL-safe base64. It is "" if there are none.
+	Branch string `json:"branch"`
+	// Lang is the code of the reader's language, or "" for English.
+	Lang string `json:"lang"`
+}
+
+// UnmarshalJSON decodes a link from an object of strings, one for each part of the page's URL. Its
+// error names the part that is unknown or malformed.
+func (l *Link) UnmarshalJSON(data []byte) error {
+	var parts map[string]string
+	if err := json.Unmarshal(data, &parts); err != nil {
+		return err
+	}
+	type plainLink Link // This type has no UnmarshalJSON method.
+	for _, name := range slices.Sorted(maps.Keys(parts)) {
+		part, _ := json.Marshal(map[string]string{name: parts[name]}) // Encoding strings cannot fail.
+		decoder := json.NewDecoder(bytes.NewReader(part))
+		if decoder.DisallowUnknownFields(); decoder.Decode((*plainLink)(l)) != nil {
+			return malformedLink(name, parts[name])
+		}
+	}
+	return nil
+}
+
+// malformedLink returns the error for a part of a link whose name or value is not valid.
+func malformedLink(name string, value any) error {
+	return refusal{i18n.New("page.link.malformed", "Name", name, "Value", value)}
+}
+
+// openLink shows the step that a shared URL identifies. If it fails, the session stays as it was.
+func (s *Session) openLink(link *Link) error {
+	if link.Lang != "" && !slices.Contains(course.Languages(), link.Lang) {
+		return malformedLink("lang", link.Lang)
+	}
+	interventions, err := decodeInterventions(link.Branch)
+	if err != nil {
+		return refusal{i18n.New("page.link.unreadable")}
+	}
+	open := s.openScenario
+	if link.Playground != (Playground{}) {
+		open = s.openPlayground
+	}
+	c, err := open(link, interventions)
+	if err != nil {
+		return err
+	}
+	stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStep, Number: link.Step}))
+	if stops := c.Tree.Branch().Stops(); link.Stop > 0 && link.Stop <= len(stops) && stops[link.Stop-1].Step == link.Step {
+		stepper.RunTasks(c.Do(stepper.Command{Name: stepper.GoToStop, Number: link.Stop}))
+	}
+	if c.Tree.Step() != link.Step {
+		c.Notice = i18n.New("page.link.no-step", "Step", link.Step, "Last", c.Tree.StepCount())
+	}
+	s.views.controller, s.views.playground = c, link.Playground
+	s.views.playback.showsRoutine = s.views.playback.showsRoutine && link.Protocol != ""
+	return nil
+}
+
+// openScenario returns a new debugger for the built-in scenario that a link names. It executes the
+// run, and then repeats each of the user's manual actions, such as a crash, so that the reader can undo
+// them one by one.
+func (s *Session) openScenario(link *Link, interventions []trace.Intervention) (*stepper.Controller, error) {
+	scenario, err := s.loadScenario(link.Scenario)
+	if err != nil {
+		return nil, err
+	}
+	run := slices.IndexFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == link.Run })
+	if run < 0 && link.Run != "" {
+		return nil, refusal{i18n.New("page.link.no-run", "Scenario", scenario.Name, "Run", link.Run)}
+	}
+	c, err := s.execute(&stepper.Source{Lab: s.lab, Scenario: scenario, Seed: link.Seed}, max(run, 0))
+	if err != nil {
+		return nil, err
+	}
+	for _, intervention := range interventions {
+		at := stepper.Position{Branch: c.Tree.Branch(), Step: int(min(intervention.After, uint64(c.Tree.StepCount())))}
+		if stepper.RunTasks(c.Intervene(at, intervention)); c.Err != nil {
+			return nil, refusal{i18n.New("page.link.misfit")}
+		}
+	}
+	return c, nil
+}
+
+// loadScenario returns the built-in scenario with the given name, in the reader's language.
+func (s *Session) loadScenario(name string) (*spec.Scenario, error) {
+	if lesson, _ := course.FindLesson(s.course, name); lesson != nil {
+		return lesson.Scenario, nil // A lesson may use fewer nodes than the scenario's file.
+	}
+	if !slices.Contains(s.lab.BuiltinNames(), name) {
+		return nil, refusal{i18n.New("page.link.no-scenario", "Scenario", name)}
+	}
+	scenario, err := s.lab.LoadBuiltin(name)
+	if err != nil {
+		return nil, err
+	}
+	return course.Translate(scenario, cmp.Or(s.views.lang, course.English))
+}
+
+// execute returns a new debugger at the start of the source's run with the given index, which it has
+// executed and checked.
+func (s *Session) execute(source *stepper.Source, run int) (*stepper.Controller, error) {
+	c := stepper.NewController(context.Background(), stepper.Config{
+		Source: source, Course: s.course, Language: cmp.Or(s.views.lang, course.English), Render: s.views.render,
+	})
+	stepper.RunTasks(c.Open(run, 0))
+	return c, c.Err
+}
+
+// encodeInterventions encodes the user's manual actions in a run for the page's URL, as JSON in
+// URL-safe base64.
+func encodeInterventions(interventions []trace.Intervention) string {
+	if len(interventions) == 0 {
+		return ""
+	}
+	data, _ := json.Marshal(interventions) // Interventions are plain data, so this cannot fail.
+	return base64.RawURLEncoding.EncodeToString(data)
+}
+
+// decodeInterventions decodes the user's manual actions in a run from the form that they have in
+// the page's URL, which is JSON in URL-safe base64.
+func decodeInterventions(encoded string) (interventions []trace.Intervention, err error) {
+	if encoded == "" {
+		return nil, nil
+	}
+	data, err := base64.RawURLEncoding.DecodeString(encoded)
+	if err == nil {
+		err = json.Unmarshal(data, &interventions)
+	}
+	return interventions, err
+}

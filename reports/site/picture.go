@@ -1,0 +1,214 @@
+package site
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"quorumlab/network"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
+)
+
+// Picture is a stepper.Scene in the reader's language, without the messages that the web page hides.
+// Nodes and clients are identified by keys such as "n1" and "c2", which contain their IDs.
+type Picture struct {
+	// Step is the step that the picture shows.
+	Step int
+	// Nodes lists the nodes in the order of their IDs. It is empty for a model without nodes.
+	Nodes []Node
+	// Clients lists the clients.
+	Clients []Client
+	// Messages lists the messages in flight, and those that have just been lost.
+	Messages []Message
+	// Cut lists the directed links that are cut.
+	Cut []network.Pair
+	// Variables holds the name and the value of each variable of a model without nodes.
+	Variables [][2]string
+}
+
+// Node is one node in the web page's picture.
+type Node struct {
+	// Key identifies the node in the picture.
+	Key string
+	// Name is the name of the node.
+	Name string
+	// Status says whether the node is down or paused, and is otherwise "".
+	Status stepper.NodeStatus
+	// StatusText is Status in the reader's language.
+	StatusText string
+	// Role is the node's role in its protocol, such as "follower".
+	Role string
+	// Leads is true if the node believes that it is the leader.
+	Leads bool
+	// State is the line below the role, such as "term 2".
+	State string
+	// Colour is the index of the colour of the node's term, or -1 if it has no term.
+	Colour int
+	// IsApplication is true if the node runs an application that uses the protocol's servers.
+	IsApplication bool
+	// HasLog is true if the node keeps a log, even if Log is empty.
+	HasLog bool
+	// Log holds the last cells of the node's log.
+	Log []Cell
+	// Removed holds the cells that have just been truncated or overwritten.
+	Removed []Cell
+	// Facts holds a few further values of the node, such as "x = A".
+	Facts []string
+}
+
+// Cell is one entry of a node's log in the web page's picture.
+type Cell struct {
+	// Index is the cell's column in the grid of all logs.
+	Index uint64
+	// Position names the entry's place, such as the index "3" or the zxid "1:2".
+	Position string
+	// Term is the entry's term, epoch or ballot, or "" if it has none.
+	Term string
+	// Colour is the index of the colour of Term.
+	Colour int
+	// Text is the content of the entry, such as "x=A".
+	Text string
+	// Committed is true if the node knows that the entry is committed.
+	Committed bool
+}
+
+// Client is one client in the web page's picture.
+type Client struct {
+	// Key identifies the client in the picture.
+	Key string
+	// Name is the name of the client.
+	Name string
+	// Home is the key of the node at which the client is located, or "".
+	Home string
+	// Waiting is true while the client waits for a response.
+	Waiting bool
+	// State gives the client's latest request and its outcome, or is "".
+	State string
+}
+
+// Message is one message, request or response in the web page's picture.
+type Message struct {
+	// ID identifies the message at all steps of a run.
+	ID string
+	// From is the key of the sender.
+	From string
+	// To is the key of the receiver.
+	To string
+	// Label gives the message's name and what it carries.
+	Label string
+	// Name is the first word of Label, which is all that a crowded picture shows.
+	Name string
+	// Detail is the part of Label that follows Name, or "".
+	Detail string
+	// IsRoutine is true for a message, such as a heartbeat, that is shown only at the user's request.
+	IsRoutine bool
+	// Progress is the share of its time in flight that the message has behind it, from 0 to 1.
+	Progress float64
+	// WillBeLost is true if the message never arrives.
+	WillBeLost bool
+	// Outcome is "arrived" or "lost" if that has happened in this step, and otherwise "".
+	Outcome string
+}
+
+// maxPictureCells is the number of cells at the end of each log that the web page receives.
+const maxPictureCells = 16
+
+// endpointKey returns the key by which the web page's picture refers to a node or a client, or "" for
+// the zero Endpoint.
+func endpointKey(e stepper.Endpoint) string {
+	switch {
+	case e.Node != 0:
+		return fmt.Sprint("n", int(e.Node))
+	case e.Client != 0:
+		return fmt.Sprint("c", int(e.Client))
+	}
+	return ""
+}
+
+// picture returns the drawing of the cluster at the current step. If withArrivals is true, it includes
+// the message that has just arrived, so that a caption can refer to it.
+func (b *viewBuilder) picture(withArrivals bool) Picture {
+	scene, t := b.controller.Scene(), b.controller.Tree
+	p := Picture{Step: scene.Step, Cut: scene.Cut}
+	for i := range scene.Nodes {
+		p.Nodes = append(p.Nodes, b.node(&scene.Nodes[i]))
+	}
+	for _, c := range scene.Clients {
+		if b.playground.Protocol != "" && t.World().Clients[c.ID-1].Next == 0 { // The playground has a client ready at every node.
+			continue
+		}
+		p.Clients = append(p.Clients, Client{
+			Key: endpointKey(stepper.Endpoint{Client: c.ID}), Name: c.Name, Home: endpointKey(stepper.Endpoint{Node: c.Home}),
+			Waiting: c.Waiting, State: b.render(c.State),
+		})
+	}
+	for i := range scene.Messages {
+		m := &scene.Messages[i]
+		isRoutine := m.Routine && t.IsSimulated() && !b.playback.isAboutMessage(t.Branch(), m)
+		hasArrived := m.EndStep == scene.Step && !m.Lost
+		if (!isRoutine || b.playback.showsRoutine) && (!hasArrived || withArrivals) {
+			p.Messages = append(p.Messages, b.message(m, scene, isRoutine))
+		}
+	}
+	if len(scene.Nodes) == 0 {
+		for _, row := range b.controller.Summary() {
+			p.Variables = append(p.Variables, [2]string{b.render(row.Name), strings.Join(b.renderAll(row.Values), ", ")})
+		}
+	}
+	return p
+}
+
+// node converts a node of a scene to the web page's form.
+func (b *viewBuilder) node(n *stepper.SceneNode) Node {
+	node := Node{
+		Key: endpointKey(stepper.Endpoint{Node: n.ID}), Name: n.Name, Role: b.render(display.Word(n.Role)), Leads: n.Leads,
+		State: b.render(n.State), Colour: -1, IsApplication: n.IsApplication,
+		HasLog: n.HasLog, Log: b.cells(n.Log), Removed: b.cells(n.Removed),
+	}
+	if slices.Contains([]stepper.NodeStatus{stepper.NodeDown, stepper.NodePaused}, n.Status) {
+		node.Status, node.StatusText = n.Status, b.render(n.Status.Describe())
+	}
+	if n.Term != 0 {
+		node.Colour = display.Colour(n.Term)
+	}
+	for _, fact := range n.Facts {
+		node.Facts = append(node.Facts, b.render(i18n.New("page.fact", "Name", fact.Name, "Value", fact.Value)))
+	}
+	return node
+}
+
+// cells converts the last maxPictureCells cells of a log to the web page's form.
+func (b *viewBuilder) cells(log []display.Cell) (cells []Cell) {
+	for _, c := range log[max(0, len(log)-maxPictureCells):] {
+		cell := Cell{Index: c.Index, Position: c.Position, Colour: display.Colour(c.Term), Text: b.render(display.Word(c.Text)), Committed: c.Committed}
+		if c.Term != 0 {
+			cell.Term = display.Term(c.Term)
+		}
+		cells = append(cells, cell)
+	}
+	return cells
+}
+
+// nameEndings holds the characters that may follow the name in a message's label.
+const nameEndings = " :,：，"
+
+// message converts a message of a scene to the web page's form.
+func (b *viewBuilder) message(m *stepper.SceneMessage, scene *stepper.Scene, isRoutine bool) Message {
+	label := b.render(m.Label)
+	message := Message{ID: m.ID, From: endpointKey(m.From), To: endpointKey(m.To), Label: label, Name: label, IsRoutine: isRoutine, WillBeLost: m.Lost}
+	if end := strings.IndexAny(label, nameEndings); end > 0 {
+		message.Name, message.Detail = label[:end], strings.TrimLeft(label[end:], nameEndings)
+	}
+	switch {
+	case m.EndStep == scene.Step && m.Lost:
+		message.Outcome = "lost"
+	case m.EndStep == scene.Step:
+		message.Outcome = "arrived"
+	case m.EndAt > m.SentAt: // Rounding keeps an exported page small.
+		message.Progress = math.Round(10*float64(scene.Time-m.SentAt)/float64(m.EndAt-m.SentAt)) / 10
+	}
+	return message
+}

@@ -1,0 +1,101 @@
+package site_test
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/protocols/catalog"
+	"quorumlab/reports/site"
+	"quorumlab/scenarios/stepper"
+)
+
+// playground returns the link to a new playground.
+func playground(protocol string, nodes int) site.Link {
+	return site.Link{Playground: site.Playground{Protocol: protocol, Nodes: nodes}, Seed: 1}
+}
+
+// playUntil advances from the view v until a view satisfies isReached, and returns that view.
+func playUntil(t *testing.T, s *site.Session, v *site.View, isReached func(*site.View) bool) *site.View {
+	t.Helper()
+	for rounds := 0; !isReached(v); rounds++ {
+		if rounds == 300 {
+			t.Fatalf("after %d rounds, %+v is at %s: %s", rounds, v.Link.Playground, v.Time, v.Event)
+		}
+		v = mustSend(t, s, request(stepper.Command{Name: site.Advance}))
+	}
+	return v
+}
+
+func isIdle(v *site.View) bool { return v.IsIdle }
+
+// TestPlaygroundOfEveryProtocol checks that a cluster of every protocol is seen to answer a write. The
+// sizes take turns.
+func TestPlaygroundOfEveryProtocol(t *testing.T) {
+	s := newSession(t)
+	for i, protocol := range catalog.All().Names() {
+		nodes := 2 + i%6
+		mustSend(t, s, openRequest(playground(protocol, nodes)))
+		mustSend(t, s, request(stepper.Command{Name: stepper.GoToTime, Time: 3 * time.Second}))
+		v := mustSend(t, s, request(stepper.Command{Name: site.Write}))
+		if p := v.Picture; len(p.Nodes) != nodes || len(p.Clients) != 1 || !p.Clients[0].Waiting || len(p.Messages) == 0 {
+			t.Fatalf("%s: a write has been sent, and the picture is %+v", protocol, p)
+		}
+		isAnswer := func(m site.Message) bool { return m.To == v.Picture.Clients[0].Key }
+		playUntil(t, s, v, func(v *site.View) bool { return slices.ContainsFunc(v.Picture.Messages, isAnswer) })
+	}
+}
+
+// TestPlaygroundKeepsItsPast checks that neither a request nor the extension of the run changes an earlier
+// step, and that the link reproduces the requests and faults.
+func TestPlaygroundKeepsItsPast(t *testing.T) {
+	s := newSession(t)
+	playUntil(t, s, mustSend(t, s, openRequest(playground("raft", 3))), isIdle)
+	mustSend(t, s, request(stepper.Command{Name: site.SetDetail, Number: 1}))
+	mustSend(t, s, request(stepper.Command{Name: site.Write}))
+	crashed := mustSend(t, s, request(stepper.Command{Name: stepper.Crash, Node: 2}))
+	mustSend(t, s, request(stepper.Command{Name: site.Read, Node: 3}))
+	end := mustSend(t, s, request(stepper.Command{Name: stepper.GoToStep, Number: 1 << 20}))
+	if end.Link.Step == end.StepCount || end.Link.Seconds == 0 {
+		t.Fatalf("the run has not been extended: %+v", end.Link)
+	}
+	other := newSession(t)
+	if opened := mustSend(t, other, openRequest(end.Link)); !reflect.DeepEqual(opened.Picture, end.Picture) || len(end.Picture.Clients) == 0 {
+		t.Errorf("the link opens\n%+v\nand was made at\n%+v", opened.Picture, end.Picture)
+	}
+	if again := mustSend(t, s, request(stepper.Command{Name: stepper.GoToStep, Number: crashed.Link.Step})); !reflect.DeepEqual(again.Picture, crashed.Picture) {
+		t.Errorf("step %d showed\n%+v\nand now shows\n%+v", crashed.Link.Step, crashed.Picture, again.Picture)
+	}
+}
+
+// TestActions checks that the menus of a node and of a message offer only what is possible, and that
+// their commands work.
+func TestActions(t *testing.T) {
+	s := newSession(t)
+	actions := func(subject stepper.Command) map[stepper.CommandName]stepper.Command {
+		subject.Name = site.GetActions
+		data, _ := json.Marshal(request(subject))
+		var entries []site.MenuEntry
+		if err := json.Unmarshal(s.Handle(data), &entries); err != nil {
+			t.Fatal(err)
+		}
+		commands := map[stepper.CommandName]stepper.Command{}
+		for _, entry := range entries {
+			commands[entry.Command.Name] = entry.Command
+		}
+		return commands
+	}
+	v := playUntil(t, s, mustSend(t, s, openRequest(playground("raft", 3))), func(v *site.View) bool { return len(v.Picture.Messages) > 0 })
+	id := v.Picture.Messages[0].ID
+	v = mustSend(t, s, request(actions(stepper.Command{Text: id})[stepper.Drop]))
+	if !slices.ContainsFunc(v.Picture.Messages, func(m site.Message) bool { return m.ID == id && m.Outcome == "lost" }) {
+		t.Errorf("%s has been dropped, and the messages are %+v", id, v.Picture.Messages)
+	}
+	mustSend(t, s, request(actions(stepper.Command{Node: 1})[stepper.Crash]))
+	down := actions(stepper.Command{Node: 1})
+	if down[stepper.Crash].Name != "" || down[stepper.HealLinks].Name != "" || down[stepper.Restart].Node != 1 {
+		t.Errorf("a node that is down offers %+v", down)
+	}
+}

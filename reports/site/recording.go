@@ -1,0 +1,165 @@
+package site
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+
+	"quorumlab/scenarios/stepper"
+)
+
+// recording is the part of a run that an exported page shows. The page has no simulator, so the
+// recording holds every view, and where each command leads from it.
+type recording struct {
+	// Labels holds the fixed texts of the page.
+	Labels Labels
+	// At is the step at which the page opens.
+	At int
+	// Rows holds all rows of the space-time diagram.
+	Rows []Row
+	// Patches holds the views in order, each as a patch to the one before (see makePatch). A step has
+	// a view for each of its narrations, and at least one.
+	Patches []any
+	// Targets[command][i] is the index of the view to which a command leads from view i.
+	Targets map[stepper.CommandName][]int
+	// Answers[question][i] is the narration after the reader has answered a question with choice i,
+	// counted from 1. Choice 0 only reveals the answer.
+	Answers map[string][]Narration
+}
+
+// recordedCommands lists the commands, other than going to a step, with which the reader can move
+// through an exported page.
+var recordedCommands = []stepper.CommandName{Advance, stepper.Next, stepper.Previous, stepper.NextViolation}
+
+// record visits the exported steps, and returns what the web page shows at each.
+func (e *excerpt) record() *recording {
+	c := stepper.NewController(context.Background(), stepper.Config{Source: e.tree.Source, Render: e.render})
+	c.OpenTree(e.tree)
+	views := viewBuilder{controller: c, lang: e.Lang, detail: withFullState, isExport: true}
+	r := &recording{Labels: newLabels(e.tree.Lab, e.Lang), At: e.At, Rows: views.rows(e.From, e.To), Answers: map[string][]Narration{}}
+	var steps []int                                // steps[i] is the step of view i.
+	targetSteps := map[stepper.CommandName][]int{} // targetSteps is like r.Targets, but holds steps.
+	var patches patchList
+	for _, command := range e.commandsToVisit() {
+		stepper.RunTasks(c.Do(command))
+		view := views.view()
+		views.previous, steps = view, append(steps, view.Link.Step)
+		if view.Link.Step == e.At && !e.Reason.IsZero() {
+			view.Violations = []string{e.render(e.Reason)}
+		}
+		patches.add(view)
+		for _, name := range recordedCommands {
+			targetSteps[name] = append(targetSteps[name], views.playback.target(c, name))
+		}
+		if view.Narration.IsQuestion && view.Narration.IsAtStop && r.Answers[view.Narration.Text] == nil {
+			for choice := range len(view.Narration.Choices) + 1 {
+				stepper.RunTasks(c.Do(stepper.Command{Name: stepper.Predict, Number: choice}))
+				r.Answers[view.Narration.Text] = append(r.Answers[view.Narration.Text], views.narration())
+			}
+		}
+	}
+	r.Patches, r.Targets = patches.patches, map[stepper.CommandName][]int{}
+	for name, targets := range targetSteps {
+		for from, step := range targets {
+			r.Targets[name] = append(r.Targets[name], targetView(steps, from, name, step))
+		}
+	}
+	return r
+}
+
+// commandsToVisit returns a command for each view of the exported page, which moves the debugger there.
+func (e *excerpt) commandsToVisit() (commands []stepper.Command) {
+	first, stops := e.From, e.tree.Branch().Stops()
+	if first == 1 {
+		first = 0 // Step 0 shows the introduction.
+	}
+	for step := first; step <= e.To; step++ {
+		before := len(commands)
+		for i, stop := range stops {
+			if stop.Step == step {
+				commands = append(commands, stepper.Command{Name: stepper.GoToStop, Number: i + 1})
+			}
+		}
+		if len(commands) == before {
+			commands = append(commands, stepper.Command{Name: stepper.GoToStep, Number: step})
+		}
+	}
+	return commands
+}
+
+// targetView returns the index of the view to which a command leads from the view with the index from.
+// steps holds the step of each view, and targetStep is the step to which the command leads.
+func targetView(steps []int, from int, command stepper.CommandName, targetStep int) int {
+	last := len(steps) - 1
+	first, _ := slices.BinarySearch(steps, targetStep)
+	after, _ := slices.BinarySearch(steps, targetStep+1)
+	switch {
+	case command == stepper.Previous:
+		return max(0, min(after, from)-1)
+	case command != stepper.NextViolation:
+		return min(max(first, from+1), last)
+	case targetStep == 0: // The run violates nothing.
+		return from
+	}
+	return min(first, last)
+}
+
+// patchList stores a sequence of similar values compactly, each as a patch to the one before.
+type patchList struct {
+	patches []any
+	last    any // last is the latest value, as decoded JSON.
+}
+
+// add appends a value, which must be plain data that JSON can encode.
+func (l *patchList) add(value any) {
+	var decoded any
+	data, err := json.Marshal(value)
+	if err == nil {
+		err = json.Unmarshal(data, &decoded)
+	}
+	if err != nil {
+		panic(err)
+	}
+	l.patches, l.last = append(l.patches, makePatch(l.last, decoded)), decoded
+}
+
+// makePatch returns a patch that turns before into after, both of which are decoded JSON values.
+// The patch is either an array whose only element replaces the whole value, or an object that holds
+// a nested patch for each member that differs. Arrays are compared like objects, with their indices
+// and "length" as members.
+func makePatch(before, after any) any {
+	oldMembers, newMembers := jsonMembers(before), jsonMembers(after)
+	_, isArray := after.([]any)
+	needsRemoval := !isArray && slices.ContainsFunc(slices.Collect(maps.Keys(oldMembers)), func(name string) bool {
+		_, kept := newMembers[name]
+		return !kept
+	})
+	if len(oldMembers) == 0 || len(newMembers) == 0 || needsRemoval {
+		return []any{after}
+	}
+	patches := map[string]any{}
+	for name, value := range newMembers {
+		if old, existed := oldMembers[name]; !existed || !reflect.DeepEqual(old, value) {
+			patches[name] = makePatch(old, value)
+		}
+	}
+	return patches
+}
+
+// jsonMembers returns the members of a decoded JSON object, or the elements of an array by their
+// indices together with "length". For any other value it returns nil.
+func jsonMembers(value any) map[string]any {
+	array, ok := value.([]any)
+	if !ok {
+		object, _ := value.(map[string]any)
+		return object
+	}
+	object := map[string]any{"length": len(array)}
+	for i, element := range array {
+		object[strconv.Itoa(i)] = element
+	}
+	return object
+}
