@@ -35,7 +35,7 @@ func TestLessons(t *testing.T) {
 	for _, chapter := range chapters {
 		for _, lesson := range chapter.Lessons {
 			t.Run(lesson.Name, func(t *testing.T) {
-				s := showScenario(t, lesson.Scenario, 0, 80, 24)
+				s := showScenario(t, lesson.Scenario, 0, 80, 24).press("L")
 				if about := strings.Fields(lesson.Scenario.About); len(about) > 0 {
 					s.shows(about[len(about)-1] + "\n") // the first page has room for all of it
 				}

@@ -24,15 +24,20 @@ type laneLayout struct {
 // the named nodes and a run with the given number of steps.
 func newLaneLayout(width int, names []string, steps int) laneLayout {
 	const minLabelWidth = 16
-	widest := len("client")
-	for _, name := range names {
-		widest = max(widest, Columns(name))
-	}
+	widest := max(len("client"), widestName(names))
 	l := laneLayout{numberWidth: len(fmt.Sprint(steps)), timeWidth: 8}
 	room := width - l.numberWidth - l.timeWidth - minLabelWidth
 	l.laneWidth = max(3, min(10, widest+1, room/(len(names)+1)))
 	l.nodeLanes = max(1, min(len(names), room/l.laneWidth-1))
 	return l
+}
+
+// widestName returns the width of the widest of the names.
+func widestName(names []string) (widest int) {
+	for _, name := range names {
+		widest = max(widest, Columns(name))
+	}
+	return widest
 }
 
 // columnOf returns the screen column of a node's vertical line in the space-time diagram, counted
@@ -51,6 +56,12 @@ func (l *laneLayout) columnOf(node protocols.NodeID) int {
 func (m *Model) diagramLines(b box) []string {
 	t := m.tree()
 	l := newLaneLayout(b.width, t.NodeNames(), t.StepCount())
+	if m.isSimple { // Step numbers make way for the labels.
+		l.numberWidth = 0
+		if b.width < minFivePanelWidth {
+			l.laneWidth = min(l.laneWidth, max(5, widestName(t.NodeNames())+1))
+		}
+	}
 	if t.Branch().EndTime() == 0 { // No time passes in the run of a model.
 		l.timeWidth = 1
 	}
@@ -58,17 +69,67 @@ func (m *Model) diagramLines(b box) []string {
 	for _, name := range t.NodeNames()[:l.nodeLanes] {
 		header += center(shortenName(name, l.laneWidth-1), l.laneWidth)
 	}
-	header += center(m.render(i18n.New("terminal.diagram.client")), l.laneWidth)
+	client := m.render(i18n.New("terminal.diagram.client"))
+	header += center(client, max(l.laneWidth, Columns(client)+1))
 	lines := []string{m.theme.strong.Render(header)}
-	steps := m.visibleSteps(b.height - 1)
+	var inFlight []string
+	if m.isSimple {
+		inFlight = m.inFlightLines(&l, b.width, (b.height-1)/2)
+	}
+	steps := m.visibleSteps(b.height - 1 - len(inFlight))
 	if len(steps) == 0 {
-		return lines
+		return append(lines, inFlight...)
 	}
 	past := t.Branch().CausalPast(t.Step(), steps[0], steps[len(steps)-1])
 	for _, step := range steps {
 		lines = append(lines, m.diagramLine(&l, step, past[step], b.width))
 	}
+	return append(lines, inFlight...)
+}
+
+// inFlightLines draws the messages that are in flight, or that the current step failed to send, as
+// dotted arrows in at most height lines. Copies of one message to several nodes share a line.
+func (m *Model) inFlightLines(l *laneLayout, width, height int) (lines []string) {
+	s, faults := m.controller.Scene(), m.tree().Branch().FaultsAt(m.tree().Step())
+	messages := slices.DeleteFunc(slices.Clone(s.Messages), func(message stepper.SceneMessage) bool {
+		return message.Routine && m.hidesRoutine || message.EndStep == s.Step && message.SentStep < s.Step
+	})
+	slices.SortStableFunc(messages, func(a, b stepper.SceneMessage) int { return b.SentStep - a.SentStep })
+	for len(messages) > 0 && len(lines) < height {
+		first, cells := messages[0], l.drawNodeLines(&faults)
+		from, label := l.columnOf(first.From.Node), m.render(first.Label)
+		messages = slices.DeleteFunc(messages, func(other stepper.SceneMessage) bool {
+			isCopy := other.From == first.From && other.Label.Equal(first.Label) && (other.Item < 0) == (first.Item < 0)
+			if isCopy {
+				drawDottedArrow(cells, from, l.columnOf(other.To.Node))
+			}
+			return isCopy
+		})
+		if first.From.Node == 0 || first.To.Node == 0 || int(max(first.From.Node, first.To.Node)) > l.nodeLanes {
+			label = s.Name(first.From) + "→" + s.Name(first.To) + " " + label
+		}
+		status := i18n.New("terminal.diagram.in-flight", "Label", label)
+		if first.Item < 0 {
+			status = i18n.New("display.label.lost", "Label", label)
+		}
+		lines = append(lines, m.theme.changed.Render(fit(strings.Repeat(" ", l.numberWidth+l.timeWidth+3)+string(cells)+m.render(status), width)))
+	}
+	slices.Reverse(lines)
 	return lines
+}
+
+// drawDottedArrow draws the arrow of a message in flight from cells[from] to just before cells[to].
+func drawDottedArrow(cells []rune, from, to int) {
+	for x := min(from, to) + 1; x < max(from, to); x++ {
+		if cells[x] == ' ' {
+			cells[x] = '┄'
+		}
+	}
+	if from < to {
+		cells[to-1] = '▷'
+	} else if from > to {
+		cells[to+1] = '◁'
+	}
 }
 
 // shortenName shortens a node's name to the given width if necessary, but keeps its trailing
@@ -83,14 +144,24 @@ func shortenName(name string, width int) string {
 }
 
 // visibleSteps returns the steps that a diagram of the given height shows, in ascending order. Two
-// thirds of them lie before the current step. Steps that do not match the user's search filter are
-// left out.
+// thirds of them lie before the current step. The simple screen shows no future step, which might give
+// away the answer to a question.
 func (m *Model) visibleSteps(height int) []int {
 	current, last := m.tree().Step(), m.tree().StepCount()
-	if query, matches := m.controller.Filter(); query != "" {
-		i, _ := slices.BinarySearch(matches, current)
-		first := max(0, min(i-height*2/3, len(matches)-height))
-		return matches[first:min(len(matches), first+height)]
+	if m.isSimple && !m.isFiltered() {
+		last = current
+	}
+	if shown, isSubset := m.shownSteps(); isSubset {
+		i, found := slices.BinarySearch(shown, current)
+		if !m.isFiltered() { // A routine step gets a row only while it is the current one.
+			shown = slices.DeleteFunc(slices.Clone(shown[max(0, i-2*height):min(len(shown), i+2*height)]), m.tree().Branch().IsRoutine)
+			if i, found = slices.BinarySearch(shown, current); !found && current > 0 {
+				shown = slices.Insert(shown, i, current)
+			}
+		}
+		end, _ := slices.BinarySearch(shown, last+1)
+		first := max(0, min(i-height*2/3, end-height))
+		return shown[first:min(end, first+height)]
 	}
 	first := max(1, min(current-height*2/3, last-height+1))
 	steps := make([]int, 0, height)
@@ -109,7 +180,7 @@ func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width in
 	switch {
 	case step == t.Step():
 		pointer = "▸"
-	case inCausalPast:
+	case inCausalPast && !m.isSimple:
 		pointer = "•"
 	}
 	if l.timeWidth > 1 {
@@ -121,10 +192,16 @@ func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width in
 	} else if faults.HasFaults() && b.Time(step) > 0 {
 		margin = "▒"
 	}
-	prefix := fmt.Sprintf("%s%*d %*s%s %s", pointer, l.numberWidth, step, l.timeWidth-1, clock, margin, string(l.drawLanes(&row, &faults)))
+	number := ""
+	if l.numberWidth > 0 {
+		number = fmt.Sprint(step)
+	}
+	prefix := fmt.Sprintf("%s%*s %*s%s %s", pointer, l.numberWidth, number, l.timeWidth-1, clock, margin, string(l.drawLanes(&row, &faults)))
 	label := m.render(row.Label)
 	if int(max(row.Node, row.From)) > l.nodeLanes { // The lanes do not show which nodes take part.
 		label = m.render(row.Text)
+	} else if row.Kind == stepper.StepFsync && m.isSimple {
+		label = m.render(i18n.New("terminal.diagram.fsync"))
 	}
 	line := prefix + fit(label, width-Columns(prefix))
 	switch {
@@ -142,9 +219,9 @@ func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width in
 	return line
 }
 
-// drawLanes draws the graphical part of one line of the space-time diagram: the vertical line of
-// each node, any partition between neighbouring nodes, and the step's arrow and symbol.
-func (l *laneLayout) drawLanes(row *stepper.Row, faults *stepper.FaultState) []rune {
+// drawNodeLines draws one line of the space-time diagram without a step: the vertical line of each
+// node, and any partition between neighbouring nodes.
+func (l *laneLayout) drawNodeLines(faults *stepper.FaultState) []rune {
 	cells := []rune(strings.Repeat(" ", (l.nodeLanes+1)*l.laneWidth))
 	for i := range l.nodeLanes {
 		id := protocols.NodeID(i + 1)
@@ -159,6 +236,13 @@ func (l *laneLayout) drawLanes(row *stepper.Row, faults *stepper.FaultState) []r
 			cells[(l.columnOf(id)+l.columnOf(id-1))/2] = '╳'
 		}
 	}
+	return cells
+}
+
+// drawLanes draws the graphical part of one line of the space-time diagram: the lines of the nodes,
+// and the step's arrow and symbol.
+func (l *laneLayout) drawLanes(row *stepper.Row, faults *stepper.FaultState) []rune {
+	cells := l.drawNodeLines(faults)
 	switch from, to := l.columnOf(row.From), l.columnOf(row.Node); {
 	case row.Kind == stepper.StepRequest: // A client is beside its node, so its requests cross no link.
 		cells[to+1] = '◀'

@@ -2,7 +2,6 @@ package tui
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -66,8 +65,23 @@ func (m *Model) closeTree() {
 	m.controller.Close()
 }
 
-// move moves the debugger forward by n steps of the current run, or backward if n is negative.
-func (m *Model) move(n int) tea.Cmd { return m.do(stepper.Command{Name: stepper.Move, Number: n}) }
+// move moves the debugger forward by n steps of the current run, or backward if n is negative. Steps
+// that the diagram hides do not count.
+func (m *Model) move(n int) tea.Cmd {
+	if !m.hidesRoutine || m.isFiltered() {
+		return m.do(stepper.Command{Name: stepper.Move, Number: n})
+	}
+	steps, _ := m.shownSteps()
+	i, found := slices.BinarySearch(steps, m.tree().Step())
+	if !found && n > 0 {
+		i--
+	}
+	target := 0
+	if i = min(i+n, len(steps)-1); i >= 0 {
+		target = steps[i]
+	}
+	return m.do(stepper.Command{Name: stepper.GoToStep, Number: target})
+}
 
 // moveInPanel moves down by n lines in the panel that has the focus. In the space-time diagram,
 // each line is one step of the run.
@@ -140,15 +154,23 @@ func (m *Model) nextBaseline() tea.Cmd {
 	return m.do(stepper.Command{Name: stepper.NextBaseline})
 }
 
-// promptForPrediction lets the user type an answer to the question that the lesson is asking.
-func (m *Model) promptForPrediction() tea.Cmd {
-	if !m.controller.Narration().IsQuestion {
-		return m.do(stepper.Command{Name: stepper.Predict}) // The controller replies that there is no question.
+// choiceCount returns the number of answers that the question at the current step offers, or 0 if
+// there is no such question.
+func (m *Model) choiceCount() int {
+	if n := m.controller.Narration(); n.IsAtStop && len(n.Choices) > 1 {
+		return len(n.Choices)
 	}
-	m.overlay = newPrompt(m.render(i18n.New("terminal.prompt.prediction")), "", func(text string) tea.Cmd {
-		choice, _ := strconv.Atoi(text) // Anything but a number only reveals the answer.
-		return m.do(stepper.Command{Name: stepper.Predict, Number: choice})
-	})
+	return 0
+}
+
+// handleDigit picks the answer with the given number while a question offers choices, and otherwise
+// focuses the panel with that number.
+func (m *Model) handleDigit(digit string) tea.Cmd {
+	number := int(digit[0] - '0')
+	if m.choiceCount() > 0 {
+		return m.do(stepper.Command{Name: stepper.Predict, Number: number})
+	}
+	m.focusPanel(panel(number))
 	return nil
 }
 

@@ -3,6 +3,7 @@ package tui
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -25,7 +26,7 @@ func (s *screen) at(step int) {
 
 func TestKeysWalk(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
-	last := s.tree().Branch().Len()
+	first, last := s.tree().Branch().KeySteps()[1], s.tree().Branch().Len()
 	for _, test := range []struct {
 		keys string
 		want int
@@ -42,12 +43,8 @@ func TestKeysWalk(t *testing.T) {
 		{"g", 0},
 		{"ctrl+d", 8},
 		{"ctrl+u", 0},
-		{"n", 6},  // the narration at 0.9 s
-		{"n", 13}, // the cut
-		{"n", 17}, // the question
-		{"n", 17}, // its answer
-		{"n", 23}, // the violation
-		{"N", 17},
+		{"n", first},
+		{"N", 0},
 	} {
 		s.press(test.keys)
 		if s.tree().Step() != test.want {
@@ -248,25 +245,27 @@ func TestKeysLook(t *testing.T) {
 	}
 }
 
-// TestPlay checks that playback stops at a question, accepts a prediction, and stops at a
-// violation.
+// TestPlay checks that playback stops at a question and at a violation.
 func TestPlay(t *testing.T) {
-	s := show(t, "cap-partition", 1, 80, 24).to(15).press("space")
-	for range 50 {
-		s.playStep(s.playbackID)
+	s := show(t, "cap-partition", 1, 80, 24)
+	stops := s.tree().Branch().Stops()
+	question := stops[slices.IndexFunc(stops, stepper.Stop.IsQuestion)]
+	play := func() {
+		s.press("space")
+		for range s.tree().StepCount() {
+			s.playStep(s.playbackID)
+		}
 	}
-	if s.playing || s.tree().Step() != 17 {
+	s.to(question.Step - 1)
+	if play(); s.playing || s.tree().Step() != question.Step {
 		t.Errorf("it stopped at step %d", s.tree().Step())
 	}
-	s.shows("What can N2 do? (a: predict")
-	s.press("a", "it waits", "enter")
-	s.shows("You said: it waits. In fact: Either answer")
-	s.press("space")
-	for range 50 {
-		s.playStep(s.playbackID)
-	}
-	if s.at(23); s.playing {
-		t.Error("it plays on behind the violation")
+	s.toQuestion().showsText(question.Text)
+	s.press("n").showsText(s.render(question.Explain(0)))
+	violatedAt := s.tree().Violations()[0].ViolatedAt
+	s.to(violatedAt - 1)
+	if play(); s.playing || s.tree().Step() != violatedAt {
+		t.Errorf("it plays on to step %d, behind the violation", s.tree().Step())
 	}
 	s.press("space", "space")
 	if s.playing {

@@ -35,6 +35,8 @@ const (
 	minTwoPanelWidth, minTwoPanelHeight = 80, 24
 	// A screen of at least this size shows five panels.
 	minFivePanelWidth, minFivePanelHeight = 120, 36
+	// A screen with fewer lines than this has no room for the simple layout.
+	minSimpleHeight = 16
 	// fixedLines counts the lines outside the panels: the status line, the progress bar, the line
 	// of verdicts and the footer.
 	fixedLines = 4
@@ -52,16 +54,44 @@ type layout struct {
 	bodyHeight             int  // bodyHeight is the total height of the boxes with their titles.
 	narrationHeight        int  // narrationHeight is the number of lines for commentary below the boxes.
 	hasScrubber            bool // hasScrubber is true if the progress bar is shown.
+	isSimple               bool // isSimple is true for the layout of the simple screen.
+}
+
+// minDiagramHeight is the smallest height, with the title, at which the simple screen shows its lower
+// panel.
+const minDiagramHeight = 3
+
+// newSimpleLayout divides the simple screen, on which lessons open. It has the picture of the nodes,
+// which wants pictureHeight lines, then lowerPanel, and then a text that wants textHeight lines. If
+// not all fits, the lower panel gives way first.
+func newSimpleLayout(width, height, pictureHeight, textHeight int, lowerPanel panel) layout {
+	const minTextHeight = 4     // Most captions fit into this, so that the panels rarely change their size.
+	room := height - fixedLines // The border above the text takes the place of the progress bar.
+	picture := min(pictureHeight, room/2)
+	l := layout{isSimple: true, narrationHeight: min(max(textHeight, minTextHeight), room-picture-1)}
+	if textHeight == 0 {
+		l.narrationHeight = 0
+	}
+	l.fullWidth = []box{{panelNodes, width, picture}}
+	if rest := room - picture - 1 - l.narrationHeight; rest >= minDiagramHeight {
+		l.fullWidth = append(l.fullWidth, box{lowerPanel, width, rest - 1})
+	} else {
+		l.narrationHeight += rest
+	}
+	l.bodyHeight = room - l.narrationHeight
+	return l
 }
 
 // newLayout divides a screen of width by height characters into panels. The table of node states,
 // which has summaryHeight lines, is at the top, and lowerPanel is shown below it. If the screen is
-// small or maximized is true, only focusedPanel is shown.
-func newLayout(width, height, summaryHeight int, focusedPanel, lowerPanel panel, maximized bool) layout {
+// small or maximized is true, only focusedPanel is shown. The text below the panels wants textHeight
+// lines, and gets up to half of the screen.
+func newLayout(width, height, summaryHeight, textHeight int, focusedPanel, lowerPanel panel, maximized bool) layout {
 	l := layout{narrationHeight: 3, hasScrubber: true}
 	if height < minTwoPanelHeight {
 		l.narrationHeight = 2
 	}
+	l.narrationHeight = max(l.narrationHeight, min(textHeight, (height-fixedLines)/2))
 	l.bodyHeight = height - fixedLines - l.narrationHeight
 	if height < 12 { // A tiny screen does without narration and scrubber.
 		l.narrationHeight, l.hasScrubber, l.bodyHeight = 0, false, height-3
@@ -71,7 +101,7 @@ func newLayout(width, height, summaryHeight int, focusedPanel, lowerPanel panel,
 		l.fullWidth = []box{{focusedPanel, width, l.bodyHeight - 1}}
 		return l
 	}
-	l.fullWidth = []box{{panelNodes, width, min(summaryHeight, l.bodyHeight-7)}}
+	l.fullWidth = []box{{panelNodes, width, min(summaryHeight, max(l.bodyHeight-7, l.bodyHeight/2))}}
 	rest := l.bodyHeight - l.fullWidth[0].height - 1
 	if width < minFivePanelWidth || height < minFivePanelHeight {
 		l.fullWidth = append(l.fullWidth, box{lowerPanel, width, rest - 1})

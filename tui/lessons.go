@@ -195,8 +195,9 @@ func abbreviateNames(names []string) string {
 }
 
 // lastPageLines draws the summary at the end of a run: the guarantees that the protocol gave up,
-// and what to try next.
-func (m *Model) lastPageLines(width int) []string {
+// and what to try next. The simple screen shows the last steps above it if there is room.
+func (m *Model) lastPageLines(b box) []string {
+	width := b.width
 	if m.tree().Branch().Result() == nil {
 		return []string{m.checkingText()}
 	}
@@ -204,6 +205,9 @@ func (m *Model) lastPageLines(width int) []string {
 	lines := wrapStyled(m.render(givenUp), width)
 	for _, s := range suggestions {
 		lines = append(lines, fit(m.theme.key.Render(keyOfCommand[s.Command.Name])+"  "+m.render(s.Label), width))
+	}
+	if b.height -= len(lines); m.isSimple && b.height >= minDiagramHeight {
+		return append(fill(m.diagramLines(b), width, b.height), lines...)
 	}
 	return lines
 }

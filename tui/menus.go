@@ -150,10 +150,11 @@ func newNarrationViewer(m *Model) *textViewer {
 	if m.tree().Step() == 0 {
 		paragraphs = append(paragraphs, m.tree().Scenario.About)
 	}
-	for _, violation := range m.controller.NewViolations() {
-		paragraphs = append(paragraphs, m.render(violation))
+	const unlimitedWidth = 1 << 12 // The pop-up wraps the text itself.
+	for _, line := range m.captionLines(unlimitedWidth) {
+		paragraphs = append(paragraphs, strings.TrimSpace(colourCodes.ReplaceAllString(line, "")))
 	}
-	return &textViewer{title: i18n.New("terminal.narration"), text: strings.Join(append(paragraphs, m.narrationText()), "\n\n")}
+	return &textViewer{title: i18n.New("terminal.narration"), text: strings.Join(paragraphs, "\n\n")}
 }
 
 // newStateViewer returns a pop-up that lists every field of every node.

@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -33,6 +34,15 @@ type Model struct {
 	scroll        map[panel]int
 	overlay       overlay
 
+	// isSimple is true for the screen on which lessons open: a picture of the nodes, one panel and the
+	// narration. It is false for the debugger's screen, which has the table of nodes and more panels.
+	isSimple bool
+	// hidesRoutine is true if the diagram and the keys for single steps skip ticks, heartbeats and fsyncs.
+	hidesRoutine bool
+	// notable caches the steps that are not routine, for the run and the verdicts in notableFor.
+	notable    []int
+	notableFor notableKey
+
 	// lastTree and lastPosition record which runs were open, and which step was shown, at the
 	// previous call of Update. When either changes, the focus and the selection are reset.
 	lastTree     *stepper.Tree
@@ -51,6 +61,12 @@ type Model struct {
 	// shownContents is true once the table of contents of the built-in lessons has been shown.
 	shownContents bool
 	exitText      string // exitText is printed after the screen has closed.
+}
+
+// notableKey identifies a run and its verdicts, which together determine the steps that are not routine.
+type notableKey struct {
+	branch    *stepper.Branch
+	isChecked bool
 }
 
 // playbackSpeeds lists the speeds of automatic playback, in steps per second.
@@ -168,6 +184,7 @@ func (m *Model) followController() (cmd tea.Cmd) {
 		return tea.Quit
 	case t != nil && t != m.lastTree:
 		m.inboxNode = 0
+		m.setSimple(slices.ContainsFunc(t.Branch().Run.Timeline, func(e spec.Entry) bool { return e.IsNarration() }))
 		m.focusPanel(panelDiagram)
 		cmd = m.verifyTrace()
 	}
@@ -223,15 +240,37 @@ func (m *Model) hashLater() tea.Cmd {
 // updateLayout divides the screen into panels, according to the terminal's size, the focused panel
 // and the step being viewed.
 func (m *Model) updateLayout() {
-	summaryHeight := 0
-	if m.tree() != nil {
-		summaryHeight = len(m.controller.Summary()) + 1
+	if m.tree() == nil {
+		m.layout = newLayout(m.width, m.height, 0, 0, m.focus, m.lowerPanel, m.maximized)
+		return
 	}
-	m.layout = newLayout(m.width, m.height, summaryHeight, m.focus, m.lowerPanel, m.maximized || m.showsFirstPage())
-	if l := &m.layout; m.showsFirstPage() && m.narrationText() == "" { // The first page gets the unused lines.
-		l.fullWidth[0].height += l.narrationHeight
-		l.bodyHeight, l.narrationHeight = l.bodyHeight+l.narrationHeight, 0
+	textHeight, maximized := len(m.captionLines(m.width)), m.maximized || m.showsFirstPage()
+	if m.isSimple && !maximized && m.height >= minSimpleHeight && m.focus != panelNodes && len(m.controller.Scene().Nodes) > 0 {
+		m.layout = newSimpleLayout(m.width, m.height, len(m.pictureLines(m.width, m.height)), textHeight, m.lowerPanel)
+		return
 	}
+	m.layout = newLayout(m.width, m.height, len(m.controller.Summary())+1, textHeight, m.focus, m.lowerPanel, maximized)
+	if l := &m.layout; m.showsFirstPage() && textHeight < l.narrationHeight { // The first page gets the unused lines.
+		unused := l.narrationHeight - textHeight
+		l.fullWidth[0].height += unused
+		l.bodyHeight, l.narrationHeight = l.bodyHeight+unused, textHeight
+	}
+}
+
+// setSimple switches to the simple screen, which hides routine steps, or to the debugger's screen.
+func (m *Model) setSimple(isSimple bool) { m.isSimple, m.hidesRoutine = isSimple, isSimple }
+
+// shownSteps returns the steps that the diagram lists, in ascending order: those that match the
+// user's filter, or else those that are not routine. It returns false if the diagram lists all steps.
+func (m *Model) shownSteps() ([]int, bool) {
+	if query, matches := m.controller.Filter(); query != "" || !m.hidesRoutine {
+		return matches, query != ""
+	}
+	b := m.tree().Branch()
+	if key := (notableKey{b, b.Result() != nil}); key != m.notableFor {
+		m.notable, m.notableFor = b.NotableSteps()[1:], key // Step 0 is the start, and has no row.
+	}
+	return m.notable, true
 }
 
 // isFiltered reports whether the diagram shows only the steps that match a query.

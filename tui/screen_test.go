@@ -30,7 +30,7 @@ type screen struct {
 	*Model
 }
 
-// show opens a run of a built-in scenario on a screen of the given size.
+// show opens a run of a built-in scenario on the debugger's screen of the given size.
 func show(t rapid.TB, scenario string, run, width, height int) *screen {
 	t.Helper()
 	made, err := lab()
@@ -56,6 +56,9 @@ func showScenario(t rapid.TB, scenario *spec.Scenario, run, width, height int) *
 	s.hashPending = true // No test waits for the hash of a large world.
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
 	s.run(s.open())
+	if s.isSimple {
+		s.press("L")
+	}
 	return s
 }
 

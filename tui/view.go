@@ -36,6 +36,9 @@ func (m *Model) Screen() []string {
 		lines = append(lines, m.scrubberLine())
 	}
 	lines = append(lines, m.bodyLines()...)
+	if m.layout.isSimple {
+		lines = append(lines, m.captionBorder())
+	}
 	if m.layout.narrationHeight > 0 {
 		lines = append(lines, fill(m.narrationLines(), m.width, m.layout.narrationHeight)...)
 	}
@@ -124,6 +127,9 @@ func (m *Model) panelTitle(p panel) i18n.Message {
 // it. The line is doubled if the panel has the focus.
 func (m *Model) panelBorder(b box) string {
 	title := fmt.Sprintf(" [%d] %s", b.panel, m.render(m.panelTitle(b.panel)))
+	if b.panel == panelNodes && m.layout.isSimple {
+		title += "   " + m.pictureLegend()
+	}
 	title = strings.TrimRight(fit(title, min(b.width-2, Columns(title))), " ") + " "
 	rest := max(0, b.width-1-Columns(title))
 	if b.panel == m.focus {
@@ -142,7 +148,7 @@ func (m *Model) panelLines(b box) []string {
 		case m.showsFirstPage():
 			return m.firstPageLines(b)
 		case m.showsLastPage():
-			return m.lastPageLines(b.width)
+			return m.lastPageLines(b)
 		}
 		return m.diagramLines(b)
 	case panelInspector:
@@ -152,6 +158,9 @@ func (m *Model) panelLines(b box) []string {
 	case panelHistory:
 		return m.historyLines(b)
 	case panelNodes:
+		if m.layout.isSimple {
+			return m.pictureLines(b.width, b.height)
+		}
 		return m.applyScroll(b, m.nodeTableLines(b))
 	default:
 		return m.applyScroll(b, m.verdictLines(b))
@@ -164,40 +173,6 @@ func (m *Model) applyScroll(b box, lines []string) []string {
 	top := max(0, min(m.scroll[b.panel], len(lines)-b.height))
 	m.scroll[b.panel] = top
 	return lines[top:]
-}
-
-// narrationLines draws the text below the panels: the first violation at the current step, or else
-// the scenario's commentary. A text that does not fit ends with a hint that the key t shows all of
-// it.
-func (m *Model) narrationLines() []string {
-	style, text := m.theme.strong, m.narrationText()
-	if violations := m.controller.NewViolations(); violations != nil && !m.controller.Narration().IsAtStop {
-		style, text = m.theme.violated, m.render(violations[0])
-	}
-	lines := wrapStyled(text, m.width)
-	if n := m.layout.narrationHeight; len(lines) > n {
-		const more = " … (t)"
-		lines[n-1] = strings.TrimRight(truncate(lines[n-1], m.width-Columns(more)), " ") + more
-	}
-	return applyStyle(style, lines)
-}
-
-// narrationText returns the scenario's narration, question or answer for the current step. If the
-// scenario has none, it returns the description of the last step.
-func (m *Model) narrationText() string {
-	switch n := m.controller.Narration(); {
-	case n.Text == "":
-		return m.render(m.tree().DescribeLastStep())
-	case !n.IsQuestion:
-		return "» " + n.Text
-	case n.AwaitsPrediction:
-		for i, choice := range n.Choices {
-			n.Text += "  " + m.render(i18n.New("timeline.choice", "Number", i+1, "Text", choice))
-		}
-		return "? " + m.render(i18n.New("terminal.question", "Question", n.Text))
-	default:
-		return "» " + m.render(n.Explanation)
-	}
 }
 
 // checkingText returns the text that stands in for the verdicts until the run has been checked.
@@ -253,23 +228,30 @@ func (m *Model) footer() string {
 
 // keyHints lists as many of the keys that are useful in the current situation as fit on one line.
 func (m *Model) keyHints() string {
-	keys := "n N l i X P c v b tab"
+	keys := "n N l i X P c v b tab L"
 	switch {
 	case m.focus == panelInbox:
 		keys = "enter x w l c P z tab"
 	case m.controller.Narration().AwaitsPrediction:
-		keys = "a " + keys
+		keys = "n N i"
 	case m.focus == panelNodes:
 		keys = "s " + keys
+	case m.isSimple:
+		keys = "n N l T L i X P c v b"
 	}
 	if !m.controller.CanPreventFault() {
 		keys = strings.Replace(keys, "X", "", 1)
 	}
 	hint := func(key string) string {
+		if key == "n" && m.controller.Narration().AwaitsPrediction {
+			return m.theme.key.Render(key) + " " + m.render(i18n.New("keys.footer.reveal"))
+		}
 		return m.theme.key.Render(key) + " " + m.render(i18n.New("keys.footer."+bindingOf(key).name))
 	}
 	text, always := "", hint("?")+"  "+hint("q")
-	if m.focus != panelDiagram { // Show the way back to the diagram.
+	if count := m.choiceCount(); count > 0 {
+		text = m.theme.key.Render(fmt.Sprintf("1–%d", count)) + " " + m.render(i18n.New("keys.footer.predict")) + "  "
+	} else if m.focus != panelDiagram { // Show the way back to the diagram.
 		always = m.theme.key.Render("2") + " " + m.render(panelDiagram.title()) + "  " + always
 	}
 	for key := range strings.FieldsSeq(keys) {

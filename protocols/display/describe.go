@@ -44,6 +44,13 @@ type Routine interface {
 	IsRoutine() bool
 }
 
+// Response is a Routine message that is routine only if it answers another routine message, like an
+// acknowledgement that serves both for heartbeats and for new entries.
+type Response interface {
+	// IsResponse is a marker method and is never called.
+	IsResponse()
+}
+
 // Formatter formats the values that a protocol cannot format itself.
 type Formatter struct {
 	// NodeName returns the name that the scenario gives to a node.

@@ -120,3 +120,7 @@ func (Heartbeat) IsRoutine() bool { return true }
 
 // IsRoutine reports true, so that pictures hide a HeartbeatReply that changes nothing.
 func (HeartbeatReply) IsRoutine() bool { return true }
+
+// IsRoutine reports true, because a node without a leader sends a LearnRequest at every tick. Pictures
+// show it if it is answered.
+func (LearnRequest) IsRoutine() bool { return true }

@@ -53,3 +53,6 @@ func (Heartbeat) IsRoutine() bool { return true }
 
 // IsRoutine reports true, so that pictures hide an Ack that answers a heartbeat.
 func (Ack) IsRoutine() bool { return true }
+
+// IsResponse marks the message for pictures, which show it if it answers new entries.
+func (Ack) IsResponse() {}

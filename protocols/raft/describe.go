@@ -86,3 +86,10 @@ func (m AppendEntries) IsRoutine() bool { return len(m.Entries) == 0 }
 // IsRoutine reports whether the reply is a success. Pictures hide such a reply if it answers a
 // heartbeat.
 func (m AppendReply) IsRoutine() bool { return m.Rejected == 0 }
+
+// IsResponse marks the message for pictures, which show it if it answers new entries.
+func (AppendReply) IsResponse() {}
+
+// IsResponse marks the message for pictures, which show it even without entries if it answers a
+// rejection.
+func (AppendEntries) IsResponse() {}

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
@@ -188,7 +189,8 @@ func (r *branchRecorder) recordSends(step *sim.Step) (hasNews bool) {
 				continue
 			}
 			link := network.Pair{From: step.Node, To: effect.To}
-			if narrate.IsRoutine(effect.Message) && (isTick || !r.owesReply[link]) {
+			_, isResponse := effect.Message.(display.Response)
+			if narrate.IsRoutine(effect.Message) && (isTick || !isResponse || !r.owesReply[link]) {
 				r.branch.routinePackets[sent[at].ID] = true
 			} else {
 				hasNews = true

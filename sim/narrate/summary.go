@@ -152,11 +152,11 @@ func (n *Narrator) labelFromFields(message protocols.Message) string {
 	n.visitLeaves(reflect.ValueOf(message), "", true, func(path string, v reflect.Value) {
 		name, text := path[strings.LastIndexByte(path, '.')+1:], n.Value(v.Interface())
 		switch v.Interface().(type) {
-		case protocols.Nonce:
+		case protocols.Nonce, protocols.ClientID:
 		case kv.Command, kv.Transaction:
 			all, chosen = append(all, text), append(chosen, text)
 		default:
-			if v.Kind() == reflect.Map {
+			if v.Kind() == reflect.Map || name == "Request" && v.CanUint() { // The number of a request explains nothing.
 				return
 			}
 			words := strings.ToLower(wordBoundary.ReplaceAllString(name, "$1 $2"))

@@ -109,6 +109,7 @@ func TestStepOnATerminal(t *testing.T) {
 	pressed := map[string]bool{}
 	for _, step := range []struct{ keys, want string }{
 		{"n", " 6/66 "},
+		{"T T L", `<stepper.waiting.title>`},
 		{"n", " 13/66 "},
 		{"N", " 6/66 "},
 		{"l", " 7/66 "},
@@ -198,6 +199,8 @@ func TestStepOnATerminal(t *testing.T) {
 // again when it becomes large.
 func TestStepResizes(t *testing.T) {
 	term := onTmux(t, 200, 60, nil, "quorumlab step cap-partition --at violation")
+	term.shows(notLinearizable)
+	term.keys("L")
 	term.shows(`─ \[1\] <terminal.panel.inbox>`, `═ \[2\] <terminal.panel.diagram>`, `─ \[5\] <terminal.panel.history>`, `─ \[6\] <terminal.panel.verdicts>`, `─ \[7\] <terminal.panel.nodes>`, " 23/66 ")
 	term.tmux("resize-window", "-x", "60", "-y", "20")
 	term.shows(`═ \[2\] <terminal.panel.diagram> ═+$`, `^═.{59}$`, " 23/66 ")
@@ -242,9 +245,7 @@ func TestFirstLesson(t *testing.T) {
 		{`<terminal.hint.menu>`, "enter", `═ \[2\] <terminal.panel.first-page>`},
 		{`n <keys.footer.next>`, "n", "n1 runs the whole application"},
 		{`n <keys.footer.next>`, "n", "For how long do the"},
-		{`a <keys.footer.predict>`, "a", `<terminal.prompt.prediction>`},
-		{`<terminal.prompt.prediction>`, "six seconds", "six seconds"},
-		{"", "enter", `<timeline.answer.revealed>`},
+		{`n <keys.footer.reveal>`, "n", `<timeline.answer.revealed>`},
 		{`n <keys.footer.next>`, "n", `<narrate.fault.crash Node=n1>`},
 		{`n <keys.footer.next>`, "n", `<terminal.verdicts.violated Properties=✗ availability.*>`},
 		{`n <keys.footer.next>`, "n", ` 14\.000s `},

@@ -16,20 +16,25 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 	d := n.DescribeSite(disk, labelRecord)
 	if len(n.Acceptors) > 0 {
 		d.Term = uint64(n.Acceptors[len(n.Acceptors)-1].Promised)
-	}
-	switch {
-	case len(n.Leaders) > 0:
-		l, activity := &n.Leaders[len(n.Leaders)-1], "collecting votes"
-		if l.Phase == Performing || l.Phase == Executing {
-			activity = "executing"
+		if len(n.Processes) == 0 && d.State.IsZero() {
+			d.Role = "acceptor"
 		}
-		txnmanager.DescribeCoordinator(&d, l.Decision, activity)
-	case len(n.Processes) > 0 && n.Processes[len(n.Processes)-1].State == StatePrepared:
-		d.State = display.Word("voted yes")
-	case len(n.Processes) > 0:
-		d.State = display.Word(string(n.Processes[len(n.Processes)-1].State))
-	case len(n.Acceptors) > 0 && d.State.IsZero():
-		d.Role = "acceptor"
+	}
+	for i := range n.Processes {
+		if p := &n.Processes[i]; p.State == StatePrepared {
+			d.State = display.Word("voted yes")
+		} else if p.Task != txnmanager.TaskPerform {
+			d.State = display.Word(string(p.State))
+		}
+	}
+	for i := range n.Leaders {
+		switch l := &n.Leaders[i]; l.Phase {
+		case Performing: // An operation on the keys of one node needs no commit protocol.
+		case Executing:
+			txnmanager.DescribeCoordinator(&d, l.Decision, "executing")
+		default:
+			txnmanager.DescribeCoordinator(&d, l.Decision, "collecting votes")
+		}
 	}
 	return d
 }

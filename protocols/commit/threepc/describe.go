@@ -1,6 +1,8 @@
 package threepc
 
 import (
+	"cmp"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
@@ -14,22 +16,26 @@ import (
 // implements display.Describer.
 func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.Node {
 	d := n.DescribeSite(disk, labelRecord)
-	if len(n.Leaders) > 0 {
-		l := &n.Leaders[len(n.Leaders)-1]
-		activity := "executing"
-		switch l.Phase {
-		case Voting:
-			activity = "collecting votes"
-		case Polling:
-			activity = "collecting states"
-		case Predeciding:
-			activity = string(l.Target)
-		case Idle:
-			activity = "blocked"
+	logged := d.State // The decision is in the log before the leader's state has it.
+	for i := range n.Processes {
+		if p := &n.Processes[i]; p.Task != txnmanager.TaskPerform {
+			d.State = describeState(p.State)
 		}
-		txnmanager.DescribeCoordinator(&d, l.Decision, activity)
-	} else if len(n.Processes) > 0 {
-		d.State = describeState(n.Processes[len(n.Processes)-1].State)
+	}
+	for i := range n.Leaders {
+		switch l := &n.Leaders[i]; l.Phase {
+		case Performing: // An operation on the keys of one node needs no commit protocol.
+		case Voting:
+			txnmanager.DescribeCoordinator(&d, l.Decision, "collecting votes")
+		case Polling:
+			txnmanager.DescribeCoordinator(&d, l.Decision, "collecting states")
+		case Predeciding:
+			txnmanager.DescribeCoordinator(&d, l.Decision, string(l.Target))
+		case Idle:
+			txnmanager.DescribeCoordinator(&d, l.Decision, cmp.Or(logged.Text, "waiting"))
+		default:
+			txnmanager.DescribeCoordinator(&d, l.Decision, "executing")
+		}
 	}
 	return d
 }

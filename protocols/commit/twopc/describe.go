@@ -17,12 +17,14 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 	if len(n.InDoubt) > 0 {
 		d.State = display.Word("voted yes")
 	}
-	if len(n.Transactions) > 0 {
-		t, activity := &n.Transactions[len(n.Transactions)-1], "executing"
-		if t.Stage == StageVoting {
-			activity = "collecting votes"
+	for i := range n.Transactions {
+		switch t := &n.Transactions[i]; t.Stage {
+		case StagePerforming: // An operation on the keys of one node needs no commit protocol.
+		case StageVoting:
+			txnmanager.DescribeCoordinator(&d, t.Decision, "collecting votes")
+		default:
+			txnmanager.DescribeCoordinator(&d, t.Decision, "executing")
 		}
-		txnmanager.DescribeCoordinator(&d, t.Decision, activity)
 	}
 	return d
 }

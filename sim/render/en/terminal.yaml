@@ -42,7 +42,6 @@ terminal.verdicts.linearizable: "linearizable so far"
 
 # Narration
 terminal.narration: "narration"
-terminal.question: "{{.Question}} (a: predict, n: reveal)"
 
 # Menus, texts and prompts
 terminal.menu.crash: "crash which node?"
@@ -64,7 +63,6 @@ terminal.terms.symbols: "symbols"
 terminal.terms.remaining: "other terms"
 terminal.full-state: "the full state of every node"
 terminal.mark-position: "step {{.Step}} of {{.Branch}}"
-terminal.prompt.prediction: "what do you think? "
 terminal.prompt.rename: "rename {{.Branch}}: "
 terminal.prompt.file: "file: "
 terminal.hint.menu: "↓ ↑ move  enter choose  esc close"
@@ -109,3 +107,15 @@ terminal.text.narration: "say {{.Text}}"
 terminal.text.question: "ask {{.Text}}"
 terminal.text.answer: "answer {{.Text}}"
 terminal.text.totals: "{{.Count}} steps, {{.Time}} of virtual time"
+
+# The simple screen
+terminal.stop: "{{.Number}} of {{.Total}}"
+terminal.diagram.fsync: "its write is now on disk"
+terminal.diagram.in-flight: "in flight: {{.Label}}"
+terminal.picture.ballot: "ballot"
+terminal.picture.chosen: "chosen"
+terminal.picture.committed: "committed"
+terminal.picture.unsynced: "not on disk yet"
+terminal.picture.removed: "removed"
+terminal.picture.ends-at: "ends at {{.Position}}"
+terminal.picture.more: "… (7 shows all nodes)"

@@ -36,7 +36,6 @@ terminal.verdicts.linearizable: "到目前为止线性一致"
 
 # Narration
 terminal.narration: "讲解"
-terminal.question: "{{.Question}}（a：预测，n：揭晓）"
 
 # Menus, texts and prompts
 terminal.menu.crash: "让哪个节点崩溃？"
@@ -58,7 +57,6 @@ terminal.terms.symbols: "符号"
 terminal.terms.remaining: "其他术语"
 terminal.full-state: "每个节点的完整状态"
 terminal.mark-position: "{{.Branch}} 的第 {{.Step}} 步"
-terminal.prompt.prediction: "你认为呢？"
 terminal.prompt.rename: "重命名 {{.Branch}}："
 terminal.prompt.file: "文件："
 terminal.hint.menu: "↓ ↑ 移动  enter 选择  esc 关闭"
@@ -103,3 +101,15 @@ terminal.text.narration: "讲解 {{.Text}}"
 terminal.text.question: "提问 {{.Text}}"
 terminal.text.answer: "答案 {{.Text}}"
 terminal.text.totals: "共 {{.Count}} 步，虚拟时间 {{.Time}}"
+
+# The simple screen
+terminal.stop: "第 {{.Number}} 站，共 {{.Total}} 站"
+terminal.diagram.fsync: "写入已落盘"
+terminal.diagram.in-flight: "在途：{{.Label}}"
+terminal.picture.ballot: "轮次"
+terminal.picture.chosen: "已选定"
+terminal.picture.committed: "已提交"
+terminal.picture.unsynced: "尚未落盘"
+terminal.picture.removed: "已删除"
+terminal.picture.ends-at: "止于 {{.Position}}"
+terminal.picture.more: "……（按 7 查看全部节点）"

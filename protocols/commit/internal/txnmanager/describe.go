@@ -61,11 +61,12 @@ func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.
 	}
 	d.Log = d.Log[display.FirstShown(len(d.Log)):]
 	for _, id := range slices.Sorted(maps.Keys(s.Store.Finished)) { // A participant that votes NO logs nothing.
-		if last == 0 || id.Coordinator() == last.Coordinator() && id >= last {
+		if s.Store.Finished[id] != resource.Undecided && (last == 0 || id.Coordinator() == last.Coordinator() && id >= last) {
 			last, decision = id, s.Store.Finished[id]
 		}
 	}
-	if s.Coordinates(last) || last == 0 && s.IDs.HasAllocated() {
+	// A coordinator without keys of its own remembers nothing of a transaction that it has aborted.
+	if s.Coordinates(last) || last == 0 && s.IDs.HasAllocated() && len(s.Store.Committed.Values) == 0 {
 		d.Role = "coordinator"
 	}
 	if decision != resource.Undecided {

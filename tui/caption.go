@@ -1,0 +1,83 @@
+package tui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
+)
+
+// This file draws the text below the panels: the scenario's narration or question, and the violations
+// of the current step.
+
+// captionLines draws the whole text below the panels. A violation follows the narration of its step,
+// so that it never covers an explanation.
+func (m *Model) captionLines(width int) (lines []string) {
+	n, violations := m.controller.Narration(), m.controller.NewViolations()
+	switch {
+	case n.IsQuestion && (n.IsAtStop || !m.isSimple && violations == nil):
+		lines = m.questionLines(&n, width)
+	case n.IsAtStop || n.Text != "" && !m.isSimple && violations == nil:
+		lines = applyStyle(m.theme.strong, wrapStyled("» "+n.Text, width))
+	case violations != nil || m.isSimple && m.showsLastPage():
+	case m.isSimple && m.tree().Branch().Fork != m.tree().Step(): // At a fork, the user may have prevented a fault.
+		lines = m.wrapMessages(width, m.controller.Scene().Event)
+	default:
+		lines = applyStyle(m.theme.strong, m.wrapMessages(width, m.tree().DescribeLastStep()))
+	}
+	if n.AwaitsPrediction { // The verdict might give the answer away.
+		return lines
+	}
+	for _, violation := range violations {
+		lines = append(lines, applyStyle(m.theme.violated, m.wrapMessages(width, violation))...)
+	}
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(plainLowerCase(line)) == "" })
+}
+
+// questionLines draws a question with its numbered choices. Once the user has answered, it marks the
+// right choice and a wrong pick, and adds the reason.
+func (m *Model) questionLines(n *stepper.Narration, width int) []string {
+	lines := applyStyle(m.theme.strong, wrapStyled("? "+n.Text, width))
+	for i, choice := range n.Choices {
+		if choice == "" { // The question has only an answer to reveal.
+			continue
+		}
+		number, style := fmt.Sprintf("  %d  ", i+1), m.theme.key
+		switch i + 1 {
+		case n.Correct:
+			number, style = fmt.Sprintf("%s %d  ", glyphHolds, i+1), m.theme.holds
+		case n.Chosen:
+			number, style = fmt.Sprintf("%s %d  ", glyphViolated, i+1), m.theme.violated
+		}
+		prefix := style.Render(number)
+		for _, line := range wrapStyled(choice, width-Columns(number)) {
+			lines, prefix = append(lines, prefix+line), strings.Repeat(" ", Columns(number))
+		}
+	}
+	if !n.AwaitsPrediction {
+		lines = append(lines, applyStyle(m.theme.strong, wrapStyled("» "+m.render(n.Explanation), width))...)
+	}
+	return lines
+}
+
+// narrationLines draws the text below the panels in the room that the layout gives it. A text that
+// does not fit ends with a hint that the key t shows all of it.
+func (m *Model) narrationLines() []string {
+	lines := m.captionLines(m.width)
+	if n := m.layout.narrationHeight; len(lines) > n {
+		const more = " … (t)"
+		lines[n-1] = strings.TrimRight(truncate(lines[n-1], m.width-Columns(more)), " ") + more
+	}
+	return lines
+}
+
+// captionBorder draws the line above the text of the simple screen, which counts the run's stops.
+func (m *Model) captionBorder() string {
+	title := ""
+	if n := m.controller.Narration(); n.IsAtStop {
+		title = " " + m.render(i18n.New("terminal.stop", "Number", n.Number, "Total", n.Count)) + " "
+	}
+	return m.theme.faint.Render("─" + title + strings.Repeat("─", max(0, m.width-1-Columns(title))))
+}

@@ -1,0 +1,149 @@
+package tui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	tea "charm.land/bubbletea/v2"
+
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render/rendertest"
+)
+
+// showLesson opens the first run of a built-in scenario on the simple screen.
+func showLesson(t *testing.T, scenario string, width, height int) *screen {
+	t.Helper()
+	return show(t, scenario, 0, width, height).press("L")
+}
+
+// nextUntil presses n until done reports true, and fails the test if the run ends first.
+func (s *screen) nextUntil(done func() bool) *screen {
+	s.Helper()
+	for !done() {
+		if s.tree().Step() == s.tree().StepCount() {
+			s.Fatalf("the run has ended:\n%s", s.text())
+		}
+		s.press("n")
+	}
+	return s
+}
+
+// toQuestion presses n until a question waits for its answer.
+func (s *screen) toQuestion() *screen {
+	return s.nextUntil(func() bool { return s.controller.Narration().AwaitsPrediction })
+}
+
+// says fails the test unless the screen matches a pattern of package rendertest.
+func (s *screen) says(pattern string) {
+	s.Helper()
+	if got := s.text(); !rendertest.Says(got, pattern) {
+		s.Errorf("%s is not on the screen:\n%s", pattern, got)
+	}
+}
+
+// showsAll fails the test unless the screen has all of a text, however it is wrapped.
+func (s *screen) showsAll(want string) {
+	s.Helper()
+	withoutSpaces := func(text string) string { return strings.Join(strings.Fields(text), "") }
+	if got := s.text(); !strings.Contains(withoutSpaces(got), withoutSpaces(want)) {
+		s.Errorf("%q is not on the screen:\n%s", want, got)
+	}
+}
+
+// TestDigitsAnswerAQuestion checks that each choice is answered with its own reason, and that the
+// diagram shows no step of the future that would give the answer away.
+func TestDigitsAnswerAQuestion(t *testing.T) {
+	s := showLesson(t, "paxos-second-proposer", 80, 24).toQuestion()
+	s.says(`1–\d <keys.footer.predict>  n <keys.footer.reveal>`)
+	if steps := s.visibleSteps(20); slices.Max(steps) != s.tree().Step() {
+		t.Errorf("at step %d the diagram shows %v", s.tree().Step(), steps)
+	}
+	stop := s.tree().Branch().Stops()[s.controller.Narration().Number-1]
+	for i, choice := range stop.Choices {
+		s.press(fmt.Sprint(i + 1))
+		s.showsAll(choice.Why)
+		glyph := glyphViolated
+		if choice.Correct {
+			glyph = glyphHolds
+		}
+		s.says(fmt.Sprintf("^%s %d  ", glyph, i+1))
+	}
+	if s.press("n", "1"); s.focus != panelInbox {
+		t.Errorf("after the question, the key 1 focuses panel %d", s.focus)
+	}
+}
+
+// TestRoutineStepsAreSkipped checks that l passes over ticks and heartbeats until T shows them.
+func TestRoutineStepsAreSkipped(t *testing.T) {
+	s := showLesson(t, "raft-election", 80, 24)
+	b := s.tree().Branch()
+	walk := func() (steps []int) {
+		for s.press("g"); s.tree().Step() < b.Len(); {
+			steps = append(steps, s.press("l").tree().Step())
+		}
+		return steps
+	}
+	if got, want := walk(), b.NotableSteps()[1:]; !slices.Equal(got, want) || len(want) == b.Len() {
+		t.Errorf("of %d steps, l visits %v instead of %v", b.Len(), got, want)
+	}
+	if s.press("T"); len(walk()) != b.Len() {
+		t.Error("after T, l still skips steps")
+	}
+}
+
+// TestRemovedCellsAreShown checks that an entry that a new leader overwrites is seen to go.
+func TestRemovedCellsAreShown(t *testing.T) {
+	s := showLesson(t, "raft-log-repair", 80, 24)
+	s.nextUntil(func() bool {
+		return slices.ContainsFunc(s.controller.Scene().Nodes, func(n stepper.SceneNode) bool { return len(n.Removed) > 0 })
+	})
+	s.says(`\[✗\w+=\w+ @\d\]`)
+	s.says(`✗ <terminal.picture.removed>`)
+	s.says(`\[✓.* @\d\]`)
+	s.golden("lessons/removed_80x24")
+}
+
+// TestEveryStopFits goes through every run of every lesson with the key n on a screen of 80 by 24
+// characters. Each narration, question and reason must be there in full, beside the picture.
+func TestEveryStopFits(t *testing.T) {
+	made, err := lab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	chapters, err := course.Chapters(made, course.English)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, chapter := range chapters {
+		for _, lesson := range chapter.Lessons {
+			t.Run(lesson.Name, func(t *testing.T) {
+				s := showScenario(t, lesson.Scenario, 0, 80, 24).press("L")
+				for s.press("n"); !s.tree().IsFinished(); s.press("n") {
+					n := s.controller.Narration()
+					if !n.IsAtStop {
+						continue
+					}
+					s.showsAll(n.Text)
+					for i := range n.Choices {
+						s.press(fmt.Sprint(i + 1)[:min(1, s.choiceCount())])
+						s.showsAll(s.render(s.controller.Narration().Explanation))
+					}
+				}
+			})
+		}
+	}
+}
+
+// TestSimpleScreenFitsEverySize checks the size of the simple screen while it shows a long text.
+func TestSimpleScreenFitsEverySize(t *testing.T) {
+	s := showLesson(t, "paxos-second-proposer", 80, 24).toQuestion().press("1")
+	for _, size := range [][2]int{{200, 60}, {80, 24}, {60, 20}, {40, 16}, {20, 16}, {3, 16}, {20, 8}, {1, 1}} {
+		s.send(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
+		for range 7 {
+			s.press("tab").text()
+		}
+	}
+}
