@@ -24,8 +24,8 @@ func readme(t *testing.T) string {
 }
 
 // TestReadmePictures runs the command that is the title of each picture in a README, and with -update
-// stores the result. Only the text of the pictures is compared, because hashes and curves change with
-// every detail of a protocol.
+// stores the result. The animation must be identical. Of a plot only the text is compared, because
+// its curves change with every detail of a protocol.
 func TestReadmePictures(t *testing.T) {
 	t.Parallel()
 	var pictures [][]string
@@ -63,7 +63,8 @@ func TestReadmePictures(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if kept, err := os.ReadFile(file); err != nil || words(string(kept)) != words(made) || words(made) == "" {
+		kept, err := os.ReadFile(file)
+		if isCurrent := string(kept) == made || args[0] == "report" && words(string(kept)) == words(made); !isCurrent || words(made) == "" {
 			t.Errorf("%s is not what `%s` makes (%v): go test ./tui/command -run Readme -update", file, picture[2], err)
 		}
 	}

@@ -116,6 +116,7 @@ scenarios/...: protocols/... network sim sim/narrate sim/trace checker/... scena
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
+reports/animation: checker/property protocols/display scenarios/stepper sim/render golang.org/x/text
 reports/guides: reports/site github.com/yuin/goldmark
 reports/...: protocols/... network sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site

@@ -25,6 +25,6 @@ func Commands(e *cli.Env) []*cobra.Command {
 	e.Lab = e.WithPrograms(l.programs.Open)
 	return []*cobra.Command{
 		newList(l), newRun(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
-		newBench(l), newReport(l), newExport(l), newSite(l), newTorture(l), newNew(l),
+		newBench(l), newReport(l), newExport(l), newAnimate(l), newSite(l), newTorture(l), newNew(l),
 	}
 }

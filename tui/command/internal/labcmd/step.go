@@ -27,7 +27,6 @@ import (
 type stepFlags struct {
 	scenarioFlags
 	at, branch string
-	svg        bool
 }
 
 // newStep returns the command `step`, an interactive debugger. In it the user walks through a
@@ -63,7 +62,6 @@ func newStep(l *lab) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
 	f.StringVar(&flags.branch, "branch", "", "repeat these `interventions`, as step prints them when you leave a branch")
-	f.BoolVar(&flags.svg, "svg", false, "print a picture of the screen as SVG, for slides and documents")
 	return l.WithJSONFlag(cmd)
 }
 
@@ -109,8 +107,6 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 	switch {
 	case err != nil:
 		return err
-	case flags.svg:
-		return tui.WriteSVG(ctx, l.Out, tui.Options{Source: opened.Source, Run: first, Step: start, Lang: l.Lang})
 	case onScreen:
 		return l.showScreen(ctx, target, flags, tui.Options{Source: opened.Source, Run: first, Step: start, Verify: opened.verify})
 	}

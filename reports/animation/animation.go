@@ -1,0 +1,240 @@
+// Package animation draws a lesson as an animated SVG image: nodes with their roles and logs,
+// messages that travel between them, and the narration as a caption.
+//
+// The image is animated by CSS and has no script, so it plays inside an img element, as on GitHub.
+// It follows the reader's colour scheme. Where animations are off or unsupported, it shows the stop
+// of the lesson at which the most messages are in flight.
+package animation
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
+)
+
+// These limits keep the image legible and small.
+const (
+	// maxNodes is the number of nodes that are shown. Further ones are only counted.
+	maxNodes = 8
+	// maxClientsPerNode is the number of clients whose state is shown beside one node.
+	maxClientsPerNode = 3
+	// maxRows is the number of messages that are shown on one link at a time.
+	maxRows = 4
+	// maxNotableSteps is the length up to which a run is shown in full. Of a longer one, the
+	// animation shows only the narrated steps and the faults.
+	maxNotableSteps = 250
+)
+
+// These durations set the pace of the animation.
+const (
+	// minCaptionTime is how long the shortest caption is shown.
+	minCaptionTime = 1500 * time.Millisecond
+	// timePerColumn is added for each column of a caption. It gives about 250 words a minute.
+	timePerColumn = 40 * time.Millisecond
+	// minFlightTime is the least time for which a message is seen to travel.
+	minFlightTime = 900 * time.Millisecond
+	// changeTime is how long a changed picture is shown at least, before it changes again.
+	changeTime = 250 * time.Millisecond
+)
+
+// interval is a part of the animation's playing time. It includes start, and excludes end.
+type interval struct{ start, end time.Duration }
+
+// contains reports whether the instant t is in the interval.
+func (i interval) contains(t time.Duration) bool { return i.start <= t && t < i.end }
+
+// element is a piece of SVG that does not move, with the times at which it is visible.
+type element struct {
+	markup    string
+	intervals []interval
+}
+
+// flight is the journey of one message through the picture.
+type flight struct {
+	interval
+	message stepper.SceneMessage
+	// row is 0, or the message's position in the stack of those that use the same link at the same time.
+	row int
+}
+
+// animation is a run that has been laid out in space and in playing time.
+type animation struct {
+	// lang is the code of the reader's language.
+	lang string
+	// title is the lesson's title.
+	title string
+	// layout holds the positions of the nodes.
+	layout layout
+	// duration is the playing time that has been laid out so far, and finally that of one loop.
+	duration time.Duration
+	// elements holds the states of the nodes and links, and the captions.
+	elements []element
+	// flights holds the messages in the order in which they are sent.
+	flights []*flight
+	// inFlight holds the flights that have not ended yet, by the ID of their message.
+	inFlight map[string]*flight
+	// captionLines is the number of lines of the longest caption.
+	captionLines int
+	// still is the instant that is shown when the image does not play.
+	still time.Duration
+	// stillMessages is the number of messages in flight at that instant.
+	stillMessages int
+}
+
+// Write writes the run that is selected in t as an animated SVG image, in the language lang. It
+// leaves out the lesson's questions, which nobody could answer, and moves t to another step. If the
+// run has no narration, or does not do what its narration says, Write returns an error and writes
+// nothing. The run's properties must have been checked.
+func Write(w io.Writer, t *stepper.Tree, lang string) error {
+	stops := slices.DeleteFunc(t.Branch().Stops(), stepper.Stop.IsQuestion)
+	first := t.Scene()
+	switch {
+	case slices.ContainsFunc(t.Branch().Violations(), func(v stepper.PropertyProgress) bool { return v.Property == property.Timeline }):
+		return errors.New("the run does not do what its narration says\n  hint: `run` with the same arguments shows where they differ")
+	case len(stops) == 0 || len(first.Nodes) == 0:
+		return errors.New("the run has no narration to show\n  hint: choose a lesson that `step` lists, or add `say` to the timeline")
+	}
+	a := &animation{lang: lang, title: cmp.Or(t.Scenario.Title, t.Scenario.Name), layout: newLayout(first), inFlight: map[string]*flight{}}
+	a.addSteps(t, stops)
+	_, err := io.WriteString(w, a.svg())
+	return err
+}
+
+// render returns the text of a message in the reader's language.
+func (a *animation) render(message i18n.Message) string { return render.In(a.lang, message) }
+
+// shownSteps returns the steps of a run, from first to last, that the animation shows. Routine steps
+// are among them, because a node sends many messages when an fsync completes.
+func shownSteps(b *stepper.Branch, first, last int) (steps []int) {
+	isOutside := func(step int) bool { return step < first || step > last }
+	if len(slices.DeleteFunc(b.NotableSteps(), isOutside)) > maxNotableSteps {
+		return slices.DeleteFunc(b.KeySteps(), isOutside)
+	}
+	for step := first; step <= last; step++ {
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// addSteps lays out the steps of t from the first stop to the last. Playing time is not
+// virtual time: it passes only for reading a caption, for a message's flight, and for a change.
+func (a *animation) addSteps(t *stepper.Tree, stops []stepper.Stop) {
+	var picture []string
+	var caption string
+	next := 0
+	for _, step := range shownSteps(t.Branch(), stops[0].Step, stops[len(stops)-1].Step) {
+		t.GoToStep(step)
+		scene := t.Scene()
+		a.show(append(picture, caption), a.timeUntilArrival(scene))
+		a.updateFlights(scene)
+		previous := picture
+		picture = slices.Clip(a.drawScene(scene))
+		if stops[next].Step > step && !slices.Equal(picture, previous) {
+			a.show(append(picture, caption), changeTime)
+		}
+		for ; next < len(stops) && stops[next].Step == step; next++ {
+			caption = a.drawCaption(stops[next].Text, next+1, len(stops))
+			readingTime := minCaptionTime + time.Duration(columns(stops[next].Text))*timePerColumn
+			if len(a.inFlight) > a.stillMessages || a.stillMessages == 0 {
+				a.still, a.stillMessages = a.duration+readingTime/2, len(a.inFlight)
+			}
+			a.show(append(picture, caption), readingTime)
+		}
+	}
+	for _, f := range a.inFlight {
+		f.end, f.message.Lost = a.duration, false // The lesson ends before the message does.
+	}
+}
+
+// show extends the animation by the duration d, during which the given pieces of SVG are visible.
+func (a *animation) show(markups []string, d time.Duration) {
+	if d == 0 {
+		return
+	}
+	shown := interval{a.duration, a.duration + d}
+	a.duration = shown.end
+	for _, markup := range markups {
+		i := slices.IndexFunc(a.elements, func(e element) bool { return e.markup == markup })
+		if i < 0 {
+			a.elements = append(a.elements, element{markup, []interval{shown}})
+		} else if e := &a.elements[i]; e.intervals[len(e.intervals)-1].end == shown.start {
+			e.intervals[len(e.intervals)-1].end = shown.end
+		} else {
+			e.intervals = append(e.intervals, shown)
+		}
+	}
+}
+
+// isTravelling reports whether the animation shows m on its way in the given step. It leaves out
+// heartbeats, and the messages of nodes that are not shown.
+func isTravelling(m stepper.SceneMessage, step int) bool {
+	isLostAtOnce := m.SentStep == step
+	return !m.Routine && max(m.From.Node, m.To.Node) <= maxNodes && (m.EndStep != step || isLostAtOnce)
+}
+
+// hasEnded reports whether the message with the given ID has arrived or been lost by the scene's step.
+func hasEnded(id string, scene *stepper.Scene) bool {
+	return !slices.ContainsFunc(scene.Messages, func(m stepper.SceneMessage) bool { return m.ID == id && isTravelling(m, scene.Step) })
+}
+
+// timeUntilArrival returns how much longer the messages that end by the scene's step must travel.
+func (a *animation) timeUntilArrival(scene *stepper.Scene) (wait time.Duration) {
+	for id, f := range a.inFlight {
+		if hasEnded(id, scene) {
+			wait = max(wait, f.start+minFlightTime-a.duration)
+		}
+	}
+	return wait
+}
+
+// updateFlights ends the flights of the messages that have arrived or been lost by the scene's step,
+// and starts those of new messages.
+func (a *animation) updateFlights(scene *stepper.Scene) {
+	for _, m := range scene.Messages {
+		if f := a.inFlight[m.ID]; f != nil {
+			f.message.Lost = m.Lost // A crash can lose a message that was due to arrive.
+		}
+	}
+	for id, f := range a.inFlight {
+		if hasEnded(id, scene) {
+			f.end = a.duration
+			delete(a.inFlight, id)
+		}
+	}
+	for _, m := range scene.Messages {
+		if a.inFlight[m.ID] != nil || !isTravelling(m, scene.Step) {
+			continue
+		}
+		f := &flight{interval: interval{start: a.duration}, message: m}
+		for a.isRowTaken(f) {
+			f.row++
+		}
+		if f.row < maxRows {
+			a.flights, a.inFlight[m.ID] = append(a.flights, f), f
+		}
+	}
+}
+
+// isRowTaken reports whether another message is in flight on the same link and in the same row as f.
+func (a *animation) isRowTaken(f *flight) bool {
+	for _, other := range a.inFlight {
+		if other.message.From.Node == f.message.From.Node && other.message.To.Node == f.message.To.Node && other.row == f.row {
+			return true
+		}
+	}
+	return false
+}
+
+// hasOncomingTraffic reports whether a message uses f's link in the other direction while f does.
+func (a *animation) hasOncomingTraffic(f *flight) bool {
+	return slices.ContainsFunc(a.flights, func(other *flight) bool {
+		return other.message.From == f.message.To && other.message.To == f.message.From && other.start < f.end && f.start < other.end
+	})
+}

@@ -1,0 +1,2 @@
+# The animation of a lesson
+animation.more-nodes: "nodes not shown: {{.Count}}"
