@@ -22,7 +22,7 @@ var goldenLessons = []string{"quorum-rw", "2pc-blocking", "zab-trunc", "fencing"
 
 // TestLessons checks every lesson: its introduction fits on the first page, no verdict gives away
 // the answer to a question, and its decisive step shows the nodes and the translated reason on one
-// screen. The screens of goldenLessons are compared with files.
+// screen, as does every stop. The screens of goldenLessons are compared with files.
 func TestLessons(t *testing.T) {
 	made, err := lab()
 	if err != nil {
@@ -58,6 +58,7 @@ func TestLessons(t *testing.T) {
 						s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
 					}
 				}
+				s.checkStopsFit()
 			})
 		}
 	}

@@ -59,7 +59,8 @@ func (m *Model) diagramLines(b box) []string {
 	if m.isSimple { // Step numbers make way for the labels.
 		l.numberWidth = 0
 		if b.width < minFivePanelWidth {
-			l.laneWidth = min(l.laneWidth, max(5, widestName(t.NodeNames())+1))
+			const minLaneWidth, lanesWidth = 5, 36
+			l.laneWidth = min(l.laneWidth, max(minLaneWidth, min(widestName(t.NodeNames())+1, lanesWidth/(l.nodeLanes+1))))
 		}
 	}
 	if t.Branch().EndTime() == 0 { // No time passes in the run of a model.
@@ -95,6 +96,7 @@ func (m *Model) inFlightLines(l *laneLayout, width, height int) (lines []string)
 		return message.Routine && m.hidesRoutine || message.EndStep == s.Step && message.SentStep < s.Step
 	})
 	slices.SortStableFunc(messages, func(a, b stepper.SceneMessage) int { return b.SentStep - a.SentStep })
+	at, lastSent := 0, -1 // The newest messages get the room, and are listed last.
 	for len(messages) > 0 && len(lines) < height {
 		first, cells := messages[0], l.drawNodeLines(&faults)
 		from, label := l.columnOf(first.From.Node), m.render(first.Label)
@@ -112,9 +114,12 @@ func (m *Model) inFlightLines(l *laneLayout, width, height int) (lines []string)
 		if first.Item < 0 {
 			status = i18n.New("display.label.lost", "Label", label)
 		}
-		lines = append(lines, m.theme.changed.Render(fit(strings.Repeat(" ", l.numberWidth+l.timeWidth+3)+string(cells)+m.render(status), width)))
+		if at++; first.SentStep != lastSent {
+			at, lastSent = 0, first.SentStep
+		}
+		line := strings.Repeat(" ", l.numberWidth+l.timeWidth+3) + string(cells) + m.render(status)
+		lines = slices.Insert(lines, at, m.theme.changed.Render(fit(line, width)))
 	}
-	slices.Reverse(lines)
 	return lines
 }
 
@@ -198,10 +203,12 @@ func (m *Model) diagramLine(l *laneLayout, step int, inCausalPast bool, width in
 	}
 	prefix := fmt.Sprintf("%s%*s %*s%s %s", pointer, l.numberWidth, number, l.timeWidth-1, clock, margin, string(l.drawLanes(&row, &faults)))
 	label := m.render(row.Label)
-	if int(max(row.Node, row.From)) > l.nodeLanes { // The lanes do not show which nodes take part.
-		label = m.render(row.Text)
-	} else if row.Kind == stepper.StepFsync && m.isSimple {
+	if row.Kind == stepper.StepFsync && m.isSimple {
 		label = m.render(i18n.New("terminal.diagram.fsync"))
+	}
+	if int(max(row.Node, row.From)) > l.nodeLanes { // The lanes do not show which nodes take part.
+		name := t.World().Setup().Name
+		label = strings.Trim(name(row.From)+"→"+name(row.Node), "→") + " " + label
 	}
 	line := prefix + fit(label, width-Columns(prefix))
 	switch {

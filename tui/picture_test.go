@@ -8,7 +8,6 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render/rendertest"
 )
@@ -94,6 +93,15 @@ func TestRoutineStepsAreSkipped(t *testing.T) {
 	}
 }
 
+// TestMessagesInFlightKeepTheirOrder checks that Zab's synchronization is listed as the leader sends it.
+func TestMessagesInFlightKeepTheirOrder(t *testing.T) {
+	s := showLesson(t, "zab-trunc", 80, 24)
+	s.nextUntil(func() bool {
+		return slices.ContainsFunc(s.controller.Scene().Messages, func(m stepper.SceneMessage) bool { return m.Type == "Trunc" && m.Item >= 0 })
+	})
+	s.says(`▷.*<display.zab.trunc>\n.*▷.*PROPOSAL.*\n.*▷.*<display.zab.new-leader>`)
+}
+
 // TestRemovedCellsAreShown checks that an entry that a new leader overwrites is seen to go.
 func TestRemovedCellsAreShown(t *testing.T) {
 	s := showLesson(t, "raft-log-repair", 80, 24)
@@ -106,34 +114,21 @@ func TestRemovedCellsAreShown(t *testing.T) {
 	s.golden("lessons/removed_80x24")
 }
 
-// TestEveryStopFits goes through every run of every lesson with the key n on a screen of 80 by 24
-// characters. Each narration, question and reason must be there in full, beside the picture.
-func TestEveryStopFits(t *testing.T) {
-	made, err := lab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	chapters, err := course.Chapters(made, course.English)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, chapter := range chapters {
-		for _, lesson := range chapter.Lessons {
-			t.Run(lesson.Name, func(t *testing.T) {
-				s := showScenario(t, lesson.Scenario, 0, 80, 24).press("L")
-				for s.press("n"); !s.tree().IsFinished(); s.press("n") {
-					n := s.controller.Narration()
-					if !n.IsAtStop {
-						continue
-					}
-					s.showsAll(n.Text)
-					for i := range n.Choices {
-						s.press(fmt.Sprint(i + 1)[:min(1, s.choiceCount())])
-						s.showsAll(s.render(s.controller.Narration().Explanation))
-					}
-				}
-			})
+// checkStopsFit visits every stop of every run on a screen of 80 by 24 characters. Each narration,
+// question and reason must be there in full, beside the picture.
+func (s *screen) checkStopsFit() {
+	s.Helper()
+	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})
+	for range s.tree().Runs() {
+		for i, stop := range s.tree().Branch().Stops() {
+			s.run(s.do(stepper.Command{Name: stepper.GoToStop, Number: i + 1}))
+			s.showsAll(stop.Text)
+			for j := range stop.Choices {
+				s.run(s.do(stepper.Command{Name: stepper.Predict, Number: j + 1}))
+				s.showsAll(s.render(stop.Explain(j + 1)))
+			}
 		}
+		s.press("R")
 	}
 }
 

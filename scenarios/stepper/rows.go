@@ -26,7 +26,8 @@ type Row struct {
 	Label i18n.Message
 	// Text is a sentence that describes the event and its effects.
 	Text i18n.Message
-	// Type is the name of the type of the message that is received or lost, or "".
+	// Type is the name of the type of the message that is received or lost, the name of the timer that
+	// fires, or "".
 	Type string
 	// Client is the name of the client that acted or got a response, or "".
 	Client string
@@ -114,8 +115,11 @@ func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) 
 		step.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: b.FaultsAt(number - 1).cutByPartition[f.Cut]}
 	}
 	row := Row{Step: number, Outline: b.Outline(number), Label: narrator.Label(step), Text: narrator.Step(step)}
-	if received, ok := step.Event.(protocols.Received); ok {
-		row.Type = narrate.TypeName(received.Message)
+	switch event := step.Event.(type) {
+	case protocols.Received:
+		row.Type = narrate.TypeName(event.Message)
+	case protocols.TimerFired:
+		row.Type, row.Label = event.Timer.Name, i18n.New("narrate.label.timer", "Timer", timerName(event.Timer))
 	}
 	if step.Client.Client != 0 {
 		row.Client = narrator.ClientName(step.Client.Client)

@@ -152,10 +152,14 @@ func (t *Tree) describeEvent(s *Scene) i18n.Message {
 			return i18n.New("display.step.receives", "Node", s.Name(m.To), "From", s.Name(m.From), "Label", m.Label)
 		}
 	}
-	if step := t.LastStep(); step.Event != nil {
-		if _, starts := step.Event.(protocols.Recovered); !starts {
-			return narrate.Of(t.World().Setup()).Event(step)
-		}
+	step, narrator := t.LastStep(), narrate.Of(t.World().Setup())
+	switch event := step.Event.(type) {
+	case protocols.Received: // The messages of real nodes are never seen in flight.
+		return i18n.New("display.step.receives", "Node", narrator.NodeName(step.Node), "From", narrator.NodeName(event.From), "Label", t.Row(s.Step).Label)
+	case protocols.TimerFired:
+		return i18n.New("narrate.event.timer", "Node", narrator.NodeName(step.Node), "Timer", timerName(event.Timer))
+	case protocols.Persisted, protocols.Disconnected:
+		return narrator.Event(step)
 	}
 	return t.Row(s.Step).Label
 }

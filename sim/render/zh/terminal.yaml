@@ -103,7 +103,7 @@ terminal.text.answer: "答案 {{.Text}}"
 terminal.text.totals: "共 {{.Count}} 步，虚拟时间 {{.Time}}"
 
 # The simple screen
-terminal.stop: "第 {{.Number}} 站，共 {{.Total}} 站"
+terminal.stop: "第 {{.Number}} 处，共 {{.Total}} 处"
 terminal.diagram.fsync: "写入已落盘"
 terminal.diagram.in-flight: "在途：{{.Label}}"
 terminal.picture.ballot: "轮次"
