@@ -202,7 +202,10 @@ func (m *Model) lastPageLines(b box) []string {
 		return []string{m.checkingText()}
 	}
 	givenUp, suggestions := m.controller.Ending()
-	lines := wrapStyled(m.render(givenUp), width)
+	var lines []string
+	if !givenUp.IsZero() {
+		lines = wrapStyled(m.render(givenUp), width)
+	}
 	for _, s := range suggestions {
 		lines = append(lines, fit(m.theme.key.Render(keyOfCommand[s.Command.Name])+"  "+m.render(s.Label), width))
 	}

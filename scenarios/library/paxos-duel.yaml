@@ -18,7 +18,7 @@ workload:
   script:
     - {at: 100ms, client: alice, write: x, value: A}
     - {at: 126ms, client: bob, write: x, value: B}
-until: 400ms
+until: 250ms
 
 runs:
   at-once:
@@ -42,8 +42,8 @@ runs:
           - text: "Accept it: n1 was promised first"
             why: "A promise only excludes lower ballots. If n2 accepted, A would be chosen while n3 feels free to propose B."
       - on: {receive: Accept, from: n1, node: n2}
-        say: "n2 keeps its promise and answers Reject, which carries the ballot that it has promised, 1.3."
-        shows: [{send: Reject, from: n2, to: n1, with: {Promised: "1.3"}}]
+        say: "n2 keeps its promise and answers Reject, which carries the ballot that it has promised, 1.3. The Heartbeat that n1 sent along gets a Reject too."
+        shows: [{send: Reject, from: n2, to: n1, with: {Promised: "1.3"}, count: 2}]
         state: {n2: {log: []}}
       - on: {send: Accept, from: n3, to: n2, with: {Ballot: "1.3", Values: B}}
         ask: "n1 has started again at once, with Prepare 2.1. Just after that, n3 sends Accept with B. If the timing stays like this, which value will be chosen?"
@@ -59,7 +59,7 @@ runs:
       - on: {send: Prepare, from: n3, to: n2, with: {Ballot: "3.3"}}
         say: "n2 has promised 2.1 and rejected B. So n3 starts again with Prepare 3.3, which will spoil n1's next Accept."
         shows: [{send: Reject, from: n2, to: n3, with: {Promised: "2.1"}}]
-      - on: {send: Reject, from: n2, to: n1, with: {Promised: "5.3"}}
+      - on: {receive: Accept, from: n1, node: n2, with: {Ballot: "4.1"}}
         say: "The ballots climb, and n2 never accepts anything. This duel is a livelock: Paxos never chooses two values, but it may choose none. With unpredictable delays and possible crashes, no deterministic protocol can guarantee a decision (the FLP theorem)."
         never: [{note: chosen}]
         state: {n2: {log: []}}
@@ -69,7 +69,7 @@ runs:
     timeline:
       - {at: 50ms, partition: {cut: [n1 <-> n3]}}
       - {at: 50ms, disk: n2, slow: 10ms}
-      - on: {receive: Reject, node: n1}
+      - on: {receive: Reject, node: n1, count: 2}
         say: "The same start, and n1 is rejected again. But now it backs off: it waits for a random time, whose limit doubles with each failure."
       - on: {note: chosen, node: n3, value: B}
         say: "While n1 waits, n3 finishes both phases, and B is chosen. Progress needs one proposer that is left alone for two round trips. That is why real systems elect a leader, and let only the leader propose."
@@ -80,7 +80,7 @@ expect:
     linearizable: any # nobody reads
   at-once:
     happens:
-      - {note: deposed, count: ">= 8"}
+      - {note: deposed, count: 4}
       - {note: chosen, count: 0}
   backoff:
     agreement: holds

@@ -40,25 +40,26 @@ runs:
     timeline:
       - {at: 1200ms, partition: {isolate: n1}}
       - {at: 1200ms, clock: n1, drift: -50%}
-      - say: "Start again. n1 is cut off at the same moment, but from now on its clock runs at half speed."
-      - on: {return: bob, outcome: ok}
-        ask: "Again n2 has waited for the lease to end, and has written B. What will alice read at n1?"
-        state: {n1: {log: [A]}, n2: {role: leader, log: [A, B]}}
+      - ask: "Start again. n1 is cut off at the same moment, but now its clock runs at half speed. Again n2 will wait for the lease to end, and write B. What will alice then read at n1?"
         choices:
           - text: "A"
             correct: true
-            why: "By n1's clock, fewer than 3 of the 4 seconds have passed."
+            why: "By n1's clock, fewer than 3 of the 4 seconds will have passed."
           - text: "B"
-            why: "n1 is cut off, and has never heard of B."
+            why: "n1 is cut off, and will never hear of B."
           - text: "Nothing, as before"
-            why: "The lease has ended for n2 and n3, but n1 can consult only its own clock."
+            why: "The lease will have ended for n2 and n3, but n1 can consult only its own clock."
+      - on: {note: leased, node: n2}
+        say: "The 4 seconds are over, and n2 now leads under a lease of its own. But by n1's clock, n1's lease is still running."
+        state: {n1: {role: leader}, n2: {role: leader}}
       - on: {return: alice, operation: read, value: A}
-        say: "n1 believes that it still holds the lease, and answers A after the write of B has finished: a stale read. A lease is safe only while clocks run at nearly the same speed."
+        say: "n1 answers A after the write of B has finished: a stale read. A lease is safe only while clocks run at nearly the same speed."
+        shows: [{return: bob, outcome: ok}]
   no-lease:
     title: the slow clock, without leases
     parameters: {reads: index}
     timeline:
-      - on: {send: Heartbeat, from: n1, to: n3, with: {Round: 3}}
+      - on: {receive: Heartbeat, node: n2, with: {Round: 3}}
         say: "Without a lease, n1 sends a Heartbeat before each read, and answers once a majority confirms that it still leads. That costs a round trip."
         shows: [{invoke: alice, operation: read}]
         never: [{return: alice, operation: read}]

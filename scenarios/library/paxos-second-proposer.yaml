@@ -43,11 +43,11 @@ runs:
             why: "n2 and n3 would accept it, and both A and B would be chosen."
           - text: "None until n1 is back"
             why: "n1 may never return. A majority must suffice."
-          - text: "A"
+          - text: "A, although bob wants B"
             correct: true
             why: "A may be chosen, so only A is safe."
       - on: {send: Accept, from: n3, to: n2, with: {Ballot: "2.3", Values: A}}
-        say: "n3 adopts A: its Accept carries 2.3 and A. It must, because it cannot ask n1 whether A was chosen. If A was, proposing B would get a second value chosen. If not, A does no harm."
+        say: "n3 adopts A: its Accept carries 2.3 and A. It must, because it cannot tell whether A was chosen. If A was, proposing B would get a second value chosen. If A was not, proposing it does no harm."
       - on: {return: bob, outcome: fail}
         say: "A is chosen again, and bob is refused. A chosen value cannot be missed: the majority that accepted it and the majority that promises always share an acceptor, here n2, whose Promise reports it."
         shows: [{note: chosen, node: n3, value: A}]
@@ -68,8 +68,8 @@ runs:
         say: "Start again. This time n1 is cut off, and only n1 accepts A in ballot 1.1. A is not chosen."
         state: {n1: {log: [A], committed: 0}, n2: {log: []}, n3: {log: []}}
       - on: {send: Accepted, from: n2, with: {Ballot: "2.3"}}
-        say: "n2 and n3 promise 2.3 and report no value. So A is not chosen, and their promises ensure that ballot 1.1 never can choose it. n3 is free to propose B, and both accept it."
-        shows: [{send: Promise, from: n2}, {note: accepted, node: n3, value: B}, {note: accepted, node: n2, value: B}]
+        say: "bob asks n3 for B. n2 and n3 promise 2.3 and report no value. So ballot 1.1 has chosen nothing, and their promises ensure that it never will. n3 is free to propose B, and both accept it."
+        shows: [{invoke: bob, value: B}, {send: Promise, from: n2}, {note: accepted, node: n3, value: B}, {note: accepted, node: n2, value: B}]
       - {crash: n3, keep: all}
       - {heal: all}
       - on: {send: Promise, from: n1, with: {Ballot: "3.2", Accepted: A}}

@@ -30,7 +30,7 @@ runs:
         shows: [{note: voted, node: n2, text: "yes"}, {note: voted, node: n3, text: "yes"}, {send: ProposePrepared, to: n1, count: 2}]
       - {crash: n1, keep: all}
       - on: {note: accepted, node: n2}
-        ask: "n1 has crashed for good. Acceptor n2 has stored both votes. What will the participants do when they time out?"
+        ask: "n1 has crashed for good. Acceptor n2 has accepted both votes in ballot 0, which is reserved for the participants. What will the participants do when they time out?"
         shows: [{crash: n1}, {note: accepted, node: n2, count: 2}]
         choices:
           - text: "Keep waiting for n1"
@@ -41,7 +41,7 @@ runs:
             correct: true
             why: "Any node can finish the Paxos ballots, and it must adopt the accepted votes."
       - on: {send: Phase1a, from: n2, to: n3}
-        say: "n2 times out and becomes a proposer, with ballot 1.2. Phase1a and Phase1b are Paxos's Prepare and Promise: they find out which votes have been accepted."
+        say: "n2 times out and takes over as coordinator, with ballot 1.2. Phase1a and Phase1b are Paxos's Prepare and Promise: they find out which votes have been accepted."
         shows: [{timer: timeout, node: n2}]
       - on: {send: Phase2a, from: n2, to: n3, with: {Values: prepared}}
         say: "A majority has promised, and n2's own acceptor reports both votes. So n2 proposes prepared for both in Phase2a, which is Paxos's Accept."

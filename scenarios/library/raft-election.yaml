@@ -19,7 +19,7 @@ until: 600ms
 timeline:
   - {at: 100ms, fire: n1, timer: election}
   - on: {send: RequestVote, from: n1, to: n3, with: {Term: 1}}
-    say: "n1 times out first. It becomes a candidate for term 1, votes for itself, and sends RequestVote. That carries the term, and the index and term of its last log entry."
+    say: "n1 times out first. It becomes a candidate for term 1, votes for itself, and sends RequestVote. That carries the term, and the index and term of its last log entry: 0, as its log is empty."
     state: {n1: {role: candidate, term: 1}}
   - {at: 107ms, fire: n3, timer: election}
   - on: {send: Vote, from: n2, to: n1}
@@ -66,7 +66,7 @@ timeline:
     shows: [{send: Vote, from: n3, to: n2}]
     never: [{send: Vote, to: n3}]
   - on: {note: leading, node: n2}
-    say: "n2 copies A to n3. Every leader has all committed entries, because the majority that stored an entry and the majority that votes always share a node."
+    say: "n2 copies A to n3. Every leader has all committed entries, because the majority that stored an entry and the majority that votes always share a node, and that node refuses a candidate without the entry."
     state: {n2: {committed: 3}, n3: {log: [no-op, A, no-op]}}
 
 expect:

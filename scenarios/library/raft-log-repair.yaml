@@ -41,8 +41,8 @@ timeline:
     state: {n2: {log: [no-op, A, no-op, D], committed: 4}}
   - {at: 580ms, restart: n1}
   - {at: 600ms, fire: n2, timer: heartbeat}
-  - on: {send: AppendEntries, from: n2, to: n1, with: {Prev.Index: 4, Prev.Term: 2}}
-    ask: "n1 is back. n2 sends a heartbeat, an AppendEntries without entries: the previous entry has index 4 and term 2. n1 has four entries too. How will it answer?"
+  - on: {receive: AppendEntries, from: n2, node: n1, with: {Prev.Index: 4, Prev.Term: 2}}
+    ask: "n1 is back, and gets n2's heartbeat, an AppendEntries without entries: the previous entry has index 4 and term 2. n1 has four entries too. How will it answer?"
     state: {n1: {log: [no-op, A, B, C]}}
     choices:
       - text: "Success: it has index 4"

@@ -19,7 +19,7 @@ until: 800ms
 
 runs:
   early-crash:
-    title: three leaders in a row
+    title: leaders crash one after another
     timeline:
       - {at: 100ms, fire: n1, timer: election}
       - {at: 190ms, partition: {isolate: n1}}

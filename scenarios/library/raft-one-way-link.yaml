@@ -22,9 +22,9 @@ runs:
       - {at: 100ms, fire: n1, timer: election}
       - {at: 240ms, partition: {one-way: {from: [n1, n2], to: n3}}}
       - {at: 250ms, fire: n1, timer: heartbeat}
-      - on: {receive: AppendReply, from: n2}
+      - on: {lose: AppendEntries, to: n3}
         say: "n1 leads term 1. Its heartbeats, which show that it is alive, still reach n2, but no longer n3."
-        shows: [{lose: AppendEntries, to: n3}]
+        shows: [{timer: heartbeat, node: n1}, {receive: AppendEntries, node: n2, count: 3}]
         state: {n1: {role: leader, term: 1}}
       - {at: 300ms, fire: n3, timer: election}
       - on: {send: RequestVote, from: n3, to: n2, with: {Term: 2}}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
@@ -88,5 +89,22 @@ func TestNarrationEndsWhereItIsFalse(t *testing.T) {
 	n := do(stepper.PreventFault, 0)
 	if b := c.Tree.Branch(); b.Parent == nil || !c.Tree.World().Nodes[1].Up || n.Count != 3 || len(c.Tree.Violations()) != 0 {
 		t.Errorf("without the crash the narration is %+v, and the notice %v", n, c.Notice)
+	}
+}
+
+// The end of a lesson lists the guarantees that were given up only if a property is violated.
+func TestLessonEndsWithTradeoffsOnlyAfterViolation(t *testing.T) {
+	for name, isViolated := range map[string]bool{"paxos-one-value": false, "3pc-split": true} {
+		text, err := library.Files.ReadFile(name + ".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, do := openLesson(t, string(text))
+		for c.Tree.Step() < c.Tree.StepCount() {
+			do(stepper.Move, 1)
+		}
+		if givenUp, suggestions := c.Ending(); givenUp.IsZero() == isViolated || len(suggestions) == 0 {
+			t.Errorf("%s ends with %q and %d suggestions", name, render.English(givenUp), len(suggestions))
+		}
 	}
 }

@@ -242,7 +242,8 @@ const maxExperiments = 2
 // Ending returns the summary that the debugger shows after the last step of a simulated run.
 // givenUp names the guarantees, such as availability, that the protocol did not keep. suggestions
 // lists what the user might try next, such as crashing a node. Both are empty at any other step,
-// and until the run's properties have been checked.
+// and until the run's properties have been checked. givenUp is also empty after a lesson that went
+// as planned and violated nothing: its few requests are no measure of availability.
 func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	t := c.Tree
 	if !t.IsSimulated() || t.Step() < t.StepCount() || t.Branch().Result() == nil {
@@ -263,6 +264,9 @@ func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 		suggest(Next, i18n.New("stepper.ending.next-run", "Title", cmp.Or(run.Title, run.Name)))
 	} else if lesson := c.nextLesson(); lesson != nil {
 		suggest(Next, i18n.New("stepper.ending.next-lesson", "Title", lesson.Title))
+	}
+	if t.Branch().Parent == nil && t.Scenario.Runs[t.RunIndex()].IsAnchored() && len(t.Violations()) == 0 {
+		return givenUp, suggestions
 	}
 	return i18n.New("stepper.ending.given-up", "Guarantees", i18n.Clauses(t.Branch().Result().Tradeoffs(1)...)), suggestions
 }

@@ -14,8 +14,8 @@ run at-once: "被拒绝的提议者立即重试"
   "接受：它先承诺了 n1"
 "A promise only excludes lower ballots. If n2 accepted, A would be chosen while n3 feels free to propose B.":
   "承诺只排除更低的轮次。如果 n2 接受，A 就被选定，而 n3 却以为可以自由地提议 B。"
-"n2 keeps its promise and answers Reject, which carries the ballot that it has promised, 1.3.":
-  "n2 信守承诺，回复 Reject，其中带有它已承诺的轮次 1.3。"
+"n2 keeps its promise and answers Reject, which carries the ballot that it has promised, 1.3. The Heartbeat that n1 sent along gets a Reject too.":
+  "n2 信守承诺，回复 Reject，其中带有它已承诺的轮次 1.3。n1 同时发出的 Heartbeat 也得到一个 Reject。"
 "n1 has started again at once, with Prepare 2.1. Just after that, n3 sends Accept with B. If the timing stays like this, which value will be chosen?":
   "n1 立即重试，发出了 Prepare 2.1。紧接着，n3 发出带着 B 的 Accept。如果时序一直如此，哪个值会被选定？"
 "n3 will retry too, and overtake n1's next Accept.":

@@ -9,20 +9,20 @@ run exact-clock: "时钟准确"
 "alice reads at n1 again, and gets no answer. n1 has timed the lease on its own clock, and gave it up slightly early. It is unavailable, but not wrong.":
   "alice 再次在 n1 读取，没有得到回答。n1 用自己的时钟给租约计时，并稍稍提前放弃了它。它不可用，但没有答错。"
 run slow-clock: "领导者的时钟只有一半快"
-"Start again. n1 is cut off at the same moment, but from now on its clock runs at half speed.":
-  "从头再来。n1 在同一时刻被隔离，但从现在起它的时钟只有一半快。"
-"Again n2 has waited for the lease to end, and has written B. What will alice read at n1?":
-  "n2 同样等到租约结束，并写入了 B。alice 在 n1 会读到什么？"
-"By n1's clock, fewer than 3 of the 4 seconds have passed.":
-  "按 n1 的时钟，4 秒才过去不到 3 秒。"
-"n1 is cut off, and has never heard of B.":
-  "n1 被隔离了，从未听说过 B。"
+"Start again. n1 is cut off at the same moment, but now its clock runs at half speed. Again n2 will wait for the lease to end, and write B. What will alice then read at n1?":
+  "从头再来。n1 在同一时刻被隔离，但现在它的时钟只有一半快。n2 同样会等到租约结束再写入 B。之后 alice 在 n1 会读到什么？"
+"By n1's clock, fewer than 3 of the 4 seconds will have passed.":
+  "按 n1 的时钟，到那时 4 秒才过去不到 3 秒。"
+"n1 is cut off, and will never hear of B.":
+  "n1 被隔离了，不会听说 B。"
 "Nothing, as before":
   "和刚才一样，读不到"
-"The lease has ended for n2 and n3, but n1 can consult only its own clock.":
+"The lease will have ended for n2 and n3, but n1 can consult only its own clock.":
   "对 n2 和 n3 来说租约已经结束，但 n1 只能看自己的时钟。"
-"n1 believes that it still holds the lease, and answers A after the write of B has finished: a stale read. A lease is safe only while clocks run at nearly the same speed.":
-  "n1 以为自己仍持有租约，在 B 写完之后还回答 A：这是一次过时的读取。只有各时钟的快慢几乎相同，租约才安全。"
+"The 4 seconds are over, and n2 now leads under a lease of its own. But by n1's clock, n1's lease is still running.":
+  "4 秒已过，n2 现在凭自己的租约担任领导者。但按 n1 的时钟，n1 的租约还没有到期。"
+"n1 answers A after the write of B has finished: a stale read. A lease is safe only while clocks run at nearly the same speed.":
+  "n1 在 B 写完之后还回答 A：这是一次过时的读取。只有各时钟的快慢几乎相同，租约才安全。"
 run no-lease: "时钟同样慢，但不用租约"
 "Without a lease, n1 sends a Heartbeat before each read, and answers once a majority confirms that it still leads. That costs a round trip.":
   "不用租约时，n1 在每次读取之前发出 Heartbeat，等多数确认它仍是领导者才回答。这要花一次往返。"

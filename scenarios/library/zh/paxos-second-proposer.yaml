@@ -16,17 +16,19 @@ run one-value: "之前有一个值"
   "n1 恢复之前不发"
 "n1 may never return. A majority must suffice.":
   "n1 可能永远不会恢复。有多数就必须能继续。"
+"A, although bob wants B":
+  "A，尽管 bob 想要 B"
 "A may be chosen, so only A is safe.":
   "A 可能已被选定，所以只有 A 是安全的。"
-"n3 adopts A: its Accept carries 2.3 and A. It must, because it cannot ask n1 whether A was chosen. If A was, proposing B would get a second value chosen. If not, A does no harm.":
-  "n3 沿用 A：它的 Accept 带着 2.3 和 A。它必须这样做，因为它无法问 n1 A 是否已被选定。如果是，提议 B 就会选定第二个值；如果不是，提议 A 也没有坏处。"
+"n3 adopts A: its Accept carries 2.3 and A. It must, because it cannot tell whether A was chosen. If A was, proposing B would get a second value chosen. If A was not, proposing it does no harm.":
+  "n3 沿用 A：它的 Accept 带着 2.3 和 A。它必须这样做，因为它无从判断 A 是否已被选定。如果是，提议 B 就会选定第二个值；如果不是，提议 A 也没有坏处。"
 "A is chosen again, and bob is refused. A chosen value cannot be missed: the majority that accepted it and the majority that promises always share an acceptor, here n2, whose Promise reports it.":
   "A 再次被选定，bob 遭到拒绝。已选定的值不会被漏掉：接受它的多数和作出承诺的多数总有一个共同的接受者，这里是 n2，它的 Promise 会报告这个值。"
 run two-values: "之前有两个值"
 "Start again. This time n1 is cut off, and only n1 accepts A in ballot 1.1. A is not chosen.":
   "从头再来。这次 n1 被隔离，只有 n1 在轮次 1.1 中接受了 A。A 没有被选定。"
-"n2 and n3 promise 2.3 and report no value. So A is not chosen, and their promises ensure that ballot 1.1 never can choose it. n3 is free to propose B, and both accept it.":
-  "n2 和 n3 承诺 2.3，都没有报告任何值。可见 A 未被选定，而它们的承诺保证轮次 1.1 再也不能选定它。n3 可以自由地提议 B，两者都接受了。"
+"bob asks n3 for B. n2 and n3 promise 2.3 and report no value. So ballot 1.1 has chosen nothing, and their promises ensure that it never will. n3 is free to propose B, and both accept it.":
+  "bob 请求 n3 把值定为 B。n2 和 n3 承诺 2.3，都没有报告任何值。可见轮次 1.1 没有选定任何值，而它们的承诺保证它今后也不会。n3 可以自由地提议 B，两者都接受了。"
 "n3 has crashed, and n1 is reachable. carol asks n2 for C. The promises for 3.2 report A from 1.1 (n1) and B from 2.3 (n2 itself). What will n2 propose?":
   "n3 崩溃了，n1 恢复了联系。carol 请求 n2 把值定为 C。对 3.2 的承诺报告了 1.1 的 A（n1）和 2.3 的 B（n2 自己）。n2 会提议什么？"
 "A, the first":

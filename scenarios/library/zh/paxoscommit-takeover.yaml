@@ -6,8 +6,8 @@ run both-voted: "两个参与者都已投票"
   "柜员从 n2 上的 kim 向 n3 上的 zoe 转账 30。和两阶段提交一样，n1 用 Prepare 请两者投票。"
 "Both lock their accounts and vote yes, which is called prepared. ProposePrepared carries each vote to a majority of the acceptors, n1 and n2, instead of the coordinator alone.":
   "两者都锁住账户并投赞成票，即“已准备”（prepared）。ProposePrepared 把每张票送给多数接受者，即 n1 和 n2，而不只是送给协调者。"
-"n1 has crashed for good. Acceptor n2 has stored both votes. What will the participants do when they time out?":
-  "n1 崩溃了，不再恢复。接受者 n2 保存了两张票。参与者超时之后会怎么做？"
+"n1 has crashed for good. Acceptor n2 has accepted both votes in ballot 0, which is reserved for the participants. What will the participants do when they time out?":
+  "n1 崩溃了，不再恢复。接受者 n2 在专供参与者使用的轮次 0 中接受了两张票。参与者超时之后会怎么做？"
 "Keep waiting for n1":
   "继续等待 n1"
 "Two-phase commit must. Here the outcome depends only on the acceptors, and a majority is up.":
@@ -20,8 +20,8 @@ run both-voted: "两个参与者都已投票"
   "询问接受者，然后提交"
 "Any node can finish the Paxos ballots, and it must adopt the accepted votes.":
   "任何节点都能把 Paxos 进行到底，而且必须沿用已被接受的投票。"
-"n2 times out and becomes a proposer, with ballot 1.2. Phase1a and Phase1b are Paxos's Prepare and Promise: they find out which votes have been accepted.":
-  "n2 超时，成为提议者，轮次是 1.2。Phase1a 和 Phase1b 就是 Paxos 的 Prepare 和 Promise：用它们查明哪些投票已被接受。"
+"n2 times out and takes over as coordinator, with ballot 1.2. Phase1a and Phase1b are Paxos's Prepare and Promise: they find out which votes have been accepted.":
+  "n2 超时，接任协调者，轮次是 1.2。Phase1a 和 Phase1b 就是 Paxos 的 Prepare 和 Promise：用它们查明哪些投票已被接受。"
 "A majority has promised, and n2's own acceptor reports both votes. So n2 proposes prepared for both in Phase2a, which is Paxos's Accept.":
   "多数已经承诺，n2 自己的接受者报告了两张票。于是 n2 在 Phase2a，即 Paxos 的 Accept 中，为两者都提议“已准备”。"
 "n3 accepts, with Phase2b, so both votes are chosen. n2 announces the commit with Decide, and both unlock their accounts. n1 is still down.":

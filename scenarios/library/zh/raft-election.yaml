@@ -1,8 +1,8 @@
 # The narration of raft-election in Chinese, by the English line.
 title: "Raft 选举领导者"
 about: "在 Raft 中，一个领导者把命令追加到日志，跟随者照抄。时间被划分为编了号的任期。跟随者如果在一段随机的时间里没有听到领导者的消息，就为下一个任期发起选举。在我们的 Raft 实现中，拒绝投票的节点保持沉默。"
-"n1 times out first. It becomes a candidate for term 1, votes for itself, and sends RequestVote. That carries the term, and the index and term of its last log entry.":
-  "n1 最先超时。它成为任期 1 的候选人，投自己一票，并发出 RequestVote，其中带有任期，以及它最后一条日志条目的索引和任期。"
+"n1 times out first. It becomes a candidate for term 1, votes for itself, and sends RequestVote. That carries the term, and the index and term of its last log entry: 0, as its log is empty.":
+  "n1 最先超时。它成为任期 1 的候选人，投自己一票，并发出 RequestVote，其中带有任期，以及它最后一条日志条目的索引和任期；它的日志还是空的，所以是 0。"
 "n2 votes for n1. But n3 has timed out too, and also wants term 1. Will n2 vote for n3 as well?":
   "n2 投票给 n1。但 n3 也超时了，也在竞选任期 1。n2 会再投给 n3 吗？"
 "Yes, the later request wins":
@@ -35,5 +35,5 @@ about: "在 Raft 中，一个领导者把命令追加到日志，跟随者照抄
   "n2 采用任期 2，但不投票。候选人的日志必须至少和它自己的一样新：最后条目的任期大的更新；任期相同，则日志长的更新。"
 "Then n2 times out. Its log is up to date, so n3 votes for it, and n2 leads term 3.":
   "随后 n2 超时。它的日志足够新，所以 n3 投票给它，n2 成为任期 3 的领导者。"
-"n2 copies A to n3. Every leader has all committed entries, because the majority that stored an entry and the majority that votes always share a node.":
-  "n2 把 A 复制给 n3。每个领导者都拥有全部已提交的条目，因为保存某个条目的多数和投票的多数总有一个共同的节点。"
+"n2 copies A to n3. Every leader has all committed entries, because the majority that stored an entry and the majority that votes always share a node, and that node refuses a candidate without the entry.":
+  "n2 把 A 复制给 n3。每个领导者都拥有全部已提交的条目，因为保存某个条目的多数和投票的多数总有一个共同的节点，而这个节点会拒绝缺少该条目的候选人。"

@@ -7,8 +7,8 @@ about: "Raft 日志的每个条目都有索引，以及创建它的领导者的�
   "多数已保存 A，所以它已提交。随后 n1 被隔离。它追加了 B 和 C，但谁也没有收到。"
 "n1 has crashed. n2 wins term 2, and with n3 it commits its no-op at index 3 and D at index 4.":
   "n1 崩溃了。n2 赢得任期 2，并与 n3 一起提交了索引 3 的空条目和索引 4 的 D。"
-"n1 is back. n2 sends a heartbeat, an AppendEntries without entries: the previous entry has index 4 and term 2. n1 has four entries too. How will it answer?":
-  "n1 恢复了。n2 发出心跳，即不带条目的 AppendEntries：前一个条目的索引是 4，任期是 2。n1 也有四个条目。它会怎样回答？"
+"n1 is back, and gets n2's heartbeat, an AppendEntries without entries: the previous entry has index 4 and term 2. n1 has four entries too. How will it answer?":
+  "n1 恢复了，收到 n2 的心跳，即不带条目的 AppendEntries：前一个条目的索引是 4，任期是 2。n1 也有四个条目。它会怎样回答？"
 "Success: it has index 4":
   "成功：它有索引 4"
 "The term must match too. Otherwise n1 would take C for the committed D.":

@@ -1,7 +1,7 @@
 # The narration of raft-old-term in Chinese, by the English line.
 title: "Raft 与来自旧任期的条目"
 about: "已提交的条目绝不能丢失。节点只投票给日志至少和自己一样新的候选人：先比最后条目的任期，再比日志长度。每个新领导者都会追加一个空条目（no-op）。这里每条消息最多带一个条目；2@1 表示索引 2、任期 1。"
-run early-crash: "接连三个领导者"
+run early-crash: "领导者接连崩溃"
 "n1 leads term 1, and appends A at index 2. It is cut off, so nobody else gets A.":
   "n1 是任期 1 的领导者，在索引 2 追加了 A。它被隔离了，所以别人都没有收到 A。"
 "n1 has crashed. n3 wins term 2 with n2's vote, and puts its no-op at index 2. That entry reaches nobody either.":
