@@ -125,7 +125,7 @@ func (s *screen) checkStopsFit() {
 			s.showsAll(stop.Text)
 			for j := range stop.Choices {
 				s.run(s.do(stepper.Command{Name: stepper.Predict, Number: j + 1}))
-				s.showsAll(s.render(stop.Explain(j + 1)))
+				s.showsAll(s.render(s.controller.Narration().Explanation))
 			}
 		}
 		s.press("R")
