@@ -73,9 +73,10 @@ func (l layout) route(from, to protocols.NodeID, size point, keepsRight bool) (s
 	p, q := l.centres[from-1], l.centres[to-1]
 	dx, dy := q.x-p.x, q.y-p.y
 	length := math.Hypot(dx, dy)
-	var sideways float64
+	sideways, minFraction := 0.0, 0.1
 	if keepsRight {
 		sideways = (math.Abs(dy)*size.x+math.Abs(dx)*size.y)/length/2 + 1
+		minFraction = 0.3 // Close to a node, the label would lie on the next link.
 	}
 	shift := point{-dy / length * sideways, dx / length * sideways}
 	clearance := func(direction float64) float64 { // direction is 1 at the sender, and -1 at the receiver.
@@ -84,7 +85,7 @@ func (l layout) route(from, to protocols.NodeID, size point, keepsRight bool) (s
 		return min(horizontal, vertical, 0.42)
 	}
 	p, q = point{p.x + shift.x, p.y + shift.y}, point{q.x + shift.x, q.y + shift.y}
-	return p.towards(q, max(clearance(1), 0.1)), q.towards(p, max(clearance(-1), 0.1))
+	return p.towards(q, max(clearance(1), minFraction)), q.towards(p, max(clearance(-1), minFraction))
 }
 
 // clientRoute returns where the centre of the label of a client's request starts and ends on its way
