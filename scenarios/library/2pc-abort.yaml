@@ -30,11 +30,11 @@ timeline:
     state: {n3: {log: [prepared]}}
   - ask: "The NO will reach n1 first. What does n1 do then?"
     choices:
-      - text: "It waits for n3's vote, and follows the majority."
+      - text: "It waits for n3's vote, and follows the majority"
         why: "A commit needs every vote. No majority can make n2 pay money that kim does not have."
-      - text: "It lets n3 commit its part alone."
+      - text: "It lets n3 commit its part alone"
         why: "zoe would gain 130 that nobody has paid."
-      - text: "It aborts at once."
+      - text: "It aborts at once"
         correct: true
         why: "One NO is a veto. The other votes cannot change the outcome."
   - on: {send: Decide, to: n3, with: {Decision: abort}}

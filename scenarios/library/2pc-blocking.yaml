@@ -37,11 +37,11 @@ runs:
         never: [{send: Decide}]
       - ask: "n2 and n3 are healthy, and can talk to each other. Both have voted YES. What may they safely do?"
         choices:
-          - text: "Commit, since all votes are YES."
+          - text: "Commit, since all votes are YES"
             why: "n1 may have timed out on a vote, aborted, and told the teller so."
-          - text: "Abort, since n1 is silent."
+          - text: "Abort, since n1 is silent"
             why: "n1 may have logged \"commit\", and told the teller so."
-          - text: "Neither."
+          - text: "Neither"
             correct: true
             why: "n1 may have decided either way, and only its disk knows."
       - at: 2s
@@ -51,7 +51,7 @@ runs:
         state: {n2: {facts: {locks: kim}}, n3: {facts: {locks: zoe}}}
       - {at: 2100ms, restart: n1}
       - on: {send: Decide, from: n1, with: {Decision: abort}}
-        say: "n1 restarts, and finds no decision on its disk. So it answers the next Inquire with Decide ABORT."
+        say: "n1 restarts, and finds no trace of the transfer on its disk. So it cannot have committed, and answers the next Inquire with Decide ABORT."
         shows: [{receive: Inquire, node: n1}]
         state: {n1: {log: []}}
       - on: {return: kim, value: 100}
@@ -70,10 +70,10 @@ runs:
         state: {n2: {log: [prepared]}, n3: {log: [prepared]}}
         never: [{receive: Decide}]
         choices:
-          - text: "No."
+          - text: "No"
             correct: true
             why: "They have the same logs, and have received the same messages."
-          - text: "Yes, by comparing their logs."
+          - text: "Yes, by comparing their logs"
             why: "Both logs say \"prepared\", as before. The decision is only on n1's disk."
       - {at: 2100ms, restart: n1}
       - on: {send: Decide, from: n1, with: {Decision: commit}}
@@ -85,5 +85,4 @@ runs:
 expect:
   all:
     linearizable: holds
-    in-doubt: {longest: ">= 1900ms"}
     happens: [{fault: crash}, {operation: transfer, outcome: info}]

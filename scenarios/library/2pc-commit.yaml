@@ -28,12 +28,12 @@ timeline:
     state: {n2: {log: [prepared], facts: {locks: kim}}, n3: {log: [prepared], facts: {locks: zoe}}}
   - ask: "Both votes are on their way. From which moment is the transfer certain to commit, whichever node crashes and restarts?"
     choices:
-      - text: "Now: both have voted YES."
+      - text: "Now: both have voted YES"
         why: "If n1 crashed now, it would find no decision on its disk, and abort."
-      - text: "When n1 has its decision on disk."
+      - text: "When n1 has its decision on disk"
         correct: true
         why: "After any crash n1 finds that record, and repeats it until both have obeyed."
-      - text: "When both participants have received the decision."
+      - text: "When both participants have received the decision"
         why: "It is certain earlier. A participant that misses the decision stays prepared, and asks for it."
   - on: {send: Decide, with: {Decision: commit}, count: 2}
     say: "All votes are YES, so n1 writes \"commit\" to its disk. This is the commit point. Phase 2: n1 answers the teller, and sends both participants Decide COMMIT."

@@ -31,13 +31,12 @@ runs:
       - on: {send: PreCommit, count: 2}
         say: "The extra phase: n1 does not commit yet, but sends PreCommit, which means \"all have voted YES\". Only when every live participant has acknowledged that will it commit, and send DoCommit."
         never: [{note: decided}]
-      - {partition: {one-way: {from: n1, to: n2}}}
+      - {partition: {one-way: {from: n1, to: n2}}, for: 15ms}
       - {on: {lose: PreCommit, to: n2}, crash: n1, keep: all}
-      - {heal: all}
       - on: {note: precommit, node: n3}
-        say: "n1 crashes, and only n3 has received its PreCommit. n3 logs \"precommitted\". n2 knows only its own vote."
+        say: "n1 crashes, and only n3 has received its PreCommit. n3 logs \"precommit\". n2 knows only its own vote."
         shows: [{crash: n1}]
-        state: {n3: {log: [prepared, precommitted]}, n2: {log: [prepared]}}
+        state: {n3: {log: [prepared, precommit]}, n2: {log: [prepared]}}
       - on: {send: Report, from: n3, with: {State: precommitted}}
         say: "After a timeout n2 takes over as coordinator. It has sent Poll to ask for everybody's state. n3's Report says \"precommitted\"."
         shows: [{send: Poll, from: n2}]
@@ -59,12 +58,12 @@ runs:
         shows: [{crash: n1}, {send: Poll, from: n2}]
         state: {n2: {log: [prepared]}, n3: {log: [prepared]}}
         choices:
-          - text: "It waits for n1, which may have committed."
+          - text: "It waits for n1, which may have committed"
             why: "In 2PC it may have. In 3PC it commits only after n2 and n3 have precommitted."
-          - text: "It aborts."
+          - text: "It aborts"
             correct: true
             why: "No survivor has precommitted, so n1 cannot have committed."
-          - text: "It commits, since both voted YES."
+          - text: "It commits, since both voted YES"
             why: "n1 may have timed out on a vote, and aborted."
       - on: {note: decided, node: n3, text: abort}
         say: "n2 has sent DoAbort, and both abort. In this very position 2PC blocks. The extra phase ensures that nobody commits while a live node is still unsure of the votes."

@@ -34,12 +34,12 @@ runs:
         state: {n3: {log: [prepared]}}
       - ask: "Each side will time out on the other. How does the transfer end?"
         choices:
-          - text: "All commit, since all voted YES."
+          - text: "All commit, since all voted YES"
             why: "n3 does not know the other votes. Only PreCommit would have told it."
-          - text: "n1 and n2 commit, and n3 aborts."
+          - text: "n1 and n2 commit, and n3 aborts"
             correct: true
             why: "Each side takes itself for the only survivors, and applies the rule to what it sees."
-          - text: "n1 and n2 commit, and n3 waits."
+          - text: "n1 and n2 commit, and n3 waits"
             why: "n3 cannot tell a partition from two crashes, and after crashes 3PC lets the survivor decide."
       - on: {note: decided, node: n2, text: commit}
         say: "n1 has taken n3 for dead. All other nodes had precommitted, so it has committed and sent DoCommit. n2 takes 30 from kim, and the teller hears of success."
@@ -49,7 +49,7 @@ runs:
       - on: {note: decided, node: n3, text: abort}
         say: "n3 takes the others for dead. It has not precommitted, so it aborts. kim has paid 30 that zoe never gets: one transaction has ended in two ways."
         never: [{receive: Poll}]
-        state: {n2: {log: [prepared, precommitted, commit], data: {kim: 70}}, n3: {log: [prepared, abort], data: {zoe: 100}}}
+        state: {n2: {log: [prepared, precommit, commit], data: {kim: 70}}, n3: {log: [prepared, abort], data: {zoe: 100}}}
   quorum:
     title: "3PC with quorums"
     topics:

@@ -35,12 +35,12 @@ timeline:
   - ask: "n3 has x=A on its own disk, too. What does it do when n2's ACK arrives?"
     shows: [{fsync: n3}]
     choices:
-      - text: "It waits for n1's ACK."
+      - text: "It waits for n1's ACK"
         why: "Two-phase commit waits for everybody. Zab does not, or one slow node would stop all writes."
-      - text: "It commits the write and answers ann."
+      - text: "It commits the write and answers ann"
         correct: true
         why: "n3 and n2 are two of three nodes: a majority, also called a quorum."
-      - text: "It sends COMMIT, and answers ann once that is acknowledged."
+      - text: "It sends COMMIT, and answers ann once that is acknowledged"
         why: "Nobody acknowledges COMMIT. The write is safe as soon as a majority has it on disk."
   - on: {send: Commit, from: n3}
     say: "A majority has 1:1 on disk, so n3 commits it: the write is final. n3 applies it, answers ann, and sends COMMIT 1:1, which carries the zxid but no data."

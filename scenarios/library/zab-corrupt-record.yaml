@@ -31,11 +31,11 @@ timeline:
     shows: [{restart: n1}, {restart: n2}]
     state: {n1: {log: []}, n2: {log: []}}
     choices:
-      - text: "Drop the record, and elect a leader."
+      - text: "Drop the record, and elect a leader"
         why: "That leader would lack x=A, and would later make n3 truncate it. A confirmed write would be lost."
-      - text: "Elect n2, whose disk is intact."
+      - text: "Elect n2, whose disk is intact"
         why: "n2's log is intact but empty. With n1's vote it would erase x=A."
-      - text: "Wait for n3."
+      - text: "Wait for n3"
         correct: true
         why: "The damaged record may be a committed write, so n1 cannot vouch for n2's log."
   - at: 1200ms

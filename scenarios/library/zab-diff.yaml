@@ -34,11 +34,11 @@ timeline:
     state: {n1: {role: follower, log: [A]}}
   - ask: "Which writes does n3 send to n1?"
     choices:
-      - text: "All three, since it has not seen n1's log."
+      - text: "All three, since it has not seen n1's log"
         why: "It need not see it. Two logs that contain the same zxid are equal up to that zxid."
-      - text: "Only x=C, which overwrites x=B anyway."
+      - text: "Only x=C, which overwrites x=B anyway"
         why: "Zab does not look inside writes, and a log may have no gaps."
-      - text: "x=B and x=C."
+      - text: "x=B and x=C"
         correct: true
         why: "1:1 is in n3's log, so n1's log is a prefix of n3's. Only the rest is missing."
   - on: {send: Diff, to: n1, with: {Zxid: "1:1"}}

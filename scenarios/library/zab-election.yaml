@@ -26,8 +26,8 @@ timeline:
     shows: [{crash: n2}]
     state: {n3: {role: leader, term: 1, log: [A, B], committed: 2}, n1: {log: [A, B], committed: 2}}
   - {at: 400ms, crash: n3, keep: all}
-  - {on: {send: Notification, from: n1}, restart: n2}
-  - on: {send: Notification, from: n2}
+  - {at: 408ms, restart: n2}
+  - on: {send: Notification, from: n1, to: n2, with: {Vote.Leader: n1}}
     say: "Now n3 crashes, and n2 restarts. A node without a leader is \"looking\". It votes for itself, in a Notification that carries its ID, its epoch and the last zxid in its log."
     shows: [{crash: n3}, {restart: n2}, {send: Notification, from: n2, with: {Vote.Leader: n2, Vote.Zxid: "1:1"}}]
     state: {n1: {role: looking}, n2: {role: looking}}
@@ -39,7 +39,7 @@ timeline:
         why: "The most recent log wins. n2 lacks x=B, which is committed and must survive."
       - text: "n2"
         why: "n2 has the higher ID, but that only breaks ties. As the leader, it would erase the committed x=B."
-      - text: "Nobody, until n3 is back."
+      - text: "Nobody, until n3 is back"
         why: "Two of three nodes are a majority, and that is all an election needs."
   - on: {send: Notification, from: n2, with: {Vote.Leader: n1}}
     say: "Votes are compared by epoch, then by last zxid, then by ID. n2 receives n1's vote, sees that 1:2 beats its own 1:1, and changes its vote to n1."

@@ -9,7 +9,7 @@ source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV; Hunt et al., Z
 protocol: zab
 cluster: {nodes: 3, tick: 200ms, disk: {latency: {constant: 1ms}}}
 links: {delay: 10ms, client-delay: 1ms, dial-timeout: 10ms, stream-timeout: 1400ms}
-clients: [{name: ann, at: n3, timeout: 2s}, {name: bob, at: n2}]
+clients: [{name: ann, at: n3, timeout: 1s}, {name: bob, at: n2}]
 until: 3s
 swarm: {faults: [crash, partition], from: 100ms, until: 2s}
 
@@ -34,12 +34,12 @@ runs:
       - on: {invoke: ann}
         ask: "ann asks n3 to write x=C. What happens?"
         choices:
-          - text: "n3 commits it, and the two sides disagree."
+          - text: "n3 commits it, and the two sides disagree"
             why: "Being the leader is not enough: every commit needs a majority."
-          - text: "n3 logs it, but never commits it."
+          - text: "n3 logs it, but never commits it"
             correct: true
             why: "n3 needs one more ACK, and both other nodes have promised to ignore epoch 1."
-          - text: "n3 commits it once the partition heals."
+          - text: "n3 commits it once the partition heals"
             why: "By then the others are in epoch 2, and take no proposal from epoch 1."
       - on: {note: role, node: n3, text: looking}
         say: "n3 has logged x=C as 1:2, but no ACK has come. Having heard from no majority for too long, it stops leading."
@@ -72,7 +72,7 @@ runs:
             why: "n3 answers from its own copy, and asks nobody."
           - text: "B"
             why: "No message about B can reach n3."
-          - text: "An error."
+          - text: "An error"
             why: "n3 does not know yet that anything is wrong."
       - on: {return: ann, operation: read, value: A}
         say: "ann reads A, although the write of B had finished: a stale read. ZooKeeper keeps writes in order, but its reads may lag."

@@ -32,7 +32,7 @@ runs:
         - {at: 400ms, client: eve, write: other, value: C}
         - {at: 600ms, client: eve, read: file}
     timeline:
-      - {on: {send: Accept, count: 2}, partition: {isolate: n3}}
+      - {on: {send: Accept, count: 2}, partition: {cut: [n3 -> n1, n3 -> n2]}}
       - on: {lose: Accept, count: 2}
         say: "The leader, n3, has proposed A for slot 1. Its links fail for a moment, and both Accept messages are lost."
         state: {n3: {log: [A]}, n1: {log: []}, n2: {log: []}}
@@ -45,11 +45,11 @@ runs:
         ask: "n3 has crashed. n2 takes over, to propose an unrelated change, C. Which of A and B will n1 and n2 apply?"
         shows: [{crash: n3}]
         choices:
-          - text: "A, then B."
+          - text: "A, then B"
             why: "Only n3 has A, and n3 is down."
-          - text: "Neither."
+          - text: "Neither"
             why: "A majority has accepted B, so B is chosen for good."
-          - text: "Only B."
+          - text: "Only B"
             correct: true
             why: "n2 must keep B in slot 2, and may put anything in slot 1."
       - on: {note: delivered, node: n1, slot: 3}
@@ -62,7 +62,7 @@ runs:
     protocol: zab
     parameters: {finalizeWait: 20ms}
     timeline:
-      - {at: 190ms, partition: {isolate: n3}}
+      - {at: 190ms, partition: {cut: [n3 -> n1, n3 -> n2]}}
       - on: {send: Propose, from: n3}
         say: "Now Zab. n3 proposes A as 1:1 while its links are down for a moment."
         state: {n3: {role: leader, log: [A]}}

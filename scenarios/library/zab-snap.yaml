@@ -34,12 +34,12 @@ timeline:
     ask: "n1 is back, and its ACKEPOCH reports its last zxid, 1:1. What does n3 send it?"
     state: {n1: {log: [A]}}
     choices:
-      - text: "The current data: x=D and y=C."
+      - text: "The current data: x=D and y=C"
         correct: true
         why: "The entries that n1 needs are gone, but their result is not."
-      - text: "The missing writes: x=B, y=C and x=D."
+      - text: "The missing writes: x=B, y=C and x=D"
         why: "That would be DIFF, but n3 has dropped 1:2 and 1:3 from its log."
-      - text: "What is left of its log: x=D."
+      - text: "What is left of its log: x=D"
         why: "Then n1 would never learn of y=C."
   - on: {send: Snap, to: n1, with: {Zxid: "1:4"}}
     say: "The follower's last zxid, 1:1, is older than the start of the leader's log, so the leader chooses SNAP. SNAP carries a snapshot of all the data, x=D and y=C, and the last zxid that it includes, 1:4. The data travels as SnapPart."

@@ -49,7 +49,7 @@ timeline:
       - text: "A, C, B"
         why: "Nobody proposes B again. A write keeps its zxid, and 1:2 cannot follow 2:1."
   - on: {send: Trunc, to: n3, with: {Zxid: "1:1"}}
-    say: "The follower's last zxid, 1:2, is not in the leader's log, though that log reaches back far enough. So the leader chooses TRUNC. TRUNC carries the last zxid that both logs share, 1:1, and means \"delete everything after it\"."
+    say: "The follower's last zxid, 1:2, is not in the leader's log, which goes from 1:1 straight to 2:1. So the leader chooses TRUNC. TRUNC carries the last zxid that both logs share, 1:1, and means \"delete everything after it\"."
     state: {n2: {log: [A, C]}}
   - on: {truncate: n3}
     say: "n3 truncates its log after 1:1, and x=B is gone. As after DIFF, the missing writes follow: a PROPOSAL with 2:1, and then NEWLEADER."

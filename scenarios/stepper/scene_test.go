@@ -118,7 +118,7 @@ timeline: [`+map[string]string{"raft": "{at: 100ms, fire: n3, timer: election}, 
 func TestScenesOfCommitProtocols(t *testing.T) {
 	for scenario, want := range map[string][]string{
 		"2pc-coordinator-crash":         {"prepared", "commit"},
-		"3pc-partition":                 {"prepared", "precommitted", "commit"},
+		"3pc-partition":                 {"prepared", "precommit", "commit"},
 		"paxoscommit-coordinator-crash": {"prepared", "accepted 0", "commit"},
 	} {
 		t.Run(scenario, func(t *testing.T) {

@@ -53,8 +53,11 @@ func describeState(state State) i18n.Message {
 func labelRecord(record protocols.Record) (text string, id resource.ID) {
 	switch r := record.(type) {
 	case StateChange:
-		if r.State == Precommitted || r.State == Preaborted {
-			return string(r.State), r.Transaction
+		switch r.State {
+		case Precommitted:
+			return "precommit", r.Transaction
+		case Preaborted:
+			return "preabort", r.Transaction
 		}
 	case End:
 		return "end", r.Transaction

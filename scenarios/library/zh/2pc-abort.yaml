@@ -9,16 +9,16 @@ about: "kim 的账户在 n2 上，zoe 的在 n3 上，各有 100。这次柜员�
   "n3 看不出任何问题。它锁住 zoe 的账户，记下“prepared”，通过一条慢链路发送 Vote YES。"
 "The NO will reach n1 first. What does n1 do then?":
   "NO 会先到达 n1。那时 n1 会怎么做？"
-"It waits for n3's vote, and follows the majority.":
-  "等 n3 的选票，然后服从多数。"
+"It waits for n3's vote, and follows the majority":
+  "等 n3 的选票，然后服从多数"
 "A commit needs every vote. No majority can make n2 pay money that kim does not have.":
   "提交需要全票通过。再多的票也不能让 n2 付出 kim 没有的钱。"
-"It lets n3 commit its part alone.":
-  "让 n3 单独提交它那一部分。"
+"It lets n3 commit its part alone":
+  "让 n3 单独提交它那一部分"
 "zoe would gain 130 that nobody has paid.":
   "那样 zoe 会凭空多出 130。"
-"It aborts at once.":
-  "立即中止。"
+"It aborts at once":
+  "立即中止"
 "One NO is a veto. The other votes cannot change the outcome.":
   "一张 NO 就是否决，其他选票改变不了结果。"
 "n1 aborts without waiting for n3's vote. It refuses the teller, and sends Decide ABORT to n3. n2 needs no message: it knows that its NO is final.":

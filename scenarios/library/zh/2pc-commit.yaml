@@ -7,16 +7,16 @@ about: "kim 的账户在 n2 上，zoe 的在 n3 上，各有 100。即使有节�
   "每个参与者锁住账户，把变更作为“prepared”记录写入磁盘，然后发送 Vote YES。这是一个承诺：即使崩溃过我也能提交，而且我听从你的决定。"
 "Both votes are on their way. From which moment is the transfer certain to commit, whichever node crashes and restarts?":
   "两张选票都在路上。从哪一刻起，无论哪个节点崩溃重启，这笔转账都必定提交？"
-"Now: both have voted YES.":
-  "现在：双方都投了 YES。"
+"Now: both have voted YES":
+  "现在：双方都投了 YES"
 "If n1 crashed now, it would find no decision on its disk, and abort.":
   "如果 n1 现在崩溃，重启后它在磁盘上找不到决定，就会中止。"
-"When n1 has its decision on disk.":
-  "n1 把决定写入磁盘时。"
+"When n1 has its decision on disk":
+  "n1 把决定写入磁盘时"
 "After any crash n1 finds that record, and repeats it until both have obeyed.":
   "无论怎样崩溃，n1 都能找到这条记录，并反复通知，直到双方都照办。"
-"When both participants have received the decision.":
-  "两个参与者都收到决定时。"
+"When both participants have received the decision":
+  "两个参与者都收到决定时"
 "It is certain earlier. A participant that misses the decision stays prepared, and asks for it.":
   "在那之前就已确定。错过决定的参与者会保持 prepared 状态，并主动询问。"
 "All votes are YES, so n1 writes \"commit\" to its disk. This is the commit point. Phase 2: n1 answers the teller, and sends both participants Decide COMMIT.":

@@ -7,8 +7,8 @@ run early: "n1 在多出的阶段之前崩溃"
   "第一阶段与 2PC 相同。n1 发出了 CanCommit（相当于 2PC 的 Prepare），两个参与者都投 YES。"
 "The extra phase: n1 does not commit yet, but sends PreCommit, which means \"all have voted YES\". Only when every live participant has acknowledged that will it commit, and send DoCommit.":
   "多出的阶段：n1 先不提交，而是发送 PreCommit，意思是“所有人都投了 YES”。等每个存活的参与者都确认之后，它才会提交并发送 DoCommit。"
-"n1 crashes, and only n3 has received its PreCommit. n3 logs \"precommitted\". n2 knows only its own vote.":
-  "n1 崩溃了，只有 n3 收到了它的 PreCommit。n3 记下“precommitted”。n2 只知道自己的选票。"
+"n1 crashes, and only n3 has received its PreCommit. n3 logs \"precommit\". n2 knows only its own vote.":
+  "n1 崩溃了，只有 n3 收到了它的 PreCommit。n3 记下“precommit”。n2 只知道自己的选票。"
 "After a timeout n2 takes over as coordinator. It has sent Poll to ask for everybody's state. n3's Report says \"precommitted\".":
   "超时之后，n2 接任协调者。它发出 Poll 询问各节点的状态。n3 的 Report 回答“已预提交”。"
 "n1 stays silent, so n2 takes it for dead. A survivor has precommitted, so all voted YES, and n1 cannot have aborted. n2 heads for commit, and first repeats the PreCommit phase, in case it crashes too.":
@@ -17,16 +17,16 @@ run early: "n1 在多出的阶段之前崩溃"
   "n3 作了确认，n2 随即发出 DoCommit。双方都已提交并释放了锁，而 n1 仍未恢复。"
 "This time n1 crashed right after the votes. n2 polls, and finds that both have voted YES and neither has precommitted. What does it do?":
   "这次 n1 在投票之后立刻崩溃。n2 询问后发现：双方都投了 YES，但都没有预提交。它会怎么做？"
-"It waits for n1, which may have committed.":
-  "等待 n1，因为它可能已经提交。"
+"It waits for n1, which may have committed":
+  "等待 n1，因为它可能已经提交"
 "In 2PC it may have. In 3PC it commits only after n2 and n3 have precommitted.":
   "在 2PC 中有可能。在 3PC 中，它要等 n2 和 n3 都预提交之后才会提交。"
-"It aborts.":
-  "中止。"
+"It aborts":
+  "中止"
 "No survivor has precommitted, so n1 cannot have committed.":
   "没有幸存者预提交过，所以 n1 不可能已经提交。"
-"It commits, since both voted YES.":
-  "提交，因为双方都投了 YES。"
+"It commits, since both voted YES":
+  "提交，因为双方都投了 YES"
 "n1 may have timed out on a vote, and aborted.":
   "n1 可能因为等某张选票超时而中止了。"
 "n2 has sent DoAbort, and both abort. In this very position 2PC blocks. The extra phase ensures that nobody commits while a live node is still unsure of the votes.":

@@ -9,16 +9,16 @@ run quorum: "带法定人数的 3PC"
   "网络分区隔离了 n3，发给它的 PreCommit 丢失了。n1 和 n2 已经预提交，n3 只是投了 YES。"
 "Each side will time out on the other. How does the transfer end?":
   "两边都会等对方等到超时。这笔转账结局如何？"
-"All commit, since all voted YES.":
-  "全部提交，因为都投了 YES。"
+"All commit, since all voted YES":
+  "全部提交，因为都投了 YES"
 "n3 does not know the other votes. Only PreCommit would have told it.":
   "n3 不知道别人的选票，只有 PreCommit 才能告诉它。"
-"n1 and n2 commit, and n3 aborts.":
-  "n1 和 n2 提交，n3 中止。"
+"n1 and n2 commit, and n3 aborts":
+  "n1 和 n2 提交，n3 中止"
 "Each side takes itself for the only survivors, and applies the rule to what it sees.":
   "两边都以为只有自己幸存，各自按看到的情况套用规则。"
-"n1 and n2 commit, and n3 waits.":
-  "n1 和 n2 提交，n3 等待。"
+"n1 and n2 commit, and n3 waits":
+  "n1 和 n2 提交，n3 等待"
 "n3 cannot tell a partition from two crashes, and after crashes 3PC lets the survivor decide.":
   "n3 分不清是网络分区还是两个节点崩溃了，而崩溃之后 3PC 允许幸存者自行决定。"
 "n1 has taken n3 for dead. All other nodes had precommitted, so it has committed and sent DoCommit. n2 takes 30 from kim, and the teller hears of success.":

@@ -9,16 +9,16 @@ about: "ZooKeeper 在多个节点上保存同一份数据。它的协议 Zab 由
   "n2 先把提议写入磁盘上的日志，然后才回答 ACK 1:1。它还不执行这次写入。通往 n1 的链路很慢，n1 至今什么也没收到。"
 "n3 has x=A on its own disk, too. What does it do when n2's ACK arrives?":
   "n3 自己的磁盘上也有了 x=A。n2 的 ACK 到达时，它会怎么做？"
-"It waits for n1's ACK.":
-  "等待 n1 的 ACK。"
+"It waits for n1's ACK":
+  "等待 n1 的 ACK"
 "Two-phase commit waits for everybody. Zab does not, or one slow node would stop all writes.":
   "两阶段提交才要等所有人。Zab 不这样做，否则一个慢节点就能卡住所有写入。"
-"It commits the write and answers ann.":
-  "提交这次写入，并答复 ann。"
+"It commits the write and answers ann":
+  "提交这次写入，并答复 ann"
 "n3 and n2 are two of three nodes: a majority, also called a quorum.":
   "n3 和 n2 是三个节点中的两个，构成多数，也叫法定人数。"
-"It sends COMMIT, and answers ann once that is acknowledged.":
-  "发送 COMMIT，等它得到确认后再答复 ann。"
+"It sends COMMIT, and answers ann once that is acknowledged":
+  "发送 COMMIT，等它得到确认后再答复 ann"
 "Nobody acknowledges COMMIT. The write is safe as soon as a majority has it on disk.":
   "COMMIT 不需要确认。只要多数节点把写入存到了磁盘上，它就安全了。"
 "A majority has 1:1 on disk, so n3 commits it: the write is final. n3 applies it, answers ann, and sends COMMIT 1:1, which carries the zxid but no data.":

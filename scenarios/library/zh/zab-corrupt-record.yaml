@@ -7,16 +7,16 @@ about: "已提交的写入之所以不会丢，是因为任何两个多数都有
   "n1 和 n3 也崩溃了，而且 n1 的磁盘损坏了存有 x=A 的记录。现在唯一可读的副本在 n3 上。"
 "n1 and n2 restart. A checksum tells n1 that a record is damaged. The two are a majority. What should they do?":
   "n1 和 n2 重启。n1 通过校验和发现有一条记录损坏了。它们两个构成多数，应该怎么做？"
-"Drop the record, and elect a leader.":
-  "丢掉那条记录，然后选出领导者。"
+"Drop the record, and elect a leader":
+  "丢掉那条记录，然后选出领导者"
 "That leader would lack x=A, and would later make n3 truncate it. A confirmed write would be lost.":
   "这个领导者没有 x=A，之后还会让 n3 把它截断。已确认的写入就丢了。"
-"Elect n2, whose disk is intact.":
-  "选磁盘完好的 n2。"
+"Elect n2, whose disk is intact":
+  "选磁盘完好的 n2"
 "n2's log is intact but empty. With n1's vote it would erase x=A.":
   "n2 的日志完好，却是空的。有了 n1 这一票，它就会抹掉 x=A。"
-"Wait for n3.":
-  "等待 n3。"
+"Wait for n3":
+  "等待 n3"
 "The damaged record may be a committed write, so n1 cannot vouch for n2's log.":
   "损坏的记录可能是已提交的写入，所以 n1 不能为 n2 的日志作保。"
 "n2 keeps asking for votes, but n1 withholds its own. There is no leader, and the cluster serves nobody. That is the price of losing nothing.":

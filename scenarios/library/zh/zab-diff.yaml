@@ -9,16 +9,16 @@ about: "节点要跟随领导者，日志必须先与领导者的一致。领导
   "n1 重启，得知 n3 是领导者，便去加入它。它用 ACKEPOCH 告诉 n3 自己日志中最后的 zxid：1:1。"
 "Which writes does n3 send to n1?":
   "n3 会把哪些写入发给 n1？"
-"All three, since it has not seen n1's log.":
-  "三次都发，因为它没见过 n1 的日志。"
+"All three, since it has not seen n1's log":
+  "三次都发，因为它没见过 n1 的日志"
 "It need not see it. Two logs that contain the same zxid are equal up to that zxid.":
   "不必见到。两份日志只要含有同一个 zxid，到这个 zxid 为止就完全相同。"
-"Only x=C, which overwrites x=B anyway.":
-  "只发 x=C，反正它会覆盖 x=B。"
+"Only x=C, which overwrites x=B anyway":
+  "只发 x=C，反正它会覆盖 x=B"
 "Zab does not look inside writes, and a log may have no gaps.":
   "Zab 不关心写入的内容，而且日志不能有空洞。"
-"x=B and x=C.":
-  "x=B 和 x=C。"
+"x=B and x=C":
+  "x=B 和 x=C"
 "1:1 is in n3's log, so n1's log is a prefix of n3's. Only the rest is missing.":
   "1:1 在 n3 的日志里，所以 n1 的日志是 n3 日志的前缀，缺的只是后面的部分。"
 "The follower's last zxid is in the leader's log, so the leader chooses DIFF. DIFF carries that zxid, 1:1, and means \"keep your log\". One PROPOSAL follows for each missing write, 1:2 and 1:3, and then NEWLEADER.":

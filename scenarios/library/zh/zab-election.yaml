@@ -11,8 +11,8 @@ about: "领导者崩溃了，另外两个节点的日志并不相同。要重新
   "日志最新者获胜。n2 缺少 x=B，而它已经提交，绝不能丢。"
 "n2 has the higher ID, but that only breaks ties. As the leader, it would erase the committed x=B.":
   "n2 的编号更大，但编号只用来打破平局。若由它领导，已提交的 x=B 就会被抹掉。"
-"Nobody, until n3 is back.":
-  "n3 回来之前，谁也不会。"
+"Nobody, until n3 is back":
+  "n3 回来之前，谁也不会"
 "Two of three nodes are a majority, and that is all an election needs.":
   "三个节点中的两个就是多数，选举只需要多数。"
 "Votes are compared by epoch, then by last zxid, then by ID. n2 receives n1's vote, sees that 1:2 beats its own 1:1, and changes its vote to n1.":

@@ -9,16 +9,16 @@ run read: "向旧领导者读取"
   "n1 和 n2 等到超时，选出 n2 领导纪元 2，并提交了 bob 的 x=B。n3 仍然自认为是纪元 1 的领导者。"
 "ann asks n3 to write x=C. What happens?":
   "ann 请 n3 写入 x=C。结果如何？"
-"n3 commits it, and the two sides disagree.":
-  "n3 提交它，两边出现分歧。"
+"n3 commits it, and the two sides disagree":
+  "n3 提交它，两边出现分歧"
 "Being the leader is not enough: every commit needs a majority.":
   "光是领导者还不够：每次提交都需要多数。"
-"n3 logs it, but never commits it.":
-  "n3 把它记入日志，但永远不会提交。"
+"n3 logs it, but never commits it":
+  "n3 把它记入日志，但永远不会提交"
 "n3 needs one more ACK, and both other nodes have promised to ignore epoch 1.":
   "n3 还需要一个 ACK，而另外两个节点都已承诺不再理会纪元 1。"
-"n3 commits it once the partition heals.":
-  "分区恢复后 n3 提交它。"
+"n3 commits it once the partition heals":
+  "分区恢复后 n3 提交它"
 "By then the others are in epoch 2, and take no proposal from epoch 1.":
   "那时其他节点已在纪元 2，不再接受纪元 1 的提议。"
 "n3 has logged x=C as 1:2, but no ACK has come. Having heard from no majority for too long, it stops leading.":
@@ -31,8 +31,8 @@ run read: "向旧领导者读取"
   "n3 直接用自己的副本作答，不询问任何节点。"
 "No message about B can reach n3.":
   "关于 B 的消息到不了 n3。"
-"An error.":
-  "一个错误。"
+"An error":
+  "一个错误"
 "n3 does not know yet that anything is wrong.":
   "n3 还不知道出了问题。"
 "ann reads A, although the write of B had finished: a stale read. ZooKeeper keeps writes in order, but its reads may lag.":

@@ -9,16 +9,16 @@ run zab: "使用 Zab"
   "n3 为槽位 2 提议 B，n1 和 n2 都接受了。Paxos 的每个槽位各自独立决定，所以它们并不在意前面的空洞。"
 "n3 has crashed. n2 takes over, to propose an unrelated change, C. Which of A and B will n1 and n2 apply?":
   "n3 崩溃了。n2 接替它，要提议一个无关的变更 C。A 和 B 之中，n1 和 n2 会执行哪些？"
-"A, then B.":
-  "先 A 后 B。"
+"A, then B":
+  "先 A 后 B"
 "Only n3 has A, and n3 is down.":
   "只有 n3 有 A，而它已经宕机。"
-"Neither.":
-  "都不执行。"
+"Neither":
+  "都不执行"
 "A majority has accepted B, so B is chosen for good.":
   "多数节点接受了 B，B 已被选定，不可更改。"
-"Only B.":
-  "只执行 B。"
+"Only B":
+  "只执行 B"
 "n2 must keep B in slot 2, and may put anything in slot 1.":
   "n2 必须保留槽位 2 的 B，而槽位 1 可以填任何值。"
 "n2 has filled slot 1 with a no-op, which does nothing. Both nodes apply B without A: a file in a folder that does not exist. Paxos kept its promise, one value for each slot, but a primary needs more.":

@@ -7,16 +7,16 @@ about: "日志不能无限增长。节点会不时保存一份快照，即数据
   "n3 和 n2 提交了 x=B、y=C 和 x=D，即 1:2 到 1:4。它们还丢弃了旧条目：到 1:3 为止的内容现在由快照代替。"
 "n1 is back, and its ACKEPOCH reports its last zxid, 1:1. What does n3 send it?":
   "n1 回来了，它的 ACKEPOCH 报告了最后的 zxid：1:1。n3 会发给它什么？"
-"The current data: x=D and y=C.":
-  "当前的数据：x=D 和 y=C。"
+"The current data: x=D and y=C":
+  "当前的数据：x=D 和 y=C"
 "The entries that n1 needs are gone, but their result is not.":
   "n1 需要的条目已经没有了，但它们的结果还在。"
-"The missing writes: x=B, y=C and x=D.":
-  "缺少的写入：x=B、y=C 和 x=D。"
+"The missing writes: x=B, y=C and x=D":
+  "缺少的写入：x=B、y=C 和 x=D"
 "That would be DIFF, but n3 has dropped 1:2 and 1:3 from its log.":
   "那是 DIFF 的做法，但 n3 已经从日志中丢弃了 1:2 和 1:3。"
-"What is left of its log: x=D.":
-  "日志中剩下的部分：x=D。"
+"What is left of its log: x=D":
+  "日志中剩下的部分：x=D"
 "Then n1 would never learn of y=C.":
   "那样 n1 就永远不会知道 y=C。"
 "The follower's last zxid, 1:1, is older than the start of the leader's log, so the leader chooses SNAP. SNAP carries a snapshot of all the data, x=D and y=C, and the last zxid that it includes, 1:4. The data travels as SnapPart.":

@@ -15,8 +15,8 @@ about: "领导者在提议一次写入之后、提交之前崩溃。其他节点
   "一切以领导者的日志为准，它没有的就必须删掉。"
 "Nobody proposes B again. A write keeps its zxid, and 1:2 cannot follow 2:1.":
   "没有谁会重新提议 B。写入的 zxid 不会改变，而 1:2 不能排在 2:1 之后。"
-"The follower's last zxid, 1:2, is not in the leader's log, though that log reaches back far enough. So the leader chooses TRUNC. TRUNC carries the last zxid that both logs share, 1:1, and means \"delete everything after it\".":
-  "领导者的日志保留得足够早，其中却没有跟随者最后的 zxid（1:2），所以领导者选择 TRUNC。TRUNC 带有两份日志共有的最后一个 zxid（1:1），意思是“删掉它之后的一切”。"
+"The follower's last zxid, 1:2, is not in the leader's log, which goes from 1:1 straight to 2:1. So the leader chooses TRUNC. TRUNC carries the last zxid that both logs share, 1:1, and means \"delete everything after it\".":
+  "领导者的日志从 1:1 直接到 2:1，其中没有跟随者最后的 zxid（1:2），所以领导者选择 TRUNC。TRUNC 带有两份日志共有的最后一个 zxid（1:1），意思是“删掉它之后的一切”。"
 "n3 truncates its log after 1:1, and x=B is gone. As after DIFF, the missing writes follow: a PROPOSAL with 2:1, and then NEWLEADER.":
   "n3 把日志截断到 1:1，x=B 消失了。和 DIFF 之后一样，缺少的写入随后就到：先是带有 2:1 的 PROPOSAL，再是 NEWLEADER。"
 "Truncating is safe. A committed write is on a majority, and the leader's log was the most recent of a majority. Two majorities overlap, so the leader has every committed write. It lacks x=B, so x=B was never committed or confirmed to ann.":
