@@ -61,8 +61,11 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 			return fmt.Errorf("%s, %s, seed %d: %w", j.row.ID, phase, seed, err)
 		}
 		s := measureRun(ctx, result, seed, m.models)
-		if seed != seeds[0] { // Only the plots need these, and they show the first seed.
-			s.ops, s.divergence = nil, nil
+		if j.row.isInComparison() && phase == phaseJitter {
+			s.visibility = measureVisibility(result.History)
+		}
+		if seed != seeds[0] { // Only the plot of latencies needs these, and it shows the first seed.
+			s.ops = nil
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -160,10 +163,11 @@ func (r *Recording) measure() sample {
 	}
 	s.faultWindows = measure.FaultWindows(faults, deadline, s.end)
 	s.measureHistory(ops, deadline)
+	s.countAnomalies(ops, deadline)
 	if r.Clock == history.LineNumbers {
 		s.latencies, s.goodput, s.timeline = nil, [3]*float64{}, nil
 		for i := range s.reads {
-			s.reads[i].Age, s.reads[i].SinceLatest = 0, -1
+			s.reads[i].Age = 0
 		}
 	}
 	return s

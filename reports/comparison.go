@@ -35,12 +35,24 @@ type Configuration struct {
 	FaultTarget string `json:"fault_target,omitempty"`
 	// Placement says which nodes store a key in the built-in scenario that compares protocols.
 	Placement i18n.Message `json:"placement,omitzero"`
+	// IsCommitProtocol is true if the protocol commits transactions across nodes that each store
+	// different keys, instead of replicating them. A report does not rank it against replicated stores.
+	IsCommitProtocol bool `json:"commit_protocol"`
 }
 
 // isInComparison reports whether this protocol configuration is measured with the built-in scenario
 // that puts all protocols through the same faults, as opposed to a user's scenario or a recorded
 // history.
 func (c *Configuration) isInComparison() bool { return c.FaultTarget != "" }
+
+// shortName returns the name of this configuration in plots and in the summary tables. The title of
+// a scenario's run is a whole sentence, so its ID stands in for it.
+func (c *Configuration) shortName() i18n.Message {
+	if c.isInComparison() {
+		return c.Title
+	}
+	return i18n.Plain(c.ID)
+}
 
 // describeFaultTarget returns a phrase for the node that is isolated and crashed when protocols are
 // compared: the leader or, without one, a fixed coordinator.
@@ -74,6 +86,7 @@ func configurations(lab *scenarios.Lab) []Configuration {
 		for _, v := range p.Lab.Variants {
 			id := "report.variant." + v.ID
 			c := Configuration{ID: v.ID, Title: i18n.Lookup(id+".title", v.Title), Protocol: p.Name, Parameters: v.Parameters, FaultTarget: target, Placement: placement}
+			c.IsCommitProtocol = p.Sharded
 			if v.Description != "" {
 				c.Description = i18n.Lookup(id+".about", v.Description)
 			}
@@ -173,7 +186,10 @@ const (
 	phaseOwnerCrash = "owner"
 	phaseSlow       = "slow"       // Messages take ten times as long.
 	phaseCost       = "steady-5ms" // The phase without faults in which costs are counted.
-	// steadyPrefix begins the name of each phase without faults. The network delay follows it.
+	// phaseJitter has no faults, but delays that vary widely. It measures how soon writes become
+	// visible, and shows whether a protocol prefers a quick answer to a consistent one.
+	phaseJitter = "jitter"
+	// steadyPrefix begins the name of each phase with a constant network delay, which follows it.
 	steadyPrefix = "steady-"
 	// phaseNoFault stands for all experiments without faults together, when violations are counted.
 	phaseNoFault = "no-fault"
@@ -213,13 +229,20 @@ type comparisonData struct {
 	FinalReads []probe
 	// Delays lists the one-way network delays, in milliseconds, of the simulations without faults.
 	Delays []int
+	// VisibilityClients lists the clients of the phase that measures how soon writes become visible.
+	VisibilityClients []comparisonClient
+	// VisibilityWrites lists the writes of that phase, and VisibilityReads its reads.
+	VisibilityWrites, VisibilityReads []probe
 }
 
 // comparisonScenario returns the scenario that puts one protocol configuration through the workload
 // and the faults that are common to all compared protocols.
 func comparisonScenario(lab *scenarios.Lab, c Configuration) (*spec.Scenario, error) {
 	t := template.Must(template.New("comparison").Funcs(template.FuncMap{"english": render.English}).Parse(comparisonTemplate))
-	data := comparisonData{c, c.describeFaultTarget(), comparisonClients(), probes(), crossReads(), finalReads(), steadyDelays}
+	writes, reads := visibilitySchedule()
+	data := comparisonData{
+		c, c.describeFaultTarget(), comparisonClients(), probes(), crossReads(), finalReads(), steadyDelays, visibilityClients(), writes, reads,
+	}
 	var text bytes.Buffer
 	if err := t.Execute(&text, data); err != nil {
 		return nil, err

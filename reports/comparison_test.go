@@ -14,6 +14,7 @@ import (
 	"sync"
 	"testing"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/verdict"
@@ -62,14 +63,19 @@ func makeReport(t *testing.T, names []string, seeds ...uint64) writtenReport {
 	return m
 }
 
-// sharedComparison caches the comparison of all configurations with two seeds, which several tests read.
+// sharedComparison caches the comparison of all configurations, which several tests read. It has one
+// seed, or two in the long form of the tests.
 var sharedComparison struct {
 	sync.Once
 	writtenReport
 }
 
 func fullComparison(t *testing.T) writtenReport {
-	sharedComparison.Do(func() { sharedComparison.writtenReport = makeReport(t, nil, 1, 2) })
+	seeds := []uint64{1}
+	if effort.Long() {
+		seeds = append(seeds, 2)
+	}
+	sharedComparison.Do(func() { sharedComparison.writtenReport = makeReport(t, nil, seeds...) })
 	if sharedComparison.report == nil {
 		t.Fatal("the comparison could not be made; see the first test that failed")
 	}
@@ -134,12 +140,12 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 	for i := range r.Rows {
 		row := &r.Rows[i]
 		partition := mustFindPhase(t, row, phasePartition)
-		if partition.RunsWithFault != partition.Runs || partition.Runs != 2 {
+		if partition.RunsWithFault != partition.Runs || partition.Runs != r.Seeds.N {
 			t.Errorf("%s: the partition took effect in %d of %d runs", row.ID, partition.RunsWithFault, partition.Runs)
 		}
 		minority, majority := successRatios(t, partition, sideMinority), successRatios(t, partition, sideMajority)
 		if row.ID == "async-primary-backup" || row.ID == "sloppy-quorum" {
-			if row.Verdicts[0].Status != verdict.Violated || row.PACELC.Partition != "A" {
+			if row.Verdicts[0].Status != verdict.Violated || row.PACELC.Label != "PA/EL" {
 				t.Errorf("%s is %s, %s", row.ID, row.Verdicts[0].Status, row.PACELC.Label)
 			}
 			if minority[history.Write] < 0.95 || majority[history.Write] < 0.95 || minority[history.Read] < 0.95 {
@@ -147,7 +153,7 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 			}
 			continue
 		}
-		if row.Verdicts[0].Status != verdict.Holds || row.PACELC.Partition != "C" {
+		if row.Verdicts[0].Status != verdict.Holds || row.PACELC.Label != "PC/EC" {
 			t.Errorf("%s is %s, %s: %s", row.ID, row.Verdicts[0].Status, row.PACELC.Label, row.Verdicts[0].UnknownReason)
 		}
 		if minority[history.Write] > 0.4 {
@@ -168,6 +174,9 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 	if lost := mustFindPhase(t, mustFindRow(t, r, "async-primary-backup"), phasePartition).LostWrites; lost.Lost == 0 || lost.Lost != lost.LostByReads {
 		t.Errorf("async primary-backup lost %d acknowledged writes, %d by what was read", lost.Lost, lost.LostByReads)
 	}
+	if sloppy := mustFindRow(t, r, "sloppy-quorum"); sloppy.lostWrites() != 0 || sloppy.violationsWithoutFaults() == nil {
+		t.Errorf("the sloppy store loses %d writes; its violations: %v", sloppy.lostWrites(), sloppy.linearizability().ViolatedIn)
+	}
 	two, three := mustFindRow(t, r, "2pc"), mustFindRow(t, r, "3pc-quorum")
 	blocked, short := mustFindPhase(t, two, phaseCrash).InDoubt, mustFindPhase(t, three, phaseCrash).InDoubt
 	if blocked.Longest.Median < 9000 || short.Longest.Median > 5000 {
@@ -187,7 +196,10 @@ func TestComparisonAgreesWithTheory(t *testing.T) {
 }
 
 func TestTheSameSeedsGiveTheSameBytes(t *testing.T) {
-	names := []string{"sloppy-quorum", "zab"}
+	names := []string{"sloppy-quorum"}
+	if effort.Long() {
+		names = append(names, "zab")
+	}
 	before := runtime.GOMAXPROCS(1)
 	one := makeReport(t, names, 5, 6)
 	runtime.GOMAXPROCS(4)
@@ -236,7 +248,7 @@ func TestCounterexamplesCanBeStepped(t *testing.T) {
 			if w.Step > replayed[w.Trace] || w.Explanation.IsZero() || len(w.Operations) == 0 {
 				t.Errorf("%s: step %d of %d, %d operations: %q", w.Trace, w.Step, replayed[w.Trace], len(w.Operations), w.Explanation)
 			}
-			if !bytes.Contains(m.files[w.ReplayPage], fmt.Appendf(nil, `"at":%d,`, w.Step)) {
+			if !bytes.Contains(m.files[w.ReplayPage], fmt.Appendf(nil, `"At":%d,`, w.Step)) {
 				t.Errorf("%s does not open at step %d", w.ReplayPage, w.Step)
 			}
 			if !strings.Contains(string(m.files["report.html"]), w.Command) || !strings.Contains(string(m.files["report.md"]), w.Command) {
@@ -366,7 +378,7 @@ func TestChinese(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range plots {
-		page.Write(bytes.Join(regexp.MustCompile(`>[^<]*</text>`).FindAll(p.SVG, -1), []byte("\n")))
+		page.Write(bytes.Join(regexp.MustCompile(`>[^<]*</text>`).FindAll(p.Chart.Draw(r.translate(p.Title)), -1), []byte("\n")))
 	}
 	english := regexp.MustCompile(`(?i)(^|[^-\w])(the|of|is|are|and|in|not|that|ms)([^-\w]|$)|report\.[-a-z. ]+\(`)
 	for line := range strings.Lines(page.String()) {

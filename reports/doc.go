@@ -12,6 +12,10 @@
 //  4. [Measurements.Write] writes the report as HTML, Markdown, JSON and JUnit XML, with plots and
 //     with a trace of each counterexample.
 //
+// The page begins with an overview that fits a laptop's screen: a chart, a table, and a sentence for
+// each row. Plots follow, each titled with a finding that is computed from its data, and everything
+// else is folded.
+//
 // All text is built from the messages in sim/render/*/report.yaml, and is rendered in the report's
 // language when a file is written.
 package reports

@@ -20,12 +20,32 @@ type section struct {
 	// Note is a caption in small print below the table or plot.
 	Note i18n.Message
 	// Items is a bulleted list.
-	Items []i18n.Message
+	Items []item
 	// Code is a command line.
 	Code  string
 	Links []link
-	// Class is the CSS class: "violation", "bug", "models", or "detail" for tables that are not printed.
+	// Parts lists the sections within this one, which follow its other content.
+	Parts []section
+	// IsFolded is true if only the title is shown until the reader opens the section.
+	IsFolded bool
+	// Class is the CSS class, such as "violation".
 	Class string
+}
+
+// item is an entry of a bulleted list.
+type item struct {
+	// Term is what the entry is about, and is printed in bold before Text. It may be empty.
+	Term, Text i18n.Message
+	// Link follows the text, unless its path is "".
+	Link link
+}
+
+// itemsOf returns a bulleted list with one entry for each of the texts.
+func itemsOf(texts ...i18n.Message) (items []item) {
+	for _, text := range texts {
+		items = append(items, item{Text: text})
+	}
+	return items
 }
 
 // link is a hyperlink to another file in the report's folder.
@@ -34,35 +54,44 @@ type link struct {
 	Path string
 }
 
-// sections returns the content of the report's page: first the summary, then the violations,
-// explanations and plots, and last the detailed tables.
+// unfoldedRowsMax is the largest number of rows for which a report shows its plots without folding
+// them. With more rows, the page would have more than 1,500 words.
+const unfoldedRowsMax = 11
+
+// sections returns the content of the report's page: first the overview, which fits a laptop's
+// screen, then the other plots, and last the folded details. The overview takes the first plot.
 func (r *Report) sections(plots []plot) []section {
 	all := []section{r.titleSection()}
 	for _, bug := range r.Bugs {
 		all = append(all, section{Text: i18n.New("report.bug.notice", "Bug", bug), Class: "bug"})
 	}
-	tradeoffs := section{Level: 2, Title: i18n.New("report.heading.tradeoffs")}
-	explanations := []section{{Level: 2, Title: i18n.New("report.heading.explanations")}}
-	for i := range r.Rows {
-		row := &r.Rows[i]
-		tradeoffs.Items = append(tradeoffs.Items, i18n.New("report.row-tradeoff", "Row", row.Title, "Label", row.PACELC.Label, "Tradeoff", row.Tradeoff))
-		items := append([]i18n.Message{i18n.New("report.definition", "Term", row.PACELC.Label, "Text", row.PACELC.Reason)}, row.Explanations...)
-		explanations = append(explanations, section{Level: 3, Title: row.Title, Text: row.Description, Items: items})
-	}
-	all = append(all, r.overviewTable(), section{Note: i18n.New("report.note.legend")}, tradeoffs)
-	all = slices.Concat(all, r.violationSections(), explanations)
-	if len(plots) > 0 {
-		all = append(all, section{Level: 2, Title: i18n.New("report.heading.plots")})
-	}
+	overview := section{Class: "overview"}
+	figures := section{Level: 2, Title: i18n.New("report.heading.plots"), Class: "plots", IsFolded: len(r.Rows) > unfoldedRowsMax}
 	for i, p := range plots {
-		all = append(all, section{Level: 3, Title: p.Title, Plot: &plots[i], Note: p.Caption})
+		if figure := (section{Plot: &plots[i], Note: p.Caption, Class: "plot"}); p.File == tradeoffFile {
+			overview.Parts = append(overview.Parts, figure)
+		} else {
+			figures.Parts = append(figures.Parts, figure)
+		}
 	}
-	all = append(all, r.modelTable(), section{Level: 2, Title: i18n.New("report.heading.details"), Note: i18n.New("report.note.details")})
+	overview.Parts = append(overview.Parts, section{Class: "compact", Parts: r.overviewTables()}, r.sentenceSection())
+	all = append(all, overview)
+	if figures.Parts != nil {
+		all = append(all, figures)
+	}
+	details := section{Level: 2, Title: i18n.New("report.heading.details")}
+	measurements := section{Title: i18n.New("report.heading.measurements"), Note: i18n.New("report.note.legend")}
 	for _, t := range r.detailTables() {
-		t.Level, t.Class = 3, "detail"
-		all = append(all, t)
+		t.IsFolded = true
+		measurements.Parts = append(measurements.Parts, t)
 	}
-	return append(all, r.reproductionSection(), r.limitationsSection())
+	for _, s := range slices.Concat(r.violationSections(), []section{
+		r.explanationSection(), r.modelTable(), measurements, r.reproductionSection(), r.limitationsSection(),
+	}) {
+		s.IsFolded = true
+		details.Parts = append(details.Parts, s)
+	}
+	return append(all, details)
 }
 
 // titleSection returns the title of the report, with a note on its runs and seeds.
@@ -74,14 +103,25 @@ func (r *Report) titleSection() section {
 	if r.Seeds.N == 1 {
 		note = i18n.New("report.note.single-seed", "Count", r.Runs, "Seed", r.Seeds.First)
 	}
-	if slices.ContainsFunc(r.Rows, func(row RowReport) bool { return len(row.DelaySensitivity) > 0 }) {
-		note = i18n.Sentences(note, i18n.New("report.note.steady-phases"))
+	if !r.isComparison() {
+		return section{Level: 1, Title: i18n.New("report.heading.scenario", "Scenario", r.Rows[0].Scenario), Note: note}
 	}
-	return section{Level: 1, Title: i18n.New("report.heading.comparison"), Note: note}
+	return section{Level: 1, Title: i18n.New("report.heading.comparison"), Note: i18n.Sentences(i18n.New("report.note.setup"), note)}
 }
 
-// violationSections returns the part of the report that lists consistency violations: a heading and
-// one section for each counterexample, or nil if there is none. If the same counterexample violates
+// explanationSection returns the section that describes each configuration, and gives the reasons
+// for its PACELC label and for measurements that may surprise.
+func (r *Report) explanationSection() section {
+	s := section{Title: i18n.New("report.heading.explanations")}
+	for _, row := range r.Rows {
+		items := append([]item{{Term: i18n.Plain(row.PACELC.Label), Text: row.PACELC.Reason}}, itemsOf(row.Explanations...)...)
+		s.Parts = append(s.Parts, section{Level: 3, Title: row.Title, Text: row.Description, Items: items})
+	}
+	return s
+}
+
+// violationSections returns the part of the report that lists consistency violations: a section with
+// a part for each counterexample, or nil if there is none. If the same counterexample violates
 // several consistency models that are listed next to each other, those models share a section.
 func (r *Report) violationSections() []section {
 	var all []section
@@ -103,7 +143,7 @@ func (r *Report) violationSections() []section {
 	if len(all) == 0 {
 		return nil
 	}
-	return append([]section{{Level: 2, Title: i18n.New("report.heading.violations")}}, all...)
+	return []section{{Title: i18n.New("report.heading.violations"), Parts: all}}
 }
 
 // violationTitle returns the heading for a counterexample. It says that the protocol configuration
@@ -132,7 +172,7 @@ func (c *Counterexample) section() section {
 
 // reproductionSection returns the section with the command, version and scenarios that reproduce the report.
 func (r *Report) reproductionSection() section {
-	s := section{Level: 2, Title: i18n.New("report.heading.reproduce"), Text: i18n.New("report.version", "Version", r.CodeVersion), Code: r.Command}
+	s := section{Title: i18n.New("report.heading.reproduce"), Text: i18n.New("report.version", "Version", r.CodeVersion), Code: r.Command}
 	if r.Recorded {
 		return s
 	}
@@ -153,5 +193,5 @@ func (r *Report) limitationsSection() section {
 	if !r.Recorded {
 		items = append(items, i18n.New("report.limit.virtual-time"), i18n.New("report.limit.sticky-clients"), i18n.New("report.limit.quartiles"))
 	}
-	return section{Level: 2, Title: i18n.New("report.heading.limitations"), Items: items}
+	return section{Title: i18n.New("report.heading.limitations"), Items: itemsOf(items...)}
 }

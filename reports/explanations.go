@@ -22,9 +22,9 @@ const (
 	// longFailoverMillis is the shortest failover time, in milliseconds, that a report gives as the
 	// reason for lost availability.
 	longFailoverMillis = 300
-	// longInDoubtMillis is how long prepared participants must wait for a transaction's outcome to
-	// count as blocked.
-	longInDoubtMillis = 1000
+	// blockedMillis is how long participants must be in doubt in the built-in comparison to count as
+	// waiting for the fault to end. It is half the duration of the faults; a timeout is much shorter.
+	blockedMillis = 5000
 )
 
 // explainFigures adds paragraphs to row, the results of one protocol configuration. The paragraphs
@@ -50,7 +50,7 @@ func (r *Report) explainFigures(row *RowReport) {
 	if v := find(row.Verdicts, func(v *VerdictReport) bool { return v.Unknown > 0 && v.Status == verdict.Unknown }); v != nil {
 		row.addExplanation(i18n.New("report.why.undecided", "Model", modelName(v.Model), "Unknown", v.Unknown, "Runs", v.Runs, "Reason", v.UnknownReason))
 	}
-	if p := find(row.Phases, func(p *PhaseReport) bool { return p.RunsWithFault < p.Runs }); p != nil && len(row.Phases) > 1 {
+	if p := find(row.Phases, func(p *PhaseReport) bool { return p.RunsWithFault < p.Runs && p.Name != phaseJitter }); p != nil && len(row.Phases) > 1 {
 		row.addExplanation(i18n.New("report.why.fault-missed", "Phase", phaseName(p.Name), "Part", p.RunsWithFault, "Runs", p.Runs))
 	}
 }
@@ -107,8 +107,8 @@ func (r *RowReport) explainPartition(p *PhaseReport) {
 // paragraphs explain surprising measurements from the built-in simulations of a crashed node and of
 // a slow network.
 func (r *Report) explainCrashesAndDelays(row *RowReport) {
-	inDoubt := row.inDoubtAfterCrash()
-	if inDoubt.Longest.medianOrZero() >= longInDoubtMillis {
+	inDoubt := row.inDoubt(phaseCrash)
+	if inDoubt.Longest.medianOrZero() >= blockedMillis {
 		row.addExplanation(i18n.New("report.why.blocking", "Seconds", formatSeconds(inDoubt.Longest.Median),
 			"LockSeconds", fmt.Sprintf("%.1f", inDoubt.LockSeconds.medianOrZero()), "Requests", fmt.Sprintf("%.0f", inDoubt.BlockedRequests.medianOrZero())))
 	}
@@ -127,10 +127,10 @@ func (r *Report) explainCrashesAndDelays(row *RowReport) {
 		row.addExplanation(i18n.New("report.why.slow-network", "Percent", k.Availability.describePercent(), "Operations", kindName(k.Kind)))
 	}
 	worst := slices.MaxFunc(r.Rows, func(a, b RowReport) int {
-		return cmp.Compare(a.inDoubtAfterCrash().Longest.medianOrZero(), b.inDoubtAfterCrash().Longest.medianOrZero())
+		return cmp.Compare(a.inDoubt(phaseCrash).Longest.medianOrZero(), b.inDoubt(phaseCrash).Longest.medianOrZero())
 	})
-	longest := worst.inDoubtAfterCrash().Longest.medianOrZero()
-	if inDoubt.Longest != nil && longest >= longInDoubtMillis && 2*inDoubt.Longest.Median <= longest {
+	longest := worst.inDoubt(phaseCrash).Longest.medianOrZero()
+	if inDoubt.Longest != nil && longest >= blockedMillis && inDoubt.WorstMillis < blockedMillis {
 		row.addExplanation(i18n.New("report.why.non-blocking", "Seconds", formatSeconds(inDoubt.Longest.Median), "WorstSeconds", formatSeconds(longest), "Worst", worst.Title))
 	}
 }

@@ -49,7 +49,7 @@ func (m *Measurements) Write(ctx context.Context, lab *scenarios.Lab, r *Report,
 		"report.json": func(w io.Writer) error { return render.WriteJSON(w, r) },
 	}
 	for _, p := range plots {
-		files[p.File] = textWriter(string(p.SVG))
+		files[p.File] = textWriter(string(p.Chart.Draw(r.translate(p.Title))))
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := create(name, files[name]); err != nil {

@@ -53,6 +53,14 @@ func formatNumber(v float64) string {
 	return fmt.Sprintf("%.0f", v)
 }
 
+// formatBriefly rounds a number to one decimal if it is below 10, and otherwise to an integer.
+func formatBriefly(v float64) string {
+	if v < 9.95 {
+		return strings.TrimSuffix(fmt.Sprintf("%.1f", v), ".0")
+	}
+	return fmt.Sprintf("%.0f", v)
+}
+
 // formatOptional formats a number like formatNumber, and returns a dash for nil.
 func formatOptional(v *float64) string {
 	if v == nil {
@@ -76,6 +84,18 @@ func formatPercent(ratio float64) string {
 		return "<0.1%"
 	}
 	return strings.TrimSuffix(fmt.Sprintf("%.1f", 100*ratio), ".0") + "%"
+}
+
+// formatWholePercent formats a ratio as a percentage without decimals. Like formatPercent, it never
+// rounds to 0% or 100%.
+func formatWholePercent(ratio float64) string {
+	switch {
+	case ratio > 0.99 && ratio < 1:
+		return ">99%"
+	case ratio > 0 && ratio < 0.01:
+		return "<1%"
+	}
+	return fmt.Sprintf("%.0f%%", 100*ratio)
 }
 
 // describeCount returns an integer as the content of a table cell.
@@ -145,15 +165,6 @@ func (l Latency) describe() i18n.Message {
 	return i18n.Plain(fmt.Sprintf("%s / %s / %s%s, n=%d", formatOptional(l.P50), formatOptional(l.P99), formatOptional(l.P999), l.Median.formatQuartiles(), l.N))
 }
 
-// describeBriefly formats the median latency, the 99th percentile and the number of operations, for
-// a table cell.
-func (l Latency) describeBriefly() i18n.Message {
-	if l.N == 0 {
-		return noValue
-	}
-	return i18n.Plain(fmt.Sprintf("%s / %s\nn=%d", formatOptional(l.P50), formatOptional(l.P99), l.N))
-}
-
 // describe says whether the consistency model held, was violated or could not be decided, and in
 // how many runs.
 func (v *VerdictReport) describe() i18n.Message {
@@ -166,18 +177,6 @@ func (v *VerdictReport) describe() i18n.Message {
 		return i18n.New("report.verdict.unknown", "Unknown", v.Unknown, "Runs", v.Runs)
 	}
 	return i18n.New("report.verdict.holds-exercised", "Count", v.Runs, "Exercised", v.Exercised)
-}
-
-// describeBriefly says whether the consistency model held, and in how many runs. It leaves out how
-// many operations were checked and, if no run tested the model, why not.
-func (v *VerdictReport) describeBriefly() i18n.Message {
-	switch {
-	case v.Runs == 0:
-		return i18n.New("report.verdict.not-exercised")
-	case v.Status == verdict.Holds:
-		return i18n.New("report.verdict.holds", "Count", v.Runs)
-	}
-	return v.describe()
 }
 
 // describeViolatingRuns says how many runs violated v's consistency model, separately for each kind

@@ -48,11 +48,6 @@ func modelHierarchy(withIsolation bool) []Model {
 	return models
 }
 
-// isIsolationLevel reports whether the named model is an isolation level of transactions.
-func isIsolationLevel(model string) bool {
-	return slices.ContainsFunc(history.Levels(), func(level history.Level) bool { return level.Name == model })
-}
-
 // checkModels checks a history against each consistency model or isolation level, with a limit on
 // the length of each search. It returns the results in the order of the models.
 func checkModels(ctx context.Context, h checker.MixedHistory, models []Model) []checker.ModelResult {

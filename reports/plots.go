@@ -2,267 +2,297 @@ package reports
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/measure"
+	"quorumlab/checker/measure/cost"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/internal/charts"
 )
 
-// plot is one finished figure of a report: its SVG image, file name, title and caption.
+// plot is one figure of a report.
 type plot struct {
+	// Title states what the data show, and Caption says how they were measured.
 	Title, Caption i18n.Message
 	// File is the name of the SVG file in the report's folder.
-	File string
-	SVG  []byte
+	File  string
+	Chart charts.Chart
 }
 
-// These constants give the layout of a report's plots, each of which is one chart (panel) or a grid
-// of them. Sizes are in points.
-const (
-	gridPanelWidth, gridPanelHeight     = 270, 165 // These apply if a plot has several panels.
-	singlePanelWidth, singlePanelHeight = 640, 330
-	gridColumns                         = 3
-	categoryHeight                      = 16 // This is the height of each line in a panel with categories.
-)
+// tradeoffFile is the name of the plot on the report's first screen.
+const tradeoffFile = "tradeoff.svg"
 
-// drawPlots draws all plots of the report r in its language. It omits the plots for which there is
-// no data.
+// drawPlots returns all plots of the report r in its language. It omits those that would show
+// nothing.
 func (m *Measurements) drawPlots(r *Report) (plots []plot) {
-	add := func(file string, title, caption i18n.Message, panels []charts.Panel) {
-		if len(panels) > 0 {
-			plots = append(plots, plot{Title: title, Caption: caption, File: file, SVG: r.drawPanels(panels)})
+	stores, commit := r.groups()
+	overTime := stores
+	if len(stores) == 0 || !r.isComparison() {
+		overTime = slices.Concat(stores, commit)
+	}
+	for _, p := range []*plot{
+		r.tradeoffPlot(),
+		m.availabilityPlot(r, overTime),
+		m.stalenessPlot(r, stores),
+		r.visibilityPlot(stores),
+		m.latencyPlot(r, overTime),
+		r.baselinePlot(stores),
+		r.costPlot(stores),
+		r.inDoubtPlot(commit),
+	} {
+		if p != nil {
+			plots = append(plots, *p)
 		}
 	}
-	phase := phaseName(m.plottedPhase())
-	add("availability.svg", i18n.New("report.plot.availability.title"), i18n.New("report.plot.availability.caption", "Phase", phase),
-		m.timePanels(r, charts.Panel{YLabel: r.axisLabel("succeeded"), MinY: -4, MaxY: 104}, availabilitySeries))
-	add("latency.svg", i18n.New("report.plot.latency.title"), i18n.New("report.plot.latency.caption", "Phase", phase),
-		m.timePanels(r, charts.Panel{YLabel: r.axisLabel("latency"), LogY: true}, latencySeries))
-	add("tradeoff.svg", i18n.New("report.plot.tradeoff.title"), i18n.New("report.plot.tradeoff.caption"), r.tradeoffPanels())
-	add("staleness.svg", i18n.New("report.plot.staleness.title"), i18n.New("report.plot.staleness.caption", "Phase", phase), m.stalenessPanels(r))
-	add("visibility.svg", i18n.New("report.plot.visibility.title"), i18n.New("report.plot.visibility.caption", "Phase", phase),
-		r.visibilityPanels(m.plottedPhase()))
-	add("convergence.svg", i18n.New("report.plot.divergence.title"), i18n.New("report.plot.divergence.caption", "Phase", phase),
-		m.timePanels(r, charts.Panel{YLabel: r.axisLabel("divergence"), MinY: -0.1, MaxY: 4.1}, divergenceSeries))
-	add("cost.svg", i18n.New("report.plot.cost.title"),
-		i18n.New("report.plot.cost.caption"), r.costPanels())
 	return plots
 }
 
-// axisLabel returns the label of a plot's axis in the report's language. It looks up the
-// translatable text whose ID is "report.axis." followed by the given name.
-func (r *Report) axisLabel(name string) string { return r.translate(i18n.New("report.axis." + name)) }
-
-// drawPanels draws one or more charts (panels) as a single SVG image. It chooses their size by how
-// many there are.
-func (r *Report) drawPanels(panels []charts.Panel) []byte {
-	width, height := float64(singlePanelWidth), float64(singlePanelHeight)
-	if len(panels) > 1 {
-		width, height = gridPanelWidth, gridPanelHeight
-	} else if categories := panels[0].Categories; categories != nil {
-		height = float64(categoryHeight * (len(categories) + 3))
-	}
-	for i := range panels {
-		panels[i].EmptyText = r.translate(i18n.New("report.plot.empty"))
-	}
-	return charts.Draw(panels, gridColumns, width, height)
+// axis returns an axis whose label is the message "report.axis." followed by the given name.
+func (r *Report) axis(name string) charts.Axis {
+	return charts.Axis{Label: r.translate(i18n.New("report.axis." + name))}
 }
 
-// plottedPhase returns the name of the simulated situation (the phase) that the report's plots
-// show. That is "partition" if the first protocol configuration was simulated with one, and
-// otherwise that configuration's first phase.
-func (m *Measurements) plottedPhase() string {
-	if slices.Contains(m.rows[0].Phases, phasePartition) {
-		return phasePartition
-	}
-	return m.rows[0].Phases[0]
+// percentAxis returns an axis from 0 to 100 with the same label as axis.
+func (r *Report) percentAxis(name string) charts.Axis {
+	return charts.Axis{Label: r.axis(name).Label, IsPercent: true}
 }
 
-// plottedSamples returns the measurements that the plots show for the protocol configuration
-// m.rows[rowIndex], one for each seed. The plots show one simulated situation, usually the
-// partition. If the configuration lacks that situation, its first one is used.
-func (m *Measurements) plottedSamples(rowIndex int) []sample {
-	return m.rows[rowIndex].samples[max(0, slices.Index(m.rows[rowIndex].Phases, m.plottedPhase()))]
+// logAxis returns a logarithmic axis with the same label as axis.
+func (r *Report) logAxis(name string) charts.Axis {
+	return charts.Axis{Label: r.axis(name).Label, IsLog: true}
 }
 
-// timePanels returns one chart for each of the protocol configurations that the report compares.
-// Time is on the horizontal axis, and the periods with faults, taken from the first simulated run,
-// are shaded. The argument `panel` is the template for all charts. seriesOf turns a configuration's
-// measurements into the chart's data; if it returns nil, that chart is omitted.
-func (m *Measurements) timePanels(r *Report, panel charts.Panel, seriesOf func([]sample) []charts.Series) (panels []charts.Panel) {
-	for i, row := range m.rows {
-		samples := m.plottedSamples(i)
-		panel.Title, panel.XLabel, panel.Series, panel.Bands = r.translate(row.Title), r.axisLabel("time"), seriesOf(samples), nil
-		for _, f := range samples[0].faults {
-			panel.Bands = append(panel.Bands, charts.Band{From: f.From.Seconds(), To: f.To.Seconds()})
-		}
-		if panel.Series != nil {
-			panels = append(panels, panel)
-		}
+// legend returns the texts of the messages "report.legend." followed by each of the names.
+func (r *Report) legend(names ...string) (texts []string) {
+	for _, name := range names {
+		texts = append(texts, r.translate(i18n.New("report.legend."+name)))
 	}
-	return panels
+	return texts
 }
 
-// sideStyles gives the line style in plots for each predefined group of clients, such as the
-// majority side of a partition. It is solid where service is expected to continue, and dashed
-// elsewhere.
-var sideStyles = map[string]int{sideMajority: 0, sideOtherNodes: 0, sideAll: 0, sideMinority: 1, sideFaultyNode: 1}
-
-// customSideStyle is the number of the line style with which plots show a group of clients that a
-// scenario has named itself, as opposed to a standard group such as the majority side of a
-// partition.
-const customSideStyle = 2
-
-// availabilitySeries returns a plot line for each group of clients, such as the majority side of a
-// partition. It shows the percentage of successful operations in each second, over all runs. Each
-// sample holds the measurements of one run.
-func availabilitySeries(samples []sample) []charts.Series {
-	sums, all := map[string][]measure.Share{}, []charts.Series{}
-	for i := range samples {
-		for _, t := range samples[i].timeline {
-			for second, share := range t.Shares {
-				if second == len(sums[t.Side]) {
-					sums[t.Side] = append(sums[t.Side], measure.Share{})
-				}
-				sums[t.Side][second].Add(share)
-			}
-		}
-	}
-	for _, side := range slices.Sorted(maps.Keys(sums)) {
-		series := charts.Series{Style: customSideStyle}
-		if style, ok := sideStyles[side]; ok {
-			series.Style = style
-		}
-		for second, share := range sums[side] {
-			if ratio, ok := share.Ratio(); ok {
-				series.Points = append(series.Points, charts.Point{X: float64(second) + 0.5, Y: 100 * ratio})
-			}
-		}
-		all = append(all, series)
-	}
-	return all
+// rowValue is a measured value of one row, from which a plot's title is made.
+type rowValue struct {
+	row   *RowReport
+	value float64
 }
 
-// latencySeries returns the points for a plot of each completed operation's latency over time. Each
-// sample holds the measurements of one run, and only the first is used. Successful, failed and
-// indeterminate operations each form a series.
-func latencySeries(samples []sample) (all []charts.Series) {
-	for style, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
-		series := charts.Series{Style: style, IsScatter: true}
-		for _, op := range samples[0].ops {
-			if op.Started && op.Return != history.Never && op.Outcome == outcome {
-				series.Points = append(series.Points, charts.Point{X: float64(op.Intended) / 1e9, Y: max(toMillis(op.Return-op.Intended), 0.05)})
-			}
-		}
-		all = append(all, series)
+// compareValues orders the values of two rows, the lower first.
+func compareValues(a, b rowValue) int { return cmp.Compare(a.value, b.value) }
+
+// describeRange returns a phrase that gives the highest and the lowest of the values with the names
+// of their rows, such as "9 (Zab), against 4 (Raft)". If both are formatted alike, the phrase is
+// that one value. values must not be empty.
+func describeRange(values []rowValue, format func(float64) i18n.Message) i18n.Message {
+	low, high := slices.MinFunc(values, compareValues), slices.MaxFunc(values, compareValues)
+	if format(low.value).Equal(format(high.value)) {
+		return format(low.value)
 	}
-	return all
+	return i18n.New("report.range", "Low", format(low.value), "LowRow", low.row.shortName(), "High", format(high.value), "HighRow", high.row.shortName())
 }
 
-// divergenceSeries returns a plot line of how many conflicting values the replicas of a key held
-// over time. Each sample holds the measurements of one run, and only the first is used. It returns
-// nil if keys are not replicated.
-func divergenceSeries(samples []sample) []charts.Series {
-	if samples[0].maxDivergence == nil {
-		return nil
+// describeMillis formats a duration that is given in milliseconds, with the unit that suits it.
+func describeMillis(millis float64) i18n.Message {
+	if millis >= 1000 {
+		return i18n.New("report.seconds", "Value", formatSeconds(millis))
 	}
-	points := []charts.Point{{}}
-	for _, level := range samples[0].divergence {
-		points = append(points, charts.Point{X: float64(level.At) / 1e9, Y: float64(level.Extra)})
-	}
-	points = append(points, charts.Point{X: float64(samples[0].end) / 1e9, Y: points[len(points)-1].Y})
-	return []charts.Series{{IsStepped: true, Points: points}}
+	return i18n.New("report.millis", "Value", formatBriefly(millis))
 }
 
-// tradeoffPanels returns a chart of each protocol configuration's write latency against the
-// strongest consistency model that it satisfied, or nil if none has writes. Each configuration gets
-// its own row in the chart, so that labels cannot overlap.
-func (r *Report) tradeoffPanels() []charts.Panel {
-	writeLatency := func(row RowReport) *float64 { return row.BaselineLatency[history.Write].P50 }
-	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(row RowReport) bool { return writeLatency(row) == nil })
-	if len(rows) == 0 {
-		return nil
+// tradeoffPlot returns the chart of the first screen: what became of the requests of each group of
+// clients during the fault. It returns nil if there were no requests.
+func (r *Report) tradeoffPlot() *plot {
+	chart := &charts.Bars{X: r.percentAxis("requests"), Parts: r.legend("answered", "anomaly", "unanswered"), Columns: []string{""}}
+	if r.isComparison() {
+		chart.X, chart.Columns = r.percentAxis("partition-requests"), r.legend("minority", "majority")
+	} else if slices.ContainsFunc(r.Rows, func(row RowReport) bool { return row.mainPhase().RunsWithFault == 0 }) {
+		chart.X = r.percentAxis("all-requests")
 	}
-	slices.SortStableFunc(rows, func(a, b RowReport) int {
-		rankA, _ := a.strongestModel()
-		rankB, _ := b.strongestModel()
-		return cmp.Or(rankB-rankA, cmp.Compare(*writeLatency(b), *writeLatency(a)))
-	})
-	panel := charts.Panel{XLabel: r.axisLabel("write-latency")}
-	for i, row := range rows {
-		rank, model := row.strongestModel()
-		if rank < len(row.Verdicts) && isIsolationLevel(row.Verdicts[rank].Model) { // Isolation levels say nothing about single writes.
-			model = i18n.New("report.none")
-		}
-		panel.Categories = append(panel.Categories, row.ID+" – "+r.translate(model))
-		panel.Series = append(panel.Series, charts.Series{IsScatter: true, Points: []charts.Point{{X: *writeLatency(row), Y: float64(i)}}})
-	}
-	return []charts.Panel{panel}
-}
-
-// stalenessPanels returns a chart with the cumulative distribution of the age of stale reads. It
-// has a line for each compared protocol configuration that had such reads.
-func (m *Measurements) stalenessPanels(r *Report) []charts.Panel {
-	panel := charts.Panel{XLabel: r.axisLabel("age"), YLabel: r.axisLabel("share-of-reads"), LogX: true, MaxY: 1.02, HasLegend: true}
-	for i := range m.rows {
-		var ages []int64
-		reads := 0
-		for _, s := range m.plottedSamples(i) {
-			reads += len(s.reads)
-			for _, read := range s.reads {
-				if read.K > 0 {
-					ages = append(ages, read.Age)
-				}
-			}
-		}
-		if len(ages) == 0 {
+	var lastHeading i18n.Message
+	for _, row := range slices.Concat(r.groups()) {
+		name := r.translate(row.shortName())
+		if len(row.mainPhase().Sides) == 0 {
 			continue
 		}
-		slices.Sort(ages)
-		fresh := reads - len(ages)
-		series := charts.Series{Name: m.rows[i].ID, Style: i, IsStepped: true, Points: []charts.Point{{X: 1, Y: float64(fresh) / float64(reads)}}}
-		for k, age := range ages {
-			if k+1 == len(ages) || ages[k+1] != age {
-				series.Points = append(series.Points, charts.Point{X: max(toMillis(age), 1), Y: float64(fresh+k+1) / float64(reads)})
+		if heading := row.describeGroup(); !heading.Equal(lastHeading) {
+			chart.Rows, lastHeading = append(chart.Rows, charts.BarRow{Label: r.translate(heading)}), heading
+		}
+		if r.isComparison() {
+			chart.Rows = append(chart.Rows, charts.BarRow{Label: name, Bars: []charts.Bar{row.serviceBar(sideMinority), row.serviceBar(sideMajority)}})
+			continue
+		}
+		for _, side := range row.mainPhase().Sides {
+			label := name
+			if side.Side != sideAll {
+				label = r.translate(i18n.List(row.shortName(), sideName(side.Side)))
 			}
+			chart.Rows = append(chart.Rows, charts.BarRow{Label: label, Bars: []charts.Bar{row.serviceBar(side.Side)}})
 		}
-		panel.Series = append(panel.Series, series)
 	}
-	return []charts.Panel{panel}
-}
-
-// visibilityPanels returns a chart of each protocol configuration's t-visibility: the probability
-// that a read sees a write, by the time since the write was acknowledged. phase names the simulated
-// situation to plot, such as "partition".
-func (r *Report) visibilityPanels(phase string) []charts.Panel {
-	panel := charts.Panel{XLabel: r.axisLabel("since-acknowledgement"), YLabel: r.axisLabel("share-fresh"), LogX: true, MaxY: 1.02, HasLegend: true}
-	for i := range r.Rows {
-		p := cmp.Or(r.Rows[i].findPhase(phase), &r.Rows[i].Phases[0])
-		series := charts.Series{Name: r.Rows[i].ID, Style: i}
-		for _, b := range p.Staleness.Visibility {
-			series.Points = append(series.Points, charts.Point{X: max(b.FromMillis, 1), Y: float64(b.Fresh) / float64(b.Reads)})
-		}
-		panel.Series = append(panel.Series, series)
-	}
-	return []charts.Panel{panel}
-}
-
-// costPanels returns a chart of the messages per read and per write of each compared protocol
-// configuration, or nil if no messages were counted.
-func (r *Report) costPanels() []charts.Panel {
-	panel := charts.Panel{XLabel: r.axisLabel("messages")}
-	for _, row := range slices.Backward(r.Rows) {
-		for _, c := range row.Cost {
-			point := charts.Point{X: c.Messages.Median, Y: float64(len(panel.Categories))}
-			panel.Series = append(panel.Series, charts.Series{Style: slices.Index(costKinds, c.Kind), IsScatter: true, Points: []charts.Point{point}})
-		}
-		panel.Categories = append(panel.Categories, row.ID)
-	}
-	if panel.Series == nil {
+	if chart.Rows == nil {
 		return nil
 	}
-	return []charts.Panel{panel}
+	return &plot{Title: r.describeTradeoffs(), File: tradeoffFile, Chart: chart}
+}
+
+// describeGroup returns the heading below which the chart of the first screen shows this row.
+func (r *RowReport) describeGroup() i18n.Message {
+	switch v := r.linearizability(); {
+	case r.IsCommitProtocol && r.isInComparison():
+		return i18n.New("report.group.commit", "Operations", kindName(r.overviewKinds()[0]))
+	case r.IsCommitProtocol:
+		return i18n.New("report.column.commit")
+	case v.Status == verdict.Violated:
+		return i18n.New("report.group.not-linearizable")
+	case v.Status == verdict.Holds:
+		return i18n.New("report.group.linearizable")
+	}
+	return i18n.New("report.group.undecided")
+}
+
+// serviceBar returns a bar that divides the requests on the named side into those that were
+// answered, those whose answer was an anomaly, and those without an answer.
+func (r *RowReport) serviceBar(side string) charts.Bar {
+	s := r.service(side, r.overviewKinds()...)
+	if s.Total == 0 {
+		return charts.Bar{}
+	}
+	percent := func(count int) float64 { return 100 * float64(count) / float64(s.Total) }
+	return charts.Bar{
+		Lengths: []float64{percent(s.Answered - s.anomalies), percent(s.anomalies), percent(s.Total - s.Answered)},
+		Text:    percentCell(s.Answered, s.Total).Text,
+	}
+}
+
+// describeTradeoffs returns the finding of the first screen: how many rows gave up consistency, and
+// how many availability. The built-in comparison counts only its stores, if it has any.
+func (r *Report) describeTradeoffs() i18n.Message {
+	rows, commit := r.groups()
+	if len(rows) == 0 || !r.isComparison() {
+		rows = append(rows, commit...)
+	}
+	inconsistent, unavailable := 0, 0
+	for _, row := range rows {
+		if row.linearizability().Status == verdict.Violated {
+			inconsistent++
+		}
+		if row.describeLostAvailability() != nil {
+			unavailable++
+		}
+	}
+	losses := i18n.New("report.plot.tradeoff.both", "Inconsistent", inconsistent, "Unavailable", unavailable)
+	if unavailable == 0 {
+		losses = i18n.New("report.plot.tradeoff.consistency", "Count", inconsistent)
+	} else if inconsistent == 0 {
+		losses = i18n.New("report.plot.tradeoff.availability", "Count", unavailable)
+	}
+	switch {
+	case inconsistent+unavailable == 0:
+		return i18n.New("report.plot.tradeoff.no-loss")
+	case len(rows) == 1:
+		var violation i18n.Message
+		if inconsistent > 0 {
+			violation = i18n.New("report.plot.tradeoff.violation")
+		}
+		return i18n.New("report.plot.tradeoff.single", "Row", rows[0].shortName(), "Percent", rows[0].answeredCell(""), "Violation", violation)
+	case !r.isComparison():
+		return i18n.New("report.plot.tradeoff.rows", "Total", len(rows), "Losses", losses)
+	case rows[0].IsCommitProtocol:
+		return i18n.New("report.plot.tradeoff.commit", "Total", len(rows), "Losses", losses)
+	}
+	return i18n.New("report.plot.tradeoff.stores", "Total", len(rows), "Losses", losses)
+}
+
+// readWriteBars returns a chart with a bar for the reads and one for the writes of each row, and the
+// values of those bars. valueOf returns nil for a value that was not measured.
+func (r *Report) readWriteBars(rows []*RowReport, axis string, valueOf func(*RowReport, history.Kind) *float64) (chart *charts.Bars, reads, writes []rowValue) {
+	chart = &charts.Bars{X: r.axis(axis), Parts: r.legend("read", "write"), Columns: []string{"", ""}}
+	for _, row := range rows {
+		bars := make([]charts.Bar, 2)
+		read, write := valueOf(row, history.Read), valueOf(row, history.Write)
+		if read != nil {
+			bars[0], reads = charts.Bar{Lengths: []float64{*read}, Text: formatBriefly(*read)}, append(reads, rowValue{row, *read})
+		}
+		if write != nil {
+			bars[1], writes = charts.Bar{Lengths: []float64{0, *write}, Text: formatBriefly(*write)}, append(writes, rowValue{row, *write})
+		}
+		if read != nil || write != nil {
+			chart.Rows = append(chart.Rows, charts.BarRow{Label: r.translate(row.shortName()), Bars: bars})
+		}
+	}
+	return chart, reads, writes
+}
+
+// spread returns the difference between the highest and the lowest of the values, or 0 if a chart
+// would label them all alike.
+func spread(values []rowValue) (difference float64) {
+	for _, a := range values {
+		for _, b := range values {
+			if formatBriefly(a.value) != formatBriefly(b.value) {
+				difference = max(difference, a.value-b.value)
+			}
+		}
+	}
+	return difference
+}
+
+// baselinePlot returns the plot of each row's latency before any fault, or nil if the rows differ by
+// less than a millisecond.
+func (r *Report) baselinePlot(rows []*RowReport) *plot {
+	chart, reads, writes := r.readWriteBars(rows, "baseline", func(row *RowReport, kind history.Kind) *float64 { return row.BaselineLatency[kind].P50 })
+	var title i18n.Message
+	switch {
+	case max(spread(reads), spread(writes)) < 1:
+		return nil
+	case spread(reads) > spread(writes):
+		title = i18n.New("report.plot.baseline.reads", "Range", describeRange(reads, describeMillis))
+	default:
+		title = i18n.New("report.plot.baseline.writes", "Range", describeRange(writes, describeMillis))
+	}
+	return &plot{title, i18n.New("report.plot.baseline.caption"), "baseline.svg", chart}
+}
+
+// costPlot returns the plot of the messages per read and per write, or nil if there is no
+// difference to show.
+func (r *Report) costPlot(rows []*RowReport) *plot {
+	costKind := map[history.Kind]string{history.Read: cost.Read, history.Write: cost.Write}
+	chart, _, writes := r.readWriteBars(rows, "messages", func(row *RowReport, kind history.Kind) *float64 {
+		if c := find(row.Cost, func(c *CostReport) bool { return c.Kind == costKind[kind] }); c != nil {
+			return &c.Messages.Median
+		}
+		return nil
+	})
+	if spread(writes) == 0 {
+		return nil
+	}
+	messages := func(v float64) i18n.Message { return i18n.New("report.messages", "Value", formatBriefly(v)) }
+	return &plot{i18n.New("report.plot.cost.title", "Range", describeRange(writes, messages)), i18n.New("report.plot.cost.caption"), "cost.svg", chart}
+}
+
+// inDoubtPlot returns the plot of how long the participants of the commit protocols were in doubt
+// after a crash and in a partition. It returns nil outside the built-in comparison, or if there are
+// no such protocols.
+func (r *Report) inDoubtPlot(rows []*RowReport) *plot {
+	chart := &charts.Bars{X: r.axis("in-doubt"), Parts: r.legend("median-run", "worst-run"), Columns: r.legend("coordinator-crash", "partition")}
+	var crashes []rowValue
+	for _, row := range rows {
+		if row.inDoubt(phaseCrash).Longest == nil || !row.isInComparison() {
+			continue
+		}
+		var bars []charts.Bar
+		for _, d := range []InDoubtReport{row.inDoubt(phaseCrash), row.inDoubt(phasePartition)} {
+			median := d.Longest.medianOrZero()
+			bars = append(bars, charts.Bar{Lengths: []float64{median / 1000, (d.WorstMillis - median) / 1000}, Text: formatSeconds(d.WorstMillis)})
+			if formatSeconds(median) != formatSeconds(d.WorstMillis) {
+				bars[len(bars)-1].Text = formatSeconds(median) + "–" + formatSeconds(d.WorstMillis)
+			}
+		}
+		chart.Rows = append(chart.Rows, charts.BarRow{Label: r.translate(row.shortName()), Bars: bars})
+		crashes = append(crashes, rowValue{row, row.inDoubt(phaseCrash).Longest.Median})
+	}
+	if crashes == nil {
+		return nil
+	}
+	title := i18n.New("report.plot.in-doubt.title", "Range", describeRange(crashes, describeMillis))
+	return &plot{title, i18n.New("report.plot.in-doubt.caption"), "in-doubt.svg", chart}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // schemaVersion is the version of the format of report.json.
-const schemaVersion = 1
+const schemaVersion = 2
 
 // Report compares several protocol configurations, or several client histories loaded from files.
 // It gives their consistency, availability, latency and cost, aggregated over all runs. Its JSON
@@ -72,13 +72,13 @@ type RowReport struct {
 	Scenario string `json:"scenario,omitempty"`
 	// PACELC is the classification that follows from the measurements.
 	PACELC PACELC `json:"pacelc"`
-	// Tradeoff says in a few sentences which guarantees, such as availability or consistency, the
+	// Tradeoff says in one sentence which guarantees, such as availability or consistency, the
 	// configuration sacrificed.
 	Tradeoff i18n.Message `json:"tradeoff"`
 	// Explanations gives the causes of measurements that may surprise a reader.
 	Explanations []i18n.Message `json:"explanations"`
 	// Phases holds the results in each simulated situation, such as a partition, except those that
-	// only vary the network delay.
+	// only measure latency at a constant network delay.
 	Phases []PhaseReport `json:"phases"`
 	// Verdicts holds the verdict over all runs on each of the consistency models in Report.Models,
 	// in the same order.
@@ -88,6 +88,9 @@ type RowReport struct {
 	BaselineLatency map[history.Kind]Latency `json:"baseline_latency"`
 	// DelaySensitivity says for each kind of operation how latency grows with the network delay.
 	DelaySensitivity []SensitivityReport `json:"delay_sensitivity"`
+	// Visibility gives the probability that a read sees a write, by the time since the write was
+	// acknowledged (t-visibility). Only the built-in comparison of protocols measures it.
+	Visibility []VisibilityBucket `json:"t_visibility"`
 	// Cost holds the cost of one read and of one write.
 	Cost []CostReport `json:"cost"`
 	// BackgroundMessages is the number of messages per second that no request caused.
@@ -178,6 +181,9 @@ type KindReport struct {
 	Availability Availability `json:"availability"`
 	// Latency is the latency of the operations that succeeded, however late.
 	Latency Latency `json:"latency"`
+	// Anomalies counts the operations that succeeded within the deadline, but were stale reads or
+	// writes that were later lost.
+	Anomalies int `json:"anomalies"`
 	// Supported is false if the protocol rejects every operation of this kind.
 	Supported bool `json:"supported"`
 }
@@ -205,24 +211,19 @@ type StalenessReport struct {
 	StaleByVersion int `json:"stale_by_version"`
 	// ReadsByVersion counts the reads whose version was observed on a replica.
 	ReadsByVersion int `json:"reads_by_version"`
-	// Visibility gives the probability that a read sees the latest acknowledged write, by the time
-	// since the acknowledgement (t-visibility).
-	Visibility []VisibilityBucket `json:"t_visibility"`
 }
 
-// VisibilityBucket is one bucket of a histogram of how soon writes become visible. It counts the
-// reads that began within one range of times after the latest write of their key was acknowledged,
-// and how many of them saw it.
+// VisibilityBucket is one point of the curve of how soon writes become visible. It counts the reads
+// that began within one range of times after a write was acknowledged, and how many of them saw it.
+// All buckets of a curve have one read of each of the same writes.
 type VisibilityBucket struct {
-	// FromMillis is the least time from a write's acknowledgement to a read in this bucket,
-	// inclusive.
+	// FromMillis is the exclusive lower bound of the time from the acknowledgement to the read.
 	FromMillis float64 `json:"from_ms"`
-	// ToMillis is the exclusive upper bound of the time from a write's acknowledgement to a read in
-	// this bucket, or -1 if there is no bound.
+	// ToMillis is the inclusive upper bound of the time from the acknowledgement to the read.
 	ToMillis float64 `json:"to_ms"`
 	// Reads is the number of reads in the range.
 	Reads int `json:"reads"`
-	// Fresh counts the reads that returned the latest acknowledged write or a newer one.
+	// Fresh counts the reads that returned the written value.
 	Fresh int `json:"fresh"`
 }
 
@@ -251,6 +252,15 @@ type LostWritesReport struct {
 	CheckedByReads int `json:"checked_by_reads"`
 }
 
+// count returns the number of lost writes. The state of the nodes decides if it could be inspected,
+// because a final read that misses a write may only be stale.
+func (l *LostWritesReport) count() int {
+	if l.InspectedRuns > 0 {
+		return l.Lost
+	}
+	return l.LostByReads
+}
+
 // InDoubtReport measures the blocking in an atomic commit protocol. A participant is in doubt from
 // its YES vote until it learns the outcome, and keeps its locks meanwhile.
 type InDoubtReport struct {
@@ -260,6 +270,8 @@ type InDoubtReport struct {
 	// Longest is the longest time for which a participant was in doubt about a transaction in a
 	// run.
 	Longest *Figure `json:"longest"`
+	// WorstMillis is the longest time for which a participant was in doubt in any run.
+	WorstMillis float64 `json:"worst_ms"`
 	// LockSeconds is the sum over all locks of the time for which they were held in doubt.
 	LockSeconds *Figure `json:"lock_seconds"`
 	// BlockedRequests is the number of requests that needed a lock held by an in-doubt transaction.
@@ -380,16 +392,13 @@ func (r *RowReport) HasEvidence() bool {
 // runs.
 func (r *RowReport) linearizability() *VerdictReport { return &r.Verdicts[0] }
 
-// strongestModel returns the strongest consistency model that this protocol configuration
-// satisfied, as its index in r.Verdicts and its name. If it satisfied none, the results are
-// len(r.Verdicts) and the phrase "none".
-func (r *RowReport) strongestModel() (int, i18n.Message) {
-	for i, v := range r.Verdicts {
-		if v.Status == verdict.Holds {
-			return i, modelName(v.Model)
-		}
+// strongestModel returns the name of the strongest consistency model that this protocol
+// configuration satisfied, or the phrase "none".
+func (r *RowReport) strongestModel() i18n.Message {
+	if v := find(r.Verdicts, func(v *VerdictReport) bool { return v.Status == verdict.Holds }); v != nil {
+		return modelName(v.Model)
 	}
-	return len(r.Verdicts), i18n.New("report.none")
+	return i18n.New("report.none")
 }
 
 // findPhase returns this protocol configuration's results in the simulated situation with the given
@@ -411,14 +420,19 @@ func (r *RowReport) partitionPhase() *PhaseReport {
 // situation.
 func (r *RowReport) mainPhase() *PhaseReport { return cmp.Or(r.partitionPhase(), &r.Phases[0]) }
 
-// inDoubtAfterCrash returns how long the prepared participants of an atomic commit protocol were
-// blocked in the simulations in which the coordinator crashes. All values are nil if that was not
-// simulated, or if this is not such a protocol.
-func (r *RowReport) inDoubtAfterCrash() InDoubtReport {
-	if p := r.findPhase(phaseCrash); p != nil && p.InDoubt != nil {
+// inDoubt returns how long the prepared participants of an atomic commit protocol were blocked in
+// the named phase. It returns the zero value if there is no such phase, or if this is not such a
+// protocol.
+func (r *RowReport) inDoubt(phase string) InDoubtReport {
+	if p := r.findPhase(phase); p != nil && p.InDoubt != nil {
 		return *p.InDoubt
 	}
 	return InDoubtReport{}
+}
+
+// lostWrites returns the number of acknowledged writes that were lost in all runs.
+func (r *RowReport) lostWrites() int {
+	return sumOf(r.Phases, func(p PhaseReport) int { return p.LostWrites.count() })
 }
 
 // findSide returns the availability and latency that the named group of clients saw, such as those

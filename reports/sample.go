@@ -29,6 +29,10 @@ const (
 	sideAll        = "all"         // There is no fault, or it affects no particular node.
 )
 
+// standardSides lists the standard groups of clients, first those whose service is expected to
+// continue.
+var standardSides = []string{sideMajority, sideOtherNodes, sideAll, sideMinority, sideFaultyNode}
+
 // sample holds the measurements of a single run: one protocol configuration in one situation, such
 // as a partition, with one random seed. Times are in nanoseconds unless a name says otherwise. A
 // nil number was not measured or did not occur.
@@ -51,6 +55,9 @@ type sample struct {
 	// group and second.
 	shares   []measure.SideShare
 	timeline []measure.SideTimeline
+	// anomalies counts, in the same groups as shares, the answered operations that were stale reads
+	// or lost writes.
+	anomalies []measure.SideShare
 	// capAvailability measures availability as the CAP theorem defines it. It counts the requests
 	// to nodes that did not crash, and how many of them eventually succeeded.
 	capAvailability measure.Share
@@ -64,6 +71,10 @@ type sample struct {
 	failoverMillis, recoveryMillis, convergenceMillis *float64
 
 	reads []measure.ReadStaleness
+	// visibility holds the result of the visibility experiment. It is nil in all other runs.
+	visibility []measure.Share
+	// lostIDs holds the IDs of the acknowledged writes that were lost.
+	lostIDs []int
 	// readsByVersion counts the reads whose returned value was also seen on a replica, so that its
 	// place in the key's order of versions is known. staleByVersion counts those of them that are
 	// stale according to that order.
@@ -84,9 +95,8 @@ type sample struct {
 	violatedInvariants []string
 	failure            *sim.Failure
 
-	// ops and divergence are needed only for the plots, and are kept only for the first seed.
-	ops        []measure.Operation
-	divergence []measure.DivergenceLevel
+	// ops is needed only for the plot of latencies, and is kept only for the first seed.
+	ops []measure.Operation
 }
 
 // latencyKey is the map key by which a run's latencies are grouped: whether the operation was due
@@ -118,6 +128,7 @@ func measureRun(ctx context.Context, result *runner.Result, seed uint64, models 
 	s.setWindows(s.ops)
 	s.measureHistory(s.ops, deadline)
 	s.measureNodes(result, deadline)
+	s.countAnomalies(s.ops, deadline)
 	single, transactions := result.History.SplitTransactions()
 	h := checker.MixedHistory{
 		KVHistory: checker.KVHistory{
@@ -258,7 +269,7 @@ func (s *sample) measureHistory(ops []measure.Operation, deadline int64) {
 	}
 	s.reads = measure.Staleness(started)
 	lost, checked := measure.LostWrites(started)
-	s.lostWrites.LostByReads, s.lostWrites.CheckedByReads = len(lost), checked
+	s.lostWrites.LostByReads, s.lostWrites.CheckedByReads, s.lostIDs = len(lost), checked, lost
 	if len(s.faults) == 0 {
 		return
 	}
@@ -269,6 +280,20 @@ func (s *sample) measureHistory(ops []measure.Operation, deadline int64) {
 		}))
 	}
 	s.recoveryMillis = optionalMillis(measure.RecoveryTime(supported, s.before, s.during, s.workloadEnd, deadline))
+}
+
+// countAnomalies counts the operations that were answered in time during a fault, but were stale
+// reads or writes that were later lost.
+func (s *sample) countAnomalies(ops []measure.Operation, deadline int64) {
+	isAnomaly := map[int]bool{}
+	for _, read := range s.reads {
+		isAnomaly[read.ID] = read.K > 0
+	}
+	for _, id := range s.lostIDs {
+		isAnomaly[id] = true
+	}
+	anomalies := slices.DeleteFunc(slices.Clone(ops), func(op measure.Operation) bool { return !op.Started || !isAnomaly[op.ID] })
+	s.anomalies = measure.Availability(slices.Values(anomalies), s.faultWindows, deadline, s.end)
 }
 
 // measureLatencies records the latency of each successful operation that was due before or during
@@ -300,13 +325,13 @@ func (s *sample) measureNodes(result *runner.Result, deadline int64) {
 	s.decidedTxns, s.mixedTxns = measure.CountOutcomes(truth.Decisions)
 	if truth.LostKnown {
 		s.lostWrites.Lost, s.lostWrites.Superseded, s.lostWrites.InspectedRuns = len(truth.Lost), len(truth.Superseded), 1
+		s.lostIDs = truth.Lost // A last read that misses a write may only be stale.
 	}
 	s.staleByVersion, s.readsByVersion = measure.StaleByVersion(result.History, truth.ReplicaValues)
 	if truth.Owners == nil || len(truth.ReplicaValues) == 0 {
 		return
 	}
-	s.divergence = measure.Divergence(truth.ReplicaValues, truth.Owners)
-	s.maxDivergence = new(float64(measure.MaxDivergence(s.divergence, s.during)))
+	s.maxDivergence = new(float64(measure.MaxDivergence(measure.Divergence(truth.ReplicaValues, truth.Owners), s.during)))
 	isUnchanged := measure.UnchangedKeys(result.History, s.during.To)
 	owners := maps.Clone(truth.Owners)
 	maps.DeleteFunc(owners, func(key string, _ []string) bool { return !isUnchanged[key] })

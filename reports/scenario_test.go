@@ -68,8 +68,8 @@ func TestReportNamesWhatARunGaveUp(t *testing.T) {
 		row := &report.Rows[i]
 		isNamed := row.Tradeoff.Has("report.tradeoff.nothing") == (len(want) == 0)
 		for _, side := range want {
-			sentence := i18n.New("report.tradeoff.all-availability", "Place", i18n.New("report.place."+side))
-			isNamed = isNamed && (row.Tradeoff.Equal(sentence) || slices.ContainsFunc(row.Tradeoff.Args, func(arg i18n.Arg) bool { return arg.Message.Equal(sentence) }))
+			phrase := i18n.New("report.place-with-service", "Place", i18n.New("report.place."+side), "Service", i18n.New("report.service.none"))
+			isNamed = isNamed && strings.Contains(render.English(row.Tradeoff), render.English(phrase))
 		}
 		if !isNamed || slices.Equal(givenUp[i], []string{"nothing"}) != (len(want) == 0) {
 			t.Errorf("%s: the report says %q, the run %q; want no availability on the sides %q", row.ID, row.Tradeoff, givenUp[i], want)

@@ -46,6 +46,7 @@ func (r *Row) summarize(models []Model) RowReport {
 	if r.Scenario != nil {
 		row.Scenario = r.Scenario.Name
 	}
+	row.Visibility = summarizeVisibility(slices.Concat(r.samples...))
 	for p, name := range r.Phases {
 		if !strings.HasPrefix(name, steadyPrefix) || len(r.Phases) == 1 {
 			row.Phases = append(row.Phases, r.summarizePhase(p, models))
@@ -60,6 +61,9 @@ func (r *Row) summarize(models []Model) RowReport {
 		if r.countsCostIn(name) {
 			row.addCosts(r.samples[p])
 		}
+	}
+	if !r.isInComparison() {
+		row.IsCommitProtocol = slices.ContainsFunc(row.Phases, func(p PhaseReport) bool { return p.InDoubt != nil })
 	}
 	for m := range models {
 		row.Verdicts = append(row.Verdicts, summarizeVerdicts(m, models[m].Name, r.Phases, r.samples))
@@ -168,6 +172,9 @@ func summarizeSides(samples []sample, isSupported map[history.Kind]bool) []SideR
 			side.Kinds = append(side.Kinds, KindReport{
 				Kind: kind, Availability: availabilityOf(func(k history.Kind) bool { return k == kind }),
 				Latency: newLatency(sortedLatencies(samples, duringFault, name, kind)), Supported: isSupported[kind],
+				Anomalies: sumOf(samples, func(run sample) int {
+					return cmp.Or(find(run.anomalies, func(s *measure.SideShare) bool { return s.Side == name && s.Kind == kind }), &measure.SideShare{}).Answered
+				}),
 			})
 		}
 		sides = append(sides, side)
@@ -196,16 +203,9 @@ func sortedLatencies(samples []sample, runPeriod period, side string, kind histo
 	return runs
 }
 
-// visibilityBounds holds the lower bounds, in milliseconds, of the histogram buckets for the time
-// from a write's acknowledgement to a later read.
-var visibilityBounds = []float64{0, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}
-
 // summarizeStaleness counts the stale reads of several runs, and aggregates how outdated they were.
 // Each sample holds the measurements of one run.
 func summarizeStaleness(samples []sample) (r StalenessReport) {
-	for i, to := range append(visibilityBounds[1:], -1) { // The last bucket has no end.
-		r.Visibility = append(r.Visibility, VisibilityBucket{FromMillis: visibilityBounds[i], ToMillis: to})
-	}
 	var ages []int64
 	percentages := make([]*float64, len(samples))
 	for i := range samples {
@@ -217,12 +217,6 @@ func summarizeStaleness(samples []sample) (r StalenessReport) {
 			if read.K > 0 && read.Age > 0 {
 				ages = append(ages, read.Age)
 			}
-			if read.SinceLatest >= 0 {
-				bucket := find(r.Visibility, func(b *VisibilityBucket) bool { return toMillis(read.SinceLatest) < b.ToMillis || b.ToMillis < 0 })
-				if bucket.Reads++; read.SawLatest {
-					bucket.Fresh++
-				}
-			}
 		}
 		r.Reads, r.Stale = r.Reads+len(s.reads), r.Stale+stale
 		r.StaleByVersion, r.ReadsByVersion = r.StaleByVersion+s.staleByVersion, r.ReadsByVersion+s.readsByVersion
@@ -231,7 +225,6 @@ func summarizeStaleness(samples []sample) (r StalenessReport) {
 	r.Percent = newFigure(percentages, "%", 0, func(percent **float64) *float64 { return *percent })
 	slices.Sort(ages)
 	r.AgeP50, r.AgeP99, r.AgeMax = percentileMillis(ages, 500), percentileMillis(ages, 990), percentileMillis(ages, 1000)
-	r.Visibility = slices.DeleteFunc(r.Visibility, func(b VisibilityBucket) bool { return b.Reads == 0 })
 	return r
 }
 
@@ -243,7 +236,9 @@ func summarizeInDoubt(samples []sample) *InDoubtReport {
 	if len(samples) == 0 {
 		return nil
 	}
+	worst := slices.MaxFunc(samples, func(a, b sample) int { return cmp.Compare(a.inDoubt.LongestSeconds, b.inDoubt.LongestSeconds) })
 	return &InDoubtReport{
+		WorstMillis:     1000 * worst.inDoubt.LongestSeconds,
 		Branches:        newFigure(samples, "branches", 0, func(s *sample) *float64 { return new(float64(s.inDoubt.Branches)) }),
 		Longest:         newFigure(samples, "ms", 0, func(s *sample) *float64 { return new(1000 * s.inDoubt.LongestSeconds) }),
 		LockSeconds:     newFigure(samples, "lock-seconds", 0, func(s *sample) *float64 { return &s.inDoubt.LockSeconds }),
@@ -337,7 +332,7 @@ func summarizeVerdicts(modelIndex int, model string, phases []string, samples []
 				continue
 			}
 			phase := phases[p]
-			if _, isSteady := steadyDelay(phase); isSteady {
+			if _, isSteady := steadyDelay(phase); isSteady || phase == phaseJitter && len(s.faults) == 0 {
 				phase = phaseNoFault
 			}
 			count := findOrAppend(&v.ViolatedIn, func(c *PhaseCount) bool { return c.Phase == phase }, PhaseCount{Phase: phase})

@@ -2,12 +2,10 @@ package reports
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -28,95 +26,14 @@ func verdictCell(status verdict.Status, text i18n.Message) i18n.Message {
 	return i18n.New("report.verdict.cell", "Symbol", status.Symbol(), "Text", text)
 }
 
-// overviewTable returns the report's first table, which has the main results of each compared
-// protocol configuration: linearizability, availability, latency and failover time.
-func (r *Report) overviewTable() section {
-	if r.Recorded {
-		return r.recordedOverviewTable()
-	}
-	t := section{
-		Level: 2, Title: i18n.New("report.heading.overview"), Note: i18n.New("report.note.overview"),
-		Columns: columns("protocol", "linearizable", "minority", "majority", "owner-down", "read-latency", "write-latency", "failover", "recovery", "in-doubt", "pacelc"),
-	}
-	for i := range r.Rows {
-		row := &r.Rows[i]
-		p, v := row.mainPhase(), row.linearizability()
-		t.Rows = append(t.Rows, []i18n.Message{
-			row.Title, verdictCell(v.Status, v.describeBriefly()), p.findSide(sideMinority).describeKinds(), p.findSide(sideMajority).describeKinds(),
-			row.findPhase(phaseOwnerCrash).findSide(sideOtherNodes).describeKinds(),
-			row.BaselineLatency[history.Read].describeBriefly(), row.BaselineLatency[history.Write].describeBriefly(),
-			p.Failover.describeWait(p.RunsWithOutage), p.Recovery.describeWait(p.RunsWithFault),
-			row.inDoubtAfterCrash().LockSeconds.describe(), i18n.Plain(row.PACELC.Label),
-		})
-	}
-	return t
-}
-
-// describeKinds returns a table cell with the availability that this group of clients saw, on one
-// line for each kind of operation. It returns a dash if s is nil.
-func (s *SideReport) describeKinds() i18n.Message {
-	if s == nil {
-		return noValue
-	}
-	var lines []i18n.Message
-	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer, history.Txn, history.CAS, history.Append} {
-		if k := s.findKind(kind); k != nil {
-			value := k.Availability.describePercent()
-			if !k.Supported {
-				value = i18n.New("report.unsupported")
-			}
-			lines = append(lines, i18n.New("report.kind-value", "Operations", kindName(kind), "Value", value))
-		}
-	}
-	return joinLines(lines)
-}
-
-// recordedOverviewTable returns the summary table of a report on histories that were read from
-// files, with the consistency, availability, latency and stale reads of each.
-func (r *Report) recordedOverviewTable() section {
-	t := section{
-		Level: 2, Title: i18n.New("report.heading.overview"), Note: i18n.New("report.note.recorded-overview"),
-		Columns: columns("history", "linearizable", "strongest", "succeeded", "read-latency", "write-latency", "stale-reads", "max-missed"),
-	}
-	for i := range r.Rows {
-		row := &r.Rows[i]
-		_, strongest := row.strongestModel()
-		p, v := &row.Phases[0], row.linearizability()
-		t.Rows = append(t.Rows, []i18n.Message{
-			row.Title, verdictCell(v.Status, v.describeBriefly()), strongest, p.describeAvailability(),
-			row.BaselineLatency[history.Read].describeBriefly(), row.BaselineLatency[history.Write].describeBriefly(),
-			describeFraction(p.Staleness.Stale, p.Staleness.Reads), describeCount(p.Staleness.MaxMissedWrites),
-		})
-	}
-	return t
-}
-
-// describeAvailability returns a table cell with the availability that all clients together saw in
-// this simulated situation, such as a partition. It has one line for each kind of operation.
-func (p *PhaseReport) describeAvailability() i18n.Message {
-	shares := map[history.Kind]measure.Share{}
-	for _, side := range p.Sides {
-		for _, k := range side.Kinds {
-			sum := shares[k.Kind]
-			sum.Add(k.Availability.Share)
-			shares[k.Kind] = sum
-		}
-	}
-	var lines []i18n.Message
-	for _, kind := range slices.Sorted(maps.Keys(shares)) {
-		lines = append(lines, i18n.New("report.kind-value", "Operations", kindName(kind), "Value", Availability{Share: shares[kind]}.describe()))
-	}
-	return joinLines(lines)
-}
-
 // modelTable returns the table of which consistency models each compared protocol configuration
 // satisfied, followed by the definitions of the models.
 func (r *Report) modelTable() section {
-	t := section{Level: 2, Class: "models", Title: i18n.New("report.heading.models"), Note: i18n.New("report.note.models"), Columns: columns("protocol")}
+	t := section{Class: "models", Title: i18n.New("report.heading.models"), Note: i18n.New("report.note.models"), Columns: columns("protocol")}
 	for _, m := range r.Models {
 		t.Columns = append(t.Columns, modelName(m.Name))
 		statement := invariant.Description{Name: m.Name, Statement: m.Statement}.Describe()
-		t.Items = append(t.Items, i18n.New("report.definition", "Term", modelName(m.Name), "Text", statement))
+		t.Items = append(t.Items, item{Term: modelName(m.Name), Text: statement})
 	}
 	for i := range r.Rows {
 		cells := []i18n.Message{r.Rows[i].Title}
@@ -291,13 +208,14 @@ func (r *Report) sensitivityTable() section {
 func (r *Report) inDoubtTable() section {
 	t := section{
 		Title: i18n.New("report.heading.in-doubt"), Note: i18n.New("report.note.in-doubt"),
-		Columns: columns("protocol", "phase", "longest", "lock-seconds", "blocked", "unresolved"),
+		Columns: columns("protocol", "phase", "longest", "worst", "lock-seconds", "blocked", "unresolved"),
 	}
 	for i := range r.Rows {
 		for _, p := range r.Rows[i].Phases {
 			if d := p.InDoubt; d != nil {
 				t.Rows = append(t.Rows, []i18n.Message{
-					r.Rows[i].Title, phaseName(p.Name), d.Longest.describe(), d.LockSeconds.describe(), d.BlockedRequests.describe(), describeCount(d.Unresolved),
+					r.Rows[i].Title, phaseName(p.Name), d.Longest.describe(), i18n.Plain(formatNumber(d.WorstMillis)),
+					d.LockSeconds.describe(), d.BlockedRequests.describe(), describeCount(d.Unresolved),
 				})
 			}
 		}

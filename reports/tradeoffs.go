@@ -3,7 +3,6 @@ package reports
 import (
 	"fmt"
 
-	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
@@ -91,81 +90,16 @@ func (r *RowReport) classifyElse() (letter string, reason i18n.Message) {
 			return "L", i18n.New("report.pacelc.local", "Operations", kindName(s.Kind), "Delays", fmt.Sprintf("%.2f", s.Slope.Median))
 		}
 	}
-	if c := find(r.linearizability().ViolatedIn, func(c *PhaseCount) bool { return c.Phase == phaseNoFault }); c != nil {
+	if c := r.violationsWithoutFaults(); c != nil {
 		return "L", i18n.New("report.pacelc.inconsistent", "Violated", c.Violated, "Runs", c.Runs)
 	}
 	return "C", i18n.New("report.pacelc.waits")
 }
 
-// describeTradeoff returns sentences that say what a protocol configuration sacrificed, according
-// to its results in row: consistency, availability, progress or isolation. If it sacrificed
-// nothing, or the runs do not show what, the sentences say so.
-func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
-	sentences := row.describeLostConsistency()
-	for _, side := range row.mainPhase().Sides {
-		if !r.Recorded && side.Total.Answered != side.Total.Total {
-			sentences = append(sentences, side.describeLostAvailability())
-		}
-	}
-	for _, p := range row.Phases {
-		if d := p.InDoubt; d != nil && d.Longest.Median >= float64(checker.LongInDoubt.Milliseconds()) {
-			sentences = append(sentences, i18n.New("report.tradeoff.blocking", "Phase", phaseName(p.Name), "Seconds", formatSeconds(d.Longest.Median)))
-		}
-	}
-	for _, level := range history.Levels() { // The weakest violated level implies that all stronger ones are violated.
-		if v := find(row.Verdicts, func(v *VerdictReport) bool { return v.Model == level.Name && v.Status == verdict.Violated }); v != nil {
-			sentences = append(sentences, i18n.New("report.tradeoff.isolation", "Level", modelName(level.Name), "Runs", v.describeViolatingRuns()))
-			break
-		}
-	}
-	switch v := row.linearizability(); {
-	case len(sentences) > 0:
-		return i18n.Sentences(sentences...)
-	case !row.HasEvidence():
-		return i18n.New("report.tradeoff.no-requests")
-	case v.Runs > 0 && v.Status == verdict.Unknown:
-		return i18n.New("report.tradeoff.undecided")
-	case v.Runs > 0 && r.Recorded:
-		return i18n.New("report.tradeoff.linearizable")
-	}
-	return i18n.New("report.tradeoff.nothing")
-}
-
-// describeLostConsistency returns sentences about this protocol configuration's violations of
-// linearizability and its lost writes. It returns nil if linearizability was not violated.
-func (r *RowReport) describeLostConsistency() []i18n.Message {
-	if r.linearizability().Status != verdict.Violated {
-		return nil
-	}
-	sentences := []i18n.Message{i18n.New("report.tradeoff.consistency", "Runs", r.linearizability().describeViolatingRuns())}
-	for _, p := range r.Phases {
-		if lost := max(p.LostWrites.Lost, p.LostWrites.LostByReads); lost > 0 {
-			sentences = append(sentences, i18n.New("report.tradeoff.lost-writes", "Lost", lost, "Total", p.LostWrites.Acknowledged, "Phase", phaseName(p.Name)))
-		}
-	}
-	return sentences
-}
-
-// describeLostAvailability returns a sentence about the kinds of operation that did not always
-// succeed in time for this group of clients.
-func (s *SideReport) describeLostAvailability() i18n.Message {
-	place := i18n.New("report.custom-place", "Side", s.Side)
-	if _, isStandard := sideStyles[s.Side]; isStandard {
-		place = i18n.New("report.place." + s.Side)
-	}
-	if s.Total.Answered == 0 {
-		return i18n.New("report.tradeoff.all-availability", "Place", place)
-	}
-	var shares []i18n.Message
-	for _, k := range s.Kinds {
-		if k.Supported && k.Availability.Answered < k.Availability.Total {
-			shares = append(shares, i18n.New("report.share-of-kind", "Percent", k.Availability.describePercent(), "Operations", kindName(k.Kind)))
-		}
-	}
-	if s.isAvailable() {
-		return i18n.New("report.tradeoff.some-availability", "Place", place, "Shares", i18n.And(shares...))
-	}
-	return i18n.New("report.tradeoff.availability", "Place", place, "Shares", i18n.And(shares...))
+// violationsWithoutFaults returns how many runs without faults were not linearizable, or nil if all
+// of them were.
+func (r *RowReport) violationsWithoutFaults() *PhaseCount {
+	return find(r.linearizability().ViolatedIn, func(c *PhaseCount) bool { return c.Phase == phaseNoFault })
 }
 
 // findBugs returns a sentence for each result in row, the results of one protocol configuration,

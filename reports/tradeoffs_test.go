@@ -1,9 +1,7 @@
 package reports
 
 import (
-	"bytes"
 	"context"
-	"strings"
 	"testing"
 
 	"quorumlab/checker/history"
@@ -12,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // newTestRow returns a report with one row that has a partition phase. The arrays give the percentages
@@ -101,9 +100,9 @@ func TestImpossibleResultsAreBugs(t *testing.T) {
 func TestSentencesFollowFigures(t *testing.T) {
 	r, row := newTestRow([2]int{90, 3}, [2]int{91, 4}, verdict.Holds, verdict.Holds)
 	r.interpret(row)
-	for _, want := range []string{"on the minority side of the partition: only 90% of reads and 3% of writes succeeded", "on the majority side"} {
-		if !strings.Contains(render.English(row.Tradeoff), want) {
-			t.Errorf("given up: %q, want %q in it", row.Tradeoff, want)
+	for _, side := range []string{"minority> Service=<report.service.some Percent=46%>", "majority> Service=<report.service.some Percent=48%>"} {
+		if !rendertest.Says(row.Tradeoff, "<report.place-with-service Place=<report.place."+side+">") {
+			t.Errorf("given up: %q, want %q in it", row.Tradeoff, side)
 		}
 	}
 	why := i18n.Sentences(row.Explanations...)
@@ -114,8 +113,13 @@ func TestSentencesFollowFigures(t *testing.T) {
 	row.Verdicts[0].ViolatedIn = []PhaseCount{{phasePartition, 2, 3}}
 	row.Phases[0].LostWrites = LostWritesReport{Acknowledged: 50, Lost: 7, InspectedRuns: 3}
 	r.interpret(row)
-	if want := "Gave up consistency: the history is not linearizable in 2 of 3 partition runs. Lost 7 of 50 acknowledged writes in the partition runs."; render.English(row.Tradeoff) != want {
-		t.Errorf("given up: %q, want %q", row.Tradeoff, want)
+	if !rendertest.Says(row.Tradeoff, "^<report.tradeoff.gave-up Losses=<report.loss.consistency Evidence=<report.evidence.lost Count=7>>>$") {
+		t.Errorf("given up: %q", row.Tradeoff)
+	}
+	// The last reads missed writes that the nodes still hold, so they were stale and nothing is lost.
+	row.Phases[0].LostWrites = LostWritesReport{Acknowledged: 50, LostByReads: 7, InspectedRuns: 3}
+	if r.interpret(row); row.Tradeoff.Has("report.evidence.lost") {
+		t.Errorf("given up: %q", row.Tradeoff)
 	}
 }
 
@@ -125,6 +129,8 @@ func TestFormatting(t *testing.T) {
 		{formatPercent(0.99999), ">99.9%"},
 		{formatPercent(0.00001), "<0.1%"},
 		{formatPercent(0), "0%"},
+		{formatWholePercent(0.996), ">99%"},
+		{formatWholePercent(0.004), "<1%"},
 		{formatPercent(2.0 / 3), "66.7%"},
 		{render.English((*Figure)(nil).describe()), "–"},
 		{render.English((&Figure{Spread: measure.Spread{Median: 1.5, Low: 1, High: 2, N: 3}, Unit: "ms", Missing: 1}).describe()), "1.5 [1–2] (never in 1 of 4 runs)"},
@@ -171,7 +177,7 @@ func TestRecordedHistories(t *testing.T) {
 			t.Errorf("clock %v: an age is known: %v", clock, timed)
 		}
 		files := memoryFiles{}
-		if err := c.Write(context.Background(), nil, r, files.create); err != nil || !bytes.Contains(files["report.html"], []byte("is not linearizable")) {
+		if err := c.Write(context.Background(), nil, r, files.create); err != nil || !rendertest.Says(string(files["report.html"]), "<report.loss.consistency>") {
 			t.Errorf("the page: %v", err)
 		}
 	}
@@ -208,7 +214,7 @@ func TestRecordedTransactions(t *testing.T) {
 			t.Errorf("%s has the counterexample %+v", v.Model, v.Counterexample)
 		}
 	}
-	if len(want) > 0 || render.English(row.Tradeoff) != "Gave up isolation: its transactions violate the level consistent-view." {
+	if len(want) > 0 || !rendertest.Says(row.Tradeoff, "^<report.tradeoff.gave-up Losses=<report.loss.isolation Level=consistent-view>>$") {
 		t.Errorf("no verdict on: %v; given up: %q", want, row.Tradeoff)
 	}
 }

@@ -19,12 +19,6 @@ type ReadStaleness struct {
 	// Age is how long the returned value had been out of date when the read began, in nanoseconds
 	// (t-staleness). It is measured from the earliest acknowledgement of a newer write.
 	Age int64
-	// SinceLatest is the time in nanoseconds from the latest acknowledged write of the key to the
-	// start of the read. It is negative if there was no such write.
-	SinceLatest int64
-	// SawLatest is false if the read returned an older value than the last write of its key that
-	// was acknowledged before the read began. Bailis et al. call this t-visibility.
-	SawLatest bool
 }
 
 // Staleness measures how stale the result of each successful read in ops was. The results are
@@ -131,21 +125,48 @@ func (k *keyHistory) visibleTime(v history.Value) (int64, bool) {
 // time, in nanoseconds, at which that value had certainly been written already. Writes that were
 // invoked after this time count as newer than the value.
 func (k *keyHistory) measureRead(read *history.Operation, writtenBy int64) ReadStaleness {
-	r := ReadStaleness{ID: read.ID, SinceLatest: -1, SawLatest: true}
+	r := ReadStaleness{ID: read.ID}
 	for _, w := range k.acked {
-		if w.Return >= read.Invoke {
-			continue
-		}
-		missed := w.Invoke > writtenBy
-		if missed {
+		if w.Return < read.Invoke && w.Invoke > writtenBy {
 			r.K++
 			r.Age = max(r.Age, read.Invoke-w.Return)
 		}
-		if since := read.Invoke - w.Return; r.SinceLatest < 0 || since < r.SinceLatest {
-			r.SinceLatest, r.SawLatest = since, !missed
-		}
 	}
 	return r
+}
+
+// Visibility measures how soon writes become visible (t-visibility in Bailis et al.). Each key in
+// ops must be written once, and be read every `interval` nanoseconds. Element i of the result is
+// about the reads that began between i and i+1 intervals after their key's write was acknowledged:
+// Total counts them, and Answered counts those that returned the written value.
+//
+// A write counts only if it has a successful read in each of the `count` intervals, and only the
+// first such read counts. All elements therefore describe the same writes, and differ in nothing but
+// the time.
+func Visibility(ops history.History, interval int64, count int) []Share {
+	shares := make([]Share, count)
+	for _, write := range ops {
+		if write.Kind != history.Write || write.Outcome != history.OK {
+			continue
+		}
+		reads := make([]*history.Operation, count)
+		for i := range ops {
+			read := &ops[i]
+			if read.Kind != history.Read || read.Outcome != history.OK || read.Key != write.Key || read.Invoke <= write.Return {
+				continue
+			}
+			if at := (read.Invoke - write.Return - 1) / interval; at < int64(count) && (reads[at] == nil || read.Invoke < reads[at].Invoke) {
+				reads[at] = read
+			}
+		}
+		if slices.Contains(reads, nil) {
+			continue
+		}
+		for i, read := range reads {
+			shares[i].count(slices.Contains(read.Out.Siblings(), write.In))
+		}
+	}
+	return shares
 }
 
 // StaleByVersion counts the stale reads in ops. A read is stale if it returned an older version

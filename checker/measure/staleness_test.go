@@ -36,12 +36,12 @@ func TestStaleness(t *testing.T) {
 		write(11, "y", "p", 0, 1), write(12, "y", "p", 2, 3), read(13, "y", "p", 4, 5), // from which write is p?
 	}
 	want := []measure.ReadStaleness{
-		{ID: 4, K: 2, Age: 30, SinceLatest: 10},
-		{ID: 5, SinceLatest: 10, SawLatest: true},
-		{ID: 6, K: 3, Age: 50, SinceLatest: 10},
-		{ID: 7, SinceLatest: 15, SawLatest: true},
-		{ID: 9, SinceLatest: 10, SawLatest: true},
-		{ID: 10, K: 4, Age: 70, SinceLatest: 10},
+		{ID: 4, K: 2, Age: 30},
+		{ID: 5},
+		{ID: 6, K: 3, Age: 50},
+		{ID: 7},
+		{ID: 9},
+		{ID: 10, K: 4, Age: 70},
 	}
 	if got := measure.Staleness(history); !reflect.DeepEqual(got, want) {
 		t.Errorf("staleness is\n%+v, want\n%+v", got, want)
@@ -54,13 +54,13 @@ func TestStalenessOfUnacknowledgedWrite(t *testing.T) {
 	lost.Outcome, lost.Error = history.Info, "timeout"
 	ops := history.History{lost, read(2, "x", "a", 5, 10), write(3, "x", "b", 20, 30), read(4, "x", "a", 40, 41)}
 	got := measure.Staleness(ops)
-	if want := (measure.ReadStaleness{ID: 4, K: 1, Age: 10, SinceLatest: 10}); got[1] != want {
+	if want := (measure.ReadStaleness{ID: 4, K: 1, Age: 10}); got[1] != want {
 		t.Errorf("staleness of the second read is %+v, want %+v", got[1], want)
 	}
 	siblings := history.History{
 		write(1, "x", "a", 0, 10), write(2, "x", "b", 20, 30), read(3, "x", "a"+history.SiblingSeparator+"b", 40, 41),
 	}
-	if got := measure.Staleness(siblings); got[0].K != 0 || !got[0].SawLatest {
+	if got := measure.Staleness(siblings); got[0].K != 0 {
 		t.Errorf("a read of both siblings is stale: %+v", got[0])
 	}
 }
@@ -149,5 +149,19 @@ func TestCountOutcomes(t *testing.T) {
 	})
 	if decided != 3 || mixed != 1 {
 		t.Errorf("%d decided, %d mixed, want 3 and 1", decided, mixed)
+	}
+}
+
+// Every interval counts the same writes, so a write that was read only late cannot lower the end of
+// the curve.
+func TestVisibility(t *testing.T) {
+	ops := history.History{
+		write(1, "x", "a", 0, 10), read(2, "x", "", 5, 6), read(3, "x", "", 15, 16), read(4, "x", "a", 25, 26), read(5, "x", "a", 35, 36),
+		write(6, "y", "b", 0, 20), read(7, "y", "b", 30, 31), read(8, "y", "b", 40, 41),
+		write(9, "z", "c", 0, 10), read(10, "z", "", 25, 26),
+	}
+	want := []measure.Share{{Answered: 1, Total: 2}, {Answered: 2, Total: 2}}
+	if got := measure.Visibility(ops, 10, 2); !reflect.DeepEqual(got, want) {
+		t.Errorf("visibility is %v, want %v", got, want)
 	}
 }

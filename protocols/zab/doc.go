@@ -91,7 +91,8 @@
 //     the older configuration accepts a leader from either.
 //   - Reads are linearizable (parameter reads=sync): the leader confirms by a round of
 //     pings that it still leads, and the node that answers has applied everything that
-//     was committed when the read arrived (read.go).
+//     was committed when the read arrived (read.go). ZooKeeper's sync asks no quorum, so a
+//     read after it may be stale while a deposed leader still answers (ZOOKEEPER-1675).
 //   - The ring of committed proposals and the log on disk are one: what the node keeps in
 //     memory is what is on its disk. SNAP sends the latest saved snapshot and then
 //     continues as DIFF does, so it needs no snapshot of its own.

@@ -44,7 +44,7 @@ func Protocol() protocols.Protocol {
 			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "zab", Title: "Zab",
-				Description: "Reads are confirmed by a quorum (sync).",
+				Description: "A quorum confirms each read (sync). ZooKeeper's own sync asks no quorum, so a read after it may be stale (ZOOKEEPER-1675).",
 			}},
 		},
 	}

@@ -54,6 +54,8 @@
 //   - Servers are numbered from 1, because 0 stands for no node.
 //   - A quorum is a majority of the voters. Groups, weights and oracles are not supported: Zab
 //     is verified here for majorities only.
+//   - A quorum confirms each Sync, so a read after it is up to date. In ZooKeeper a deposed leader
+//     may still answer a Sync, and the read may be stale (ZOOKEEPER-1675).
 //   - There are no local sessions: with localSessionsEnabled, too, every session is replicated
 //     and can move to another server. It gives a client all that a local one does.
 //   - A read-only server takes every session without ephemeral nodes, because it could have been

@@ -162,11 +162,12 @@ func TestReportPageInABrowser(t *testing.T) {
 	mustExit(t, cli.ExitOK, "report", "--protocols", "async-primary-backup,zab", "--seeds", "1", "--out", folder)
 	b.screen(1280, 800, false, "screen")
 	b.open("file://" + filepath.Join(folder, "report.html"))
-	b.shows("tbody td:nth-child(2)", `✗ <report.verdict.violated>`)
+	b.shows("tbody td:nth-child(3)", `<report.cell.violated>`)
 	if n := ask[int](b, `return document.querySelectorAll("figure svg").length`); n < 6 {
 		t.Errorf("%d plots", n)
 	}
 	suitsAllMedia(t, b, "report")
+	b.click("details summary")
 	reason := strings.TrimSuffix(b.text(".violation p"), ".")
 	b.click(".violation .button")
 	b.shows("#caption", regexp.QuoteMeta(reason))

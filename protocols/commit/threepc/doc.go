@@ -28,9 +28,10 @@
 // "termination" selects the rule by which the backup coordinator decides:
 //
 //   - simple assumes that a silent process has failed. If an operational process has precommitted,
-//     all operational processes precommit and then commit; otherwise they abort. This never blocks.
-//     But if a partition, a lost message or a pause silences a process that has not failed, a
-//     precommitted side commits while a waiting side aborts.
+//     all operational processes precommit and then commit; otherwise they abort. This blocks only
+//     after all processes have crashed (see Recovery). But if a partition, a lost message or a
+//     pause silences a process that has not failed, a precommitted side commits while a waiting
+//     side aborts.
 //   - quorum (Skeen, "A quorum-based commit protocol", 1982) commits if a commit quorum has
 //     precommitted, and aborts if an abort quorum has preaborted. The quorums intersect and no
 //     process changes sides, so the decision is consistent. It blocks without a quorum, and also if

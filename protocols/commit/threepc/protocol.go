@@ -60,7 +60,7 @@ func Protocol() protocols.Protocol {
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
 			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
-				ID: "3pc-quorum", Title: "Three-phase commit, quorum termination",
+				ID: "3pc-quorum", Title: "Three-phase commit, quorum",
 				Parameters:  "termination: quorum",
 				Description: "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
 			}},

@@ -1,68 +1,107 @@
-package charts_test
+package charts
 
 import (
 	"bytes"
 	"encoding/xml"
-	"errors"
-	"io"
+	"fmt"
 	"math"
+	"regexp"
 	"strings"
 	"testing"
 
-	"quorumlab/reports/internal/charts"
+	"gonum.org/v1/plot/vg/draw"
+	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// checkXML returns an error unless the data is well-formed XML.
-func checkXML(svg []byte) error {
-	decoder := xml.NewDecoder(bytes.NewReader(svg))
-	for {
-		if _, err := decoder.Token(); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-	}
-}
-
 func TestUndrawablePointsAreOmitted(t *testing.T) {
-	undrawable := []charts.Point{
-		{X: math.NaN(), Y: 1}, {X: 1, Y: math.Inf(1)}, {X: 0, Y: 1}, {X: -1, Y: 1}, {X: 1, Y: 0}, {X: 1, Y: -3},
-	}
-	for name, panel := range map[string]charts.Panel{
+	undrawable := []Point{{X: math.NaN(), Y: 1}, {X: 1, Y: math.Inf(1)}, {X: 0, Y: 1}, {X: -1, Y: 1}, {X: 1, Y: 0}, {X: 1, Y: -3}}
+	for name, panel := range map[string]Panel{
 		"no series":      {Title: "a"},
-		"empty series":   {Title: "a", Series: []charts.Series{{Name: "x"}}},
-		"nothing finite": {Title: "a", LogX: true, LogY: true, Series: []charts.Series{{Points: undrawable}}},
+		"empty series":   {Series: []Series{{Name: "dots"}}},
+		"nothing finite": {Series: []Series{{Name: "dots", Points: undrawable}}},
 		"a single point": {
-			Title: "a", LogX: true, LogY: true, Bands: []charts.Band{{From: 0, To: 5}, {From: 9, To: 3}},
-			Series: []charts.Series{{Points: append(undrawable, charts.Point{X: 7, Y: 7}), IsScatter: true}},
+			Bands:  []Band{{From: 0, To: 5}, {From: 9, To: 3}},
+			Series: []Series{{Name: "dots", Points: append(undrawable, Point{X: 7, Y: 7}), IsScatter: true}},
 		},
 	} {
-		panel.EmptyText = "nothing to show"
-		svg := charts.Draw([]charts.Panel{panel}, 2, 300, 200)
-		if err := checkXML(svg); err != nil {
+		svg := (&Lines{X: Axis{IsLog: true}, Y: Axis{IsLog: true}, Panels: []Panel{panel}}).Draw("")
+		if err := xml.Unmarshal(svg, new(struct{})); err != nil || bytes.Contains(svg, []byte("NaN")) {
 			t.Errorf("%s: not well-formed: %v", name, err)
 		}
-		empty := strings.Contains(string(svg), "nothing to show")
-		if want := name != "a single point"; empty != want {
-			t.Errorf("%s: says that there is nothing to show: %v, want %v", name, empty, want)
+		if got, want := bytes.Contains(svg, []byte(">dots<")), name == "a single point"; got != want {
+			t.Errorf("%s: the legend names the series: %v, want %v", name, got, want)
 		}
 	}
 }
 
-func TestTheSamePanelsGiveTheSameBytes(t *testing.T) {
-	panels := []charts.Panel{
-		{Title: "a", HasLegend: true, Bands: []charts.Band{{From: 1, To: 2}}, Series: []charts.Series{
-			{Name: "x", Style: 1, IsStepped: true, Points: []charts.Point{{X: 0, Y: 1}, {X: 3, Y: 2}}},
-			{Name: "y", Style: 2, IsScatter: true, Points: []charts.Point{{X: 1, Y: 1}}},
+// The samples in a legend still differ from each other when their colors are removed.
+func TestSeriesDifferWithoutColor(t *testing.T) {
+	checkDistinct := func(kind string, legend []legendEntry) {
+		seen := map[string]string{}
+		for _, entry := range legend {
+			canvas, svg := vgsvg.New(symbolWidth, 12), new(strings.Builder)
+			entry.drawSymbol(draw.New(canvas))
+			canvas.WriteTo(svg)
+			shape := regexp.MustCompile(`#[0-9A-F]{6}`).ReplaceAllString(svg.String(), "")
+			if other, isTaken := seen[shape]; isTaken {
+				t.Errorf("%s: %s and %s differ only in color", kind, other, entry.name)
+			}
+			seen[shape] = entry.name
+		}
+	}
+	for _, c := range []struct {
+		count, panels int
+		isScatter     bool
+	}{{35, 1, false}, {35, 2, false}, {len(markers), 2, true}} {
+		chart := &Lines{Panels: make([]Panel, c.panels)}
+		for i := range c.count {
+			chart.Panels[0].Series = append(chart.Panels[0].Series, Series{Name: fmt.Sprint(i), Points: []Point{{X: 1, Y: 1}}, IsScatter: c.isScatter})
+		}
+		if len(chart.legend()) != c.count {
+			t.Fatalf("%+v: the legend has %d entries", c, len(chart.legend()))
+		}
+		checkDistinct(fmt.Sprintf("%+v", c), chart.legend())
+	}
+	var parts []legendEntry
+	for part := range 3 {
+		parts = append(parts, legendEntry{fmt.Sprint(part), func(box draw.Canvas) { drawPart(box, part) }})
+	}
+	checkDistinct("bars", parts)
+}
+
+func TestChartsShowTheirTitleLegendAndAxes(t *testing.T) {
+	line := []Series{{Name: "first", Points: []Point{{X: 0, Y: 1}, {X: 3, Y: 2}}}}
+	for _, chart := range []Chart{
+		&Lines{X: Axis{Label: "across"}, BandName: "second", Panels: []Panel{{Title: "name", Series: line, Bands: []Band{{From: 1, To: 2}}}, {}}},
+		&Bars{X: Axis{Label: "across"}, Parts: []string{"first", "second", "unused"}, Columns: []string{""}, Rows: []BarRow{
+			{Label: "heading"}, {Label: "name", Bars: []Bar{{Lengths: []float64{1, 2, 0}}}}, {Bars: []Bar{{}}},
 		}},
-		{Title: "b", LogX: true, Categories: []string{"p", "q"}, Series: []charts.Series{{Points: []charts.Point{{X: 5, Y: 1}, {X: 50, Y: 0}}}}},
-		{Title: "c"},
+	} {
+		svg := string(chart.Draw("title"))
+		for _, want := range []string{">title<", ">first<", ">second<", ">across<", ">name<", ",sans-serif;"} {
+			if !strings.Contains(svg, want) {
+				t.Errorf("%T lacks %s", chart, want)
+			}
+		}
+		if strings.Contains(svg, "unused") || svg != string(chart.Draw("title")) {
+			t.Errorf("%T names a part that no bar has, or two drawings differ", chart)
+		}
 	}
-	first, second := charts.Draw(panels, 2, 300, 200), charts.Draw(panels, 2, 300, 200)
-	if !bytes.Equal(first, second) {
-		t.Error("two drawings differ")
+}
+
+func TestLongTextsFit(t *testing.T) {
+	for _, text := range []string{strings.Repeat("several words ", 20), strings.Repeat("没有空格的句子，", 20)} {
+		lines := wrap(titleFont, text)
+		for _, line := range lines {
+			if textWidth(titleFont, line) > chartWidth {
+				t.Errorf("too wide: %s", line)
+			}
+		}
+		if short := shorten(textFont, text, 100); strings.Join(lines, "") != text || textWidth(textFont, short) > 100 {
+			t.Errorf("wrapped: %q; shortened: %q", lines, short)
+		}
 	}
-	if !bytes.Contains(first, []byte(",sans-serif;")) {
-		t.Error("the SVG names no font that every system has")
+	if got := textWidth(textFont, "一致"); math.Abs(float64(got-2*textFont.Size)) > 0.1 {
+		t.Errorf("two Chinese characters are %v points wide", got)
 	}
 }

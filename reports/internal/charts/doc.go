@@ -1,8 +1,8 @@
-// Package charts draws panels of lines and points as SVG, using gonum/plot. Equal panels give equal
+// Package charts draws lines, points and bars as SVG, using gonum/plot. Equal charts give equal
 // bytes.
 //
-// Points that are not finite, or not positive on a logarithmic axis, are omitted. Text is set in
-// Liberation Sans, or in Arial or Helvetica, which have the same metrics. Series differ in dashes
-// and marker shapes as well as in color, and the palette extends that of Okabe and Ito for
-// color-blind readers.
+// Every chart has the same width, at which its text is still legible on a phone, and a legend that
+// is made from its data. Lines differ in dashes and markers, and bars in their hatching, as well as
+// in color. The palette extends that of Okabe and Ito for color-blind readers. Text is set in
+// Liberation Sans, or in Arial or Helvetica, and has room for a wider font.
 package charts

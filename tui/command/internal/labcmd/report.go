@@ -220,13 +220,26 @@ func prepareReportFolder(folder string) (undo func(), err error) {
 }
 
 // printTradeoffs prints the summary of a report: what each compared configuration sacrificed under
-// faults, such as consistency or availability. It then prints any results that point to a bug in
-// quorumlab, and the scenario's expected results that were not checked.
+// faults, such as consistency or availability. Commit protocols are a group of their own. It then
+// prints any results that point to a bug in quorumlab, and the scenario's expected results that were
+// not checked.
 func (l *lab) printTradeoffs(report *reports.Report) {
-	for i := range report.Rows {
-		row := &report.Rows[i]
-		cli.PrintParagraph(l.Out, l.Paint.Strong(l.Text(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Text(row.Tradeoff))
+	stores := slices.DeleteFunc(slices.Clone(report.Rows), func(row reports.RowReport) bool { return row.IsCommitProtocol })
+	commit := slices.DeleteFunc(slices.Clone(report.Rows), func(row reports.RowReport) bool { return !row.IsCommitProtocol })
+	printGroup := func(heading i18n.Message, rows []reports.RowReport) {
+		hasHeading := len(stores) > 0 && len(commit) > 0
+		if hasHeading {
+			fmt.Fprintln(l.Out, l.Text(i18n.New("report.term", "Term", heading)))
+		}
+		for _, row := range rows {
+			cli.PrintParagraph(l.Out, l.Paint.Strong(l.Text(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Text(row.Tradeoff))
+		}
+		if hasHeading {
+			fmt.Fprintln(l.Out)
+		}
 	}
+	printGroup(i18n.New("report.column.stores"), stores)
+	printGroup(i18n.New("report.column.commit"), commit)
 	for _, bug := range report.Bugs {
 		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", l.Text(bug))
 	}

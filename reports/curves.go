@@ -1,0 +1,244 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/protocols/i18n"
+	"quorumlab/reports/internal/charts"
+)
+
+// plottedSamples returns the measurements of a row's main phase, one for each seed. row must be an
+// element of r.Rows.
+func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
+	for i := range r.Rows {
+		if &r.Rows[i] == row {
+			return m.rows[i].samples[slices.Index(m.rows[i].Phases, row.mainPhase().Name)]
+		}
+	}
+	return nil
+}
+
+// timePanel returns a panel with time on its horizontal axis, in which the faults of the given run
+// are shaded.
+func (r *Report) timePanel(row *RowReport, run *sample, series []charts.Series) charts.Panel {
+	panel := charts.Panel{Title: r.translate(row.shortName()), Series: series}
+	for _, f := range run.faults {
+		panel.Bands = append(panel.Bands, charts.Band{From: f.From.Seconds(), To: f.To.Seconds()})
+	}
+	return panel
+}
+
+// bandName returns the name of the shaded periods in the legend of a plot over time.
+func (r *Report) bandName() string {
+	if r.isComparison() {
+		return r.legend("partition")[0]
+	}
+	return r.legend("fault")[0]
+}
+
+// availabilityPlot returns the plot of the share of answered requests in each second, with a panel
+// for each row that had more than a few. It returns nil if every request was answered.
+func (m *Measurements) availabilityPlot(r *Report, rows []*RowReport) *plot {
+	chart := &charts.Lines{X: r.axis("time"), Y: r.percentAxis("answered"), BandName: r.bandName()}
+	var outages []rowValue
+	for _, row := range rows {
+		samples := m.plottedSamples(r, row)
+		var all []charts.Series
+		isOutage := map[int]bool{} // The key is a second of the run.
+		for _, side := range sumTimelines(samples) {
+			series := charts.Series{Name: r.translate(i18n.New("report.legend.side", "Side", sideName(side.Side)))}
+			for second, share := range side.Shares {
+				if ratio, ok := share.Ratio(); ok {
+					series.Points = append(series.Points, charts.Point{X: float64(second) + 0.5, Y: 100 * ratio})
+					if ratio < minAvailability {
+						isOutage[second] = true
+					}
+				}
+			}
+			all = append(all, series)
+		}
+		if all != nil && len(samples[0].ops) >= plottedOperationsMin {
+			chart.Panels, outages = append(chart.Panels, r.timePanel(row, &samples[0], all)), append(outages, rowValue{row, float64(len(isOutage))})
+		}
+	}
+	if !slices.ContainsFunc(chart.Panels, hasLoss) {
+		return nil
+	}
+	return &plot{describeOutages(outages), i18n.New("report.plot.availability.caption", "Percent", formatPercent(minAvailability)), "availability.svg", chart}
+}
+
+// hasLoss reports whether a line in a panel of the plot of availability falls below 100%.
+func hasLoss(panel charts.Panel) bool {
+	return slices.ContainsFunc(panel.Series, func(s charts.Series) bool {
+		return slices.ContainsFunc(s.Points, func(at charts.Point) bool { return at.Y < 100 })
+	})
+}
+
+// describeOutages returns the finding of the plot of availability, given for each row the number of
+// seconds in which some clients had no service.
+func describeOutages(outages []rowValue) i18n.Message {
+	affected := slices.DeleteFunc(slices.Clone(outages), func(v rowValue) bool { return v.value == 0 })
+	if len(affected) == 0 {
+		return i18n.New("report.plot.availability.no-outage")
+	}
+	longest := slices.MaxFunc(affected, compareValues)
+	if len(affected) == 1 {
+		return i18n.New("report.plot.availability.one-outage", "Row", longest.row.shortName(), "Seconds", formatNumber(longest.value))
+	}
+	return i18n.New("report.plot.availability.outages", "Part", len(affected), "Total", len(outages), "Seconds", formatNumber(longest.value))
+}
+
+// sumTimelines adds up, over several runs, the availability of each group of clients in each second.
+// The groups are in the order of standardSides, after those that a scenario names itself.
+func sumTimelines(samples []sample) (sums []measure.SideTimeline) {
+	for i := range samples {
+		for _, t := range samples[i].timeline {
+			sum := findOrAppend(&sums, func(sum *measure.SideTimeline) bool { return sum.Side == t.Side }, measure.SideTimeline{Side: t.Side})
+			for second, share := range t.Shares {
+				if second == len(sum.Shares) {
+					sum.Shares = append(sum.Shares, measure.Share{})
+				}
+				sum.Shares[second].Add(share)
+			}
+		}
+	}
+	slices.SortFunc(sums, func(a, b measure.SideTimeline) int {
+		return cmp.Or(slices.Index(standardSides, a.Side)-slices.Index(standardSides, b.Side), cmp.Compare(a.Side, b.Side))
+	})
+	return sums
+}
+
+const (
+	// plottedOperationsMin is the least number of operations in which a plot can show a pattern.
+	plottedOperationsMin = 20
+	// plottedMillisMin is the shortest duration on a logarithmic axis, which cannot show zero.
+	plottedMillisMin = 0.1
+)
+
+// latencyPlot returns the plot of the latency and the outcome of each operation in the first run of
+// each row. It returns nil if there are only a few operations, or if they have no times.
+func (m *Measurements) latencyPlot(r *Report, rows []*RowReport) *plot {
+	chart := &charts.Lines{X: r.axis("time"), Y: r.logAxis("latency"), BandName: r.bandName()}
+	var slowest []rowValue
+	operationsMax := 0
+	for _, row := range rows {
+		run := &m.plottedSamples(r, row)[0]
+		var all []charts.Series
+		var latencies []float64
+		for i, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
+			series := charts.Series{Name: r.legend("ok", "fail", "info")[i], IsScatter: true}
+			for _, op := range run.ops {
+				if op.Started && op.Return != history.Never && op.Outcome == outcome && op.Error != measure.Unsupported {
+					latency := toMillis(op.Return - op.Intended)
+					series.Points = append(series.Points, charts.Point{X: float64(op.Intended) / 1e9, Y: max(latency, plottedMillisMin)})
+					latencies = append(latencies, latency)
+				}
+			}
+			all = append(all, series)
+		}
+		if run.timeline != nil && latencies != nil {
+			chart.Panels, slowest = append(chart.Panels, r.timePanel(row, run, all)), append(slowest, rowValue{row, slices.Max(latencies)})
+			operationsMax = max(operationsMax, len(latencies))
+		}
+	}
+	if operationsMax < plottedOperationsMin {
+		return nil
+	}
+	title := i18n.New("report.plot.latency.title", "Range", describeRange(slowest, describeMillis))
+	return &plot{title, i18n.New("report.plot.latency.caption"), "latency.svg", chart}
+}
+
+// stalenessPlot returns the plot of the cumulative distribution of the age of stale reads, with a
+// line for each row that had such reads. It returns nil if there are too few for a distribution.
+func (m *Measurements) stalenessPlot(r *Report, rows []*RowReport) *plot {
+	var panel charts.Panel
+	var oldest []rowValue
+	readsMax := 0
+	for _, row := range rows {
+		var ages []int64
+		for _, s := range m.plottedSamples(r, row) {
+			for _, read := range s.reads {
+				if read.K > 0 && read.Age > 0 {
+					ages = append(ages, read.Age)
+				}
+			}
+		}
+		if len(ages) == 0 {
+			continue
+		}
+		slices.Sort(ages)
+		series := charts.Series{Name: r.translate(row.shortName())}
+		for percent := range 101 {
+			age, _ := measure.Percentile(ages, 10*percent)
+			series.Points = append(series.Points, charts.Point{X: float64(age) / 1e9, Y: float64(percent)})
+		}
+		panel.Series, oldest = append(panel.Series, series), append(oldest, rowValue{row, toMillis(slices.Max(ages))})
+		readsMax = max(readsMax, len(ages))
+	}
+	if readsMax < plottedOperationsMin {
+		return nil
+	}
+	chart := &charts.Lines{X: r.axis("age"), Y: r.percentAxis("stale-reads"), Panels: []charts.Panel{panel}}
+	caption := i18n.New("report.plot.staleness.caption")
+	if r.isComparison() {
+		caption = i18n.Sentences(i18n.New("report.plot.staleness.partition"), caption)
+	}
+	return &plot{i18n.New("report.plot.staleness.title", "Range", describeRange(oldest, describeMillis)), caption, "staleness.svg", chart}
+}
+
+// visibilityPlot returns the plot of the probability that a read sees a write, by the time since the
+// write was acknowledged. The rows whose reads all saw it share one line. It returns nil if that is
+// true of all rows.
+func (r *Report) visibilityPlot(rows []*RowReport) *plot {
+	var panel charts.Panel
+	var misses []rowValue
+	var flawless []*RowReport
+	for _, row := range rows {
+		if len(row.Visibility) == 0 {
+			continue
+		}
+		if !slices.ContainsFunc(row.Visibility, func(b VisibilityBucket) bool { return b.Fresh < b.Reads }) {
+			flawless = append(flawless, row)
+			continue
+		}
+		panel.Series = append(panel.Series, visibilitySeries(r.translate(row.shortName()), row.Visibility))
+		if first := row.Visibility[0]; first.Fresh < first.Reads {
+			misses = append(misses, rowValue{row, 1 - float64(first.Fresh)/float64(first.Reads)})
+		}
+	}
+	if panel.Series == nil {
+		return nil
+	}
+	if flawless != nil {
+		name := flawless[0].shortName()
+		if len(flawless) > 1 {
+			name = i18n.New("report.legend.others", "Count", len(flawless))
+		}
+		series := visibilitySeries(r.translate(name), flawless[0].Visibility)
+		series.ErrorBars = nil
+		panel.Series = append(panel.Series, series)
+	}
+	title := i18n.New("report.plot.visibility.late-misses")
+	if misses != nil {
+		worst := slices.MaxFunc(misses, compareValues)
+		title = i18n.New("report.plot.visibility.title", "Row", worst.row.shortName(), "Percent", formatWholePercent(worst.value), "Millis", visibilityIntervalMillis)
+	}
+	chart := &charts.Lines{X: r.axis("since-acknowledgement"), Y: r.percentAxis("fresh"), Panels: []charts.Panel{panel}}
+	return &plot{title, i18n.New("report.plot.visibility.caption", "Millis", visibilityIntervalMillis), "visibility.svg", chart}
+}
+
+// visibilitySeries returns a line with a point, and its confidence interval, in the middle of each
+// bucket.
+func visibilitySeries(name string, buckets []VisibilityBucket) charts.Series {
+	series := charts.Series{Name: name}
+	for _, b := range buckets {
+		x := (b.FromMillis + b.ToMillis) / 2
+		low, high := b.confidenceInterval()
+		series.Points = append(series.Points, charts.Point{X: x, Y: 100 * float64(b.Fresh) / float64(b.Reads)})
+		series.ErrorBars = append(series.ErrorBars, charts.ErrorBar{X: x, Low: 100 * low, High: 100 * high})
+	}
+	return series
+}

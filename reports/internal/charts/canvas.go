@@ -1,0 +1,179 @@
+package charts
+
+import (
+	"image/color"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"gonum.org/v1/plot"
+	"gonum.org/v1/plot/font"
+	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
+	"gonum.org/v1/plot/vg/vgsvg"
+)
+
+// Chart is a picture with a legend and labelled axes. It is either Lines or Bars.
+type Chart interface {
+	// Draw returns the chart as SVG. The title is drawn above it, unless the title is "".
+	Draw(title string) []byte
+}
+
+// These constants give the layout that all charts share, in points.
+const (
+	chartWidth vg.Length = 520
+	margin     vg.Length = 4
+	lineHeight vg.Length = 18
+	// symbolWidth is the width of the sample of a line or a bar in a legend.
+	symbolWidth vg.Length = 24
+)
+
+// These are the fonts of a chart. The weight 3 is bold.
+var (
+	textFont    = font.Font{Typeface: "Liberation", Variant: "Sans", Size: 12.5}
+	tickFont    = font.Font{Typeface: "Liberation", Variant: "Sans", Size: 11.5}
+	headingFont = font.Font{Typeface: "Liberation", Variant: "Sans", Size: 12.5, Weight: 3}
+	titleFont   = font.Font{Typeface: "Liberation", Variant: "Sans", Size: 15, Weight: 3}
+)
+
+// These are the colors of a chart's data. All are visible on white and on black.
+var (
+	blue       = color.RGBA{0x00, 0x72, 0xB2, 255}
+	vermilion  = color.RGBA{0xD5, 0x5E, 0x00, 255}
+	gray       = color.RGBA{0x80, 0x80, 0x80, 255}
+	shadeColor = color.NRGBA{0x80, 0x80, 0x80, 0x38}
+	palette    = []color.Color{
+		blue, vermilion,
+		color.RGBA{0x00, 0x9E, 0x73, 255},
+		color.RGBA{0xCC, 0x79, 0xA7, 255},
+		color.RGBA{0xE6, 0x9F, 0x00, 255},
+		color.RGBA{0x56, 0xB4, 0xE9, 255},
+		color.RGBA{0x94, 0x67, 0xBD, 255},
+	}
+)
+
+// firstWideRune is the first character of the Unicode blocks for Chinese, whose characters are
+// square.
+const firstWideRune = 0x2E80
+
+// fallbackFontFactor is how much wider than Liberation Sans the font may be that a viewer uses in its
+// place. DejaVu Sans, the default on many Linux systems, is among the widest.
+const fallbackFontFactor = 1.16
+
+// textWidth returns the width to reserve for a line of text.
+func textWidth(f font.Font, text string) (width vg.Length) {
+	narrow := strings.Map(func(r rune) rune {
+		if r < firstWideRune {
+			return r
+		}
+		width += f.Size
+		return -1
+	}, text)
+	face := plot.DefaultTextHandler.Cache().Lookup(f, f.Size)
+	return width + fallbackFontFactor*face.Width(narrow)
+}
+
+// shorten returns the text, with an ellipsis in place of its end if it is wider than widthMax.
+func shorten(f font.Font, text string, widthMax vg.Length) string {
+	if textWidth(f, text) <= widthMax {
+		return text
+	}
+	for text != "" && textWidth(f, text+"…") > widthMax {
+		_, size := utf8.DecodeLastRuneInString(text)
+		text = text[:len(text)-size]
+	}
+	return text + "…"
+}
+
+// unbreakable matches a piece of text within which no line may end: a word or a Chinese character,
+// with the punctuation and the spaces after it.
+var unbreakable = regexp.MustCompile(`(?:[^\s\p{Han}]+|\p{Han})[，。；：、）]*\s*`)
+
+// wrap breaks a text into lines that fit the width of a chart.
+func wrap(f font.Font, text string) (lines []string) {
+	for _, piece := range unbreakable.FindAllString(text, -1) {
+		if last := len(lines) - 1; last >= 0 && textWidth(f, lines[last]+piece) <= chartWidth-6*margin {
+			lines[last] += piece
+		} else {
+			lines = append(lines, piece)
+		}
+	}
+	return lines
+}
+
+// legendEntry is a name in a chart's legend, with the function that draws its sample in a box.
+type legendEntry struct {
+	name       string
+	drawSymbol func(box draw.Canvas)
+}
+
+// layOutLegend returns the left end of each entry and the number of its line, from 0.
+func layOutLegend(entries []legendEntry) (lefts []vg.Length, lines []int) {
+	x, line := margin, 0
+	for _, entry := range entries {
+		width := symbolWidth + margin + textWidth(textFont, entry.name)
+		if x > margin && x+width > chartWidth {
+			x, line = margin, line+1
+		}
+		lefts, lines, x = append(lefts, x), append(lines, line), x+width+2*margin
+	}
+	return lefts, lines
+}
+
+// drawChart returns an SVG image with a title and a legend. Below them, drawBody fills an area of
+// the given height.
+func drawChart(title string, legend []legendEntry, bodyHeight vg.Length, drawBody func(draw.Canvas)) []byte {
+	titleLines := wrap(titleFont, title)
+	lefts, lines := layOutLegend(legend)
+	legendTop := bodyHeight + margin
+	if len(lines) > 0 {
+		legendTop += lineHeight * vg.Length(lines[len(lines)-1]+1)
+	}
+	height := legendTop + (lineHeight+margin)*vg.Length(len(titleLines))
+	svg := vgsvg.New(chartWidth, height)
+	c := draw.New(svg)
+	c.SetColor(color.White)
+	c.Fill(c.Rectangle.Path())
+	for i, line := range titleLines {
+		drawText(c, titleFont, margin, height-lineHeight*vg.Length(i+1)+margin, alignLeft, line)
+	}
+	for i, entry := range legend {
+		y := legendTop - lineHeight*(vg.Length(lines[i])+0.5)
+		entry.drawSymbol(area(c, lefts[i], y-6, symbolWidth, 12))
+		drawText(c, textFont, lefts[i]+symbolWidth+margin, y, alignLeft, shorten(textFont, entry.name, chartWidth-symbolWidth-3*margin))
+	}
+	drawBody(area(c, 0, 0, chartWidth, bodyHeight))
+	var out strings.Builder
+	svg.WriteTo(&out) // Writing to memory cannot fail.
+	return []byte(svgRewriter.Replace(out.String()))
+}
+
+// area returns the rectangular part of a canvas that has the given lower left corner and size.
+func area(c draw.Canvas, left, bottom, width, height vg.Length) draw.Canvas {
+	c.Rectangle = vg.Rectangle{Min: vg.Point{X: left, Y: bottom}, Max: vg.Point{X: left + width, Y: bottom + height}}
+	return c
+}
+
+// alignment says which part of a text lies at the point at which it is drawn. Only the viewer knows
+// the exact width of a text, but gonum cannot write SVG's attribute text-anchor. An alignment is
+// therefore a private-use character that precedes the text until svgRewriter replaces it.
+type alignment string
+
+// These are the alignments of a text.
+const alignLeft, alignCenter, alignRight alignment = "", "\uE000", "\uE001"
+
+// svgRewriter adds to gonum's SVG the alignment of texts, and fonts that every system has.
+var svgRewriter = strings.NewReplacer(
+	">"+string(alignCenter), ` text-anchor="middle">`,
+	">"+string(alignRight), ` text-anchor="end">`,
+	"Liberation Sans", "Liberation Sans,Arial,Helvetica,sans-serif",
+)
+
+// drawText draws one line of text whose middle is at the height y.
+func drawText(c draw.Canvas, f font.Font, x, y vg.Length, align alignment, text string) {
+	if text == "" {
+		return
+	}
+	c.SetColor(color.Black)
+	c.FillString(plot.DefaultTextHandler.Cache().Lookup(f, f.Size), vg.Point{X: x, Y: y - 0.35*f.Size}, string(align)+text)
+}

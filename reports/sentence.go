@@ -1,0 +1,148 @@
+package reports
+
+import (
+	"slices"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// describeTradeoff returns one sentence that says what a protocol configuration gave up, according
+// to its results in row: consistency, isolation, availability or progress. If it gave up nothing,
+// or the runs do not show what, the sentence says so.
+func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
+	losses := slices.Concat(row.describeLostConsistency(), row.describeLostIsolation())
+	if !r.Recorded {
+		losses = append(losses, row.describeLostAvailability()...)
+	}
+	if d := row.inDoubt(row.mainPhase().Name); !row.isInComparison() && d.Longest.medianOrZero() >= float64(checker.LongInDoubt.Milliseconds()) {
+		losses = append(losses, i18n.New("report.loss.progress", "Seconds", formatSeconds(d.Longest.Median)))
+	}
+	switch v := row.linearizability(); {
+	case len(losses) > 0:
+		return i18n.New("report.tradeoff.gave-up", "Losses", i18n.And(losses...), "Remark", row.describeRecovery())
+	case !row.HasEvidence():
+		return i18n.New("report.tradeoff.no-requests")
+	case v.Runs > 0 && v.Status == verdict.Unknown:
+		return i18n.New("report.tradeoff.undecided")
+	case v.Runs > 0 && r.Recorded:
+		return i18n.New("report.tradeoff.linearizable")
+	}
+	return i18n.New("report.tradeoff.nothing")
+}
+
+// describeLostConsistency returns a phrase about this configuration's stale reads and lost writes,
+// or nil if linearizability was not violated.
+func (r *RowReport) describeLostConsistency() []i18n.Message {
+	if r.linearizability().Status != verdict.Violated {
+		return nil
+	}
+	var evidence []i18n.Message
+	if reads := r.service("", history.Read); reads.anomalies > 0 {
+		percent := percentCell(reads.anomalies, reads.Answered)
+		if r.partitionPhase() != nil {
+			evidence = append(evidence, i18n.New("report.evidence.stale-in-partition", "Percent", percent))
+		} else {
+			evidence = append(evidence, i18n.New("report.evidence.stale", "Percent", percent))
+		}
+	}
+	isInspected := !slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return p.LostWrites.InspectedRuns == 0 })
+	if lost := r.lostWrites(); lost > 0 && isInspected {
+		evidence = append(evidence, i18n.New("report.evidence.lost", "Count", lost))
+	} else if lost > 0 { // The nodes may still hold these writes.
+		evidence = append(evidence, i18n.New("report.evidence.missing", "Count", lost))
+	}
+	if evidence == nil {
+		evidence = append(evidence, i18n.New("report.evidence.not-linearizable"))
+	}
+	if r.violationsWithoutFaults() != nil {
+		return []i18n.Message{i18n.New("report.loss.consistency-always", "Evidence", i18n.List(evidence...))}
+	}
+	return []i18n.Message{i18n.New("report.loss.consistency", "Evidence", i18n.List(evidence...))}
+}
+
+// describeLostIsolation returns a phrase that names the weakest violated isolation level, or nil if
+// none was violated. The built-in comparison leaves it out for a store that is not linearizable,
+// because both follow from the same stale reads and lost writes.
+func (r *RowReport) describeLostIsolation() []i18n.Message {
+	if r.isInComparison() && r.linearizability().Status == verdict.Violated {
+		return nil
+	}
+	for _, level := range history.Levels() {
+		if v := r.findVerdict(level.Name); v != nil && v.Status == verdict.Violated {
+			return []i18n.Message{i18n.New("report.loss.isolation", "Level", modelName(level.Name))}
+		}
+	}
+	return nil
+}
+
+// describeLostAvailability returns a phrase about the groups of clients whose requests were not all
+// answered in time, or nil if there is none. The built-in comparison names only the sides that were
+// not available by the threshold of PACELC, because any failover costs a few requests.
+func (r *RowReport) describeLostAvailability() []i18n.Message {
+	var sides []string
+	var places []i18n.Message
+	for _, side := range r.mainPhase().Sides {
+		if side.Total.Answered == side.Total.Total || r.isInComparison() && r.isAvailableOn(side.Side) {
+			continue
+		}
+		place := i18n.New("report.custom-place", "Side", side.Side)
+		if slices.Contains(standardSides, side.Side) {
+			place = i18n.New("report.place." + side.Side)
+		}
+		sides = append(sides, side.Side)
+		places = append(places, i18n.New("report.place-with-service", "Place", place, "Service", r.describeService(side.Side)))
+	}
+	if r.isInComparison() && len(sides) == 2 {
+		places = []i18n.Message{i18n.New("report.place-with-service", "Place", i18n.New("report.place.both"), "Service", r.describeService(""))}
+	}
+	if places == nil {
+		return nil
+	}
+	return []i18n.Message{i18n.New("report.loss.availability", "Places", i18n.And(places...))}
+}
+
+// isAvailableOn reports whether the named group of clients had the service that the overview measures:
+// at least 80% of each of its kinds of operation were answered in time.
+func (r *RowReport) isAvailableOn(side string) bool {
+	return !slices.ContainsFunc(r.overviewKinds(), func(kind history.Kind) bool {
+		ratio, ok := r.service(side, kind).Ratio()
+		return ok && ratio < minAvailability
+	})
+}
+
+// describeService says in a few words how many requests were answered in time on the named side, or
+// on all sides if side is "".
+func (r *RowReport) describeService(side string) i18n.Message {
+	all, reads, writes := r.service(side, r.overviewKinds()...), r.service(side, history.Read), r.service(side, history.Write)
+	switch {
+	case slices.Equal(r.overviewKinds(), []history.Kind{history.Transfer}):
+		return i18n.New("report.service.transfers", "Percent", percentCell(all.Answered, all.Total))
+	case all.Answered == 0:
+		return i18n.New("report.service.none")
+	case writes.Total > 0 && writes.Answered == 0 && reads.Answered == all.Answered:
+		return i18n.New("report.service.only-reads", "Percent", percentCell(reads.Answered, reads.Total))
+	}
+	return i18n.New("report.service.some", "Percent", percentCell(all.Answered, all.Total))
+}
+
+// describeRecovery returns a clause on how this configuration coped with losing its leader or
+// coordinator in the built-in comparison. It returns the zero Message if there is nothing to add.
+func (r *RowReport) describeRecovery() i18n.Message {
+	if !r.isInComparison() {
+		return i18n.Message{}
+	}
+	if longest := r.inDoubt(phaseCrash).Longest; longest != nil {
+		if longest.Median >= blockedMillis {
+			return i18n.New("report.remark.blocked", "Seconds", formatSeconds(longest.Median))
+		}
+		return i18n.New("report.remark.not-blocked", "Seconds", formatSeconds(longest.Median))
+	}
+	p := r.partitionPhase()
+	if p == nil || p.Failover == nil || r.FaultTarget != leaderRole || !r.isAvailableOn(sideMajority) || r.isAvailableOn(sideMinority) {
+		return i18n.Message{}
+	}
+	return i18n.New("report.remark.failover", "Seconds", formatSeconds(p.Failover.Median))
+}
