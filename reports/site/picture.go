@@ -25,8 +25,20 @@ type Picture struct {
 	Messages []Message
 	// Cut lists the directed links that are cut.
 	Cut []network.Pair
+	// Legend explains the cells of the logs.
+	Legend LogLegend
 	// Variables holds the name and the value of each variable of a model without nodes.
 	Variables [][2]string
+}
+
+// LogLegend holds the words with which the paper of a protocol describes the entries of a log.
+type LogLegend struct {
+	// Committed describes a committed entry, such as "chosen" in Paxos.
+	Committed string
+	// Uncommitted describes any other entry, such as "accepted" in Paxos.
+	Uncommitted string
+	// Term is what an entry's colour stands for, such as "ballot" in Paxos.
+	Term string
 }
 
 // Node is one node in the web page's picture.
@@ -132,12 +144,12 @@ func endpointKey(e stepper.Endpoint) string {
 // the message that has just arrived, so that a caption can refer to it.
 func (b *viewBuilder) picture(withArrivals bool) Picture {
 	scene, t := b.controller.Scene(), b.controller.Tree
-	p := Picture{Step: scene.Step, Cut: scene.Cut}
-	for i := range scene.Nodes {
-		p.Nodes = append(p.Nodes, b.node(&scene.Nodes[i]))
+	p := Picture{Step: scene.Step, Cut: scene.Cut, Legend: b.logLegend()}
+	for _, node := range b.startedNodes(scene) {
+		p.Nodes = append(p.Nodes, b.node(&node))
 	}
 	for _, c := range scene.Clients {
-		if b.playground.Protocol != "" && t.World().Clients[c.ID-1].Next == 0 { // The playground has a client ready at every node.
+		if t.IsSimulated() && len(t.World().Clients[c.ID-1].Script) == 0 { // This client never does anything.
 			continue
 		}
 		p.Clients = append(p.Clients, Client{
@@ -159,6 +171,30 @@ func (b *viewBuilder) picture(withArrivals bool) Picture {
 		}
 	}
 	return p
+}
+
+// startedNodes returns the nodes of a scene. The first steps of a simulated run only start its nodes, so
+// until these steps are over, it returns the nodes as they are afterwards, with their roles and values.
+func (b *viewBuilder) startedNodes(scene *stepper.Scene) []stepper.SceneNode {
+	t, started := b.controller.Tree, 0
+	for t.IsSimulated() && started < min(len(scene.Nodes), t.StepCount()) && t.Branch().Outline(started+1).Kind == stepper.StepStart {
+		started++
+	}
+	if scene.Step >= started {
+		return scene.Nodes
+	}
+	later := t.CloneCurrent()
+	later.GoToStep(started)
+	return later.Scene().Nodes
+}
+
+// logLegend returns the legend for the logs of the current protocol. The catalogue has Raft's words, and
+// other words for the protocols that need them.
+func (b *viewBuilder) logLegend() LogLegend {
+	word := func(id string) string {
+		return b.render(i18n.Lookup(id+"."+b.controller.Tree.World().Setup().Protocol.Name, b.render(i18n.New(id))))
+	}
+	return LogLegend{word("page.log.committed"), word("page.log.uncommitted"), word("page.log.term")}
 }
 
 // node converts a node of a scene to the web page's form.

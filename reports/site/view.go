@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"slices"
 
 	"quorumlab/protocols/i18n"
@@ -150,8 +151,12 @@ func (b *viewBuilder) view() *View {
 	if b.detail != noDetails {
 		v.Details = b.details()
 	}
-	for i := len(t.Runs()); i < len(v.Branches); i++ {
-		v.Branches[i].Label = "↳ " + v.Branches[i].Label
+	for i := range v.Branches {
+		if i < len(t.Runs()) {
+			v.Branches[i].Label = cmp.Or(t.Scenario.Runs[i].Title, v.Branches[i].Label)
+		} else {
+			v.Branches[i].Label = "↳ " + v.Branches[i].Label
+		}
 	}
 	for _, landmark := range t.Landmarks() {
 		v.Landmarks = append(v.Landmarks, Symbol{landmark.Step, string(landmark.Glyph), b.render(landmark.Meaning)})

@@ -2,6 +2,7 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -62,7 +63,7 @@ func (b *browser) goTo(fragment string) {
 		history.replaceState(null, "", "#elsewhere");
 		location.hash = "`+fragment+`";
 	});
-	await player.queue;
+	while (player.mode === "busy") await new Promise(requestAnimationFrame);
 	await pause();`)
 }
 
@@ -71,6 +72,12 @@ func (b *browser) clickAndWait(selector string) {
 	b.t.Helper()
 	b.click(selector)
 	b.waitForRest()
+}
+
+// setSpeed moves the speed slider, so that animations run 2 to the power of exponent times as fast.
+func (b *browser) setSpeed(exponent int) {
+	b.t.Helper()
+	ask[any](b, fmt.Sprintf(`byId("speed").value = %d; drawSpeed(); return null`, exponent))
 }
 
 // expect fails the test unless a JavaScript expression is true.
@@ -110,14 +117,14 @@ func showsPictureBeforeSimulator(b *browser, folder string) {
 func playsLessonByClicks(b *browser) {
 	b.click(`#course a[href*="=paxos-second-proposer&"]`)
 	b.waitFor(`document.body.dataset.page === "stage"`)
-	ask[any](b, `byId("speed").value = 3; return null`)
+	b.setSpeed(3)
 	b.expect(`document.querySelector("#caption .about")`)
 	questions, sawPromise := 0, false
 	for clicks := 0; !ask[bool](b, "return view.IsFinished"); clicks++ {
 		if b.clickAndWait("#next"); clicks > 30 {
 			b.t.Fatalf("Next does not lead to the end: %s", b.text("#caption"))
 		}
-		sawPromise = sawPromise || regexp.MustCompile(`Promise\s+2\.3, accepted\s+x=A`).MatchString(b.text("#messages"))
+		sawPromise = sawPromise || regexp.MustCompile(`Promise\s+2\.3,?\s+accepted\s+x=A`).MatchString(b.text("#messages"))
 		if !ask[bool](b, "return view.Narration.AwaitsPrediction") {
 			continue
 		}
@@ -191,6 +198,7 @@ func worksByKeyboard(b *browser) {
 func worksAsPlayground(b *browser) {
 	const committed = `[...document.querySelectorAll(".cell.committed .text")].filter((e) => e.textContent === "x=A").length`
 	b.goTo("")
+	b.setSpeed(3)
 	b.click(`#playgrounds a[href*="=zab&"]`)
 	b.waitFor(`view?.Link.protocol === "zab"`)
 	b.click(`#size option[value="5"]`)
@@ -210,7 +218,7 @@ func worksAsPlayground(b *browser) {
 // so the best of several seconds counts.
 func holdsFrameRate(b *browser) {
 	b.goTo("protocol=raft&nodes=5&seed=1")
-	ask[any](b, `byId("speed").value = 0; return null`)
+	b.setSpeed(0)
 	b.click("#routine")
 	rate := await[float64](b, `
 		const nextFrame = () => new Promise(requestAnimationFrame);
@@ -290,7 +298,7 @@ func honoursReducedMotion(b *browser) {
 		}
 		return ask[int](b, "return animations")
 	}
-	ask[any](b, `byId("speed").value = 3; return null`)
+	b.setSpeed(3)
 	usual := animations()
 	b.devtools("Emulation.setEmulatedMedia", map[string]any{"features": []any{map[string]any{"name": "prefers-reduced-motion", "value": "reduce"}}})
 	if reduced := animations(); usual == 0 || reduced != 0 {

@@ -8,8 +8,9 @@ const recording = pageData.Recording;
 // compressed and in base64. It answers that message, and every request after it, in order.
 function serveRequests() {
   const start = async (base64) => {
-    const compressed = await fetch("data:application/gzip;base64," + base64);
-    const program = new Response(compressed.body.pipeThrough(new DecompressionStream("gzip")));
+    const text = atob(base64), compressed = new Uint8Array(text.length);
+    for (let i = 0; i < text.length; i++) compressed[i] = text.charCodeAt(i);
+    const program = new Response(new Blob([compressed]).stream().pipeThrough(new DecompressionStream("gzip")));
     const runtime = new Go();
     runtime.run((await WebAssembly.instantiate(await program.arrayBuffer(), runtime.importObject)).instance);
     return "{}";

@@ -34,26 +34,28 @@ function cheapest(candidates, costOf) {
 // pairsOf returns every unordered pair of the items.
 const pairsOf = (items) => items.flatMap((a, i) => items.slice(i + 1).map((b) => [a, b]));
 
+// ringNodes returns the nodes of a picture that get a card in the ring. The others are drawn as tiles.
+const ringNodes = (p) => p.Nodes.filter((n) => p.Nodes.length <= maxRingNodes || !n.IsApplication).slice(0, maxRingNodes);
+
 // layOut returns the layout of a picture's nodes and clients in an area of the given size: the font
 // size, a box for each key, and the keys of the nodes in the ring. A node's card has room for
 // facts.count facts of up to facts.width times the font size.
 function layOut(picture, width, height, facts) {
-  const servers = picture.Nodes.filter((n) => !n.IsApplication);
-  const ring = (picture.Nodes.length <= maxRingNodes ? picture.Nodes : servers).slice(0, 2 * maxRingNodes);
+  const ring = ringNodes(picture);
   const clients = picture.Clients.length <= maxClientCards ? picture.Clients : [];
   const tiles = [...picture.Nodes, ...picture.Clients].filter((item) => !ring.includes(item) && !clients.includes(item));
   const boxes = new Map();
   const ringHeight = height - placeTiles(boxes, tiles, width, height);
 
   const isNarrow = width < 520;
-  const card = { w: clamp(0.8 * facts.width + 1, isNarrow ? 6.2 : 7.4, 11), h: (isNarrow ? 3.9 : 4.5) + 1.15 * facts.count };
-  const client = { w: isNarrow ? 5.8 : 7, h: 2.7 };
+  const card = { w: clamp(0.8 * facts.width + 1, isNarrow ? 6.2 : 7.4, 11), h: (isNarrow ? 4.15 : 4.5) + 1.15 * facts.count };
+  const client = { w: isNarrow ? 6 : 7.4, h: 2.7 };
   const area = ring.length * card.w * card.h + clients.length * client.w * client.h;
-  const fontSize = clamp(Math.sqrt(0.17 * width * ringHeight / area), minFontSize, Math.max(minFontSize, Math.min(ringHeight / 19, width / (isNarrow ? 28 : 38))));
+  const fontSize = clamp(Math.sqrt(0.18 * width * ringHeight / area), minFontSize, Math.max(minFontSize, Math.min(ringHeight / 19, width / (isNarrow ? 28 : 38))));
   const scaled = (size) => ({ w: size.w * fontSize, h: size.h * fontSize });
 
-  // Clients need room beside a ring, or below a pair of nodes.
-  const sideMargin = clients.length && ring.length > 2 && !isNarrow ? 3 * fontSize : 0;
+  // A few clients fit into the corners. More need room beside the ring, and those of a pair go below it.
+  const sideMargin = clients.length > 2 && ring.length > 3 && !isNarrow ? 3 * fontSize : 0;
   placeRing(boxes, ring, scaled(card), width, clients.length && ring.length <= 2 ? 0.62 * ringHeight : ringHeight, sideMargin);
   for (const c of clients) placeClient(boxes, c, scaled(client), ring, width, ringHeight);
   return { width, height, fontSize, factLines: facts.count, boxes, ring: ring.map((n) => n.Key) };
@@ -110,13 +112,14 @@ function placeClient(boxes, client, size, ring, width, height) {
 }
 
 // placeMessage returns the box for a message of the given size. It lies as near as possible to the
-// given fraction of the way between the boxes from and to, and avoids the boxes in taken.
-function placeMessage(layout, from, to, fraction, size, taken) {
+// given fraction of the way between the boxes from and to, and avoids the boxes in taken. It is never
+// further along than maxFraction.
+function placeMessage(layout, from, to, fraction, maxFraction, size, taken) {
   const start = edgeOf(from, to, 0), end = edgeOf(to, from, 0), length = distance(from, to) || 1;
   const right = { x: (from.y - to.y) / length, y: (to.x - from.x) / length }, candidates = [];
   const lane = (Math.abs(right.x) * size.w + Math.abs(right.y) * size.h) / 2 + 2;
   for (const side of [0, 1, -1, 2, -2, 3]) for (const shift of [0, 0.1, -0.1, 0.2, -0.2, 0.3, -0.3, 0.45]) {
-    const point = pointBetween(start, end, clamp(fraction + shift, 0.05, 0.95));
+    const point = pointBetween(start, end, clamp(fraction + shift, 0.05, maxFraction));
     candidates.push({
       x: clamp(point.x + right.x * side * lane, size.w / 2, layout.width - size.w / 2),
       y: clamp(point.y + right.y * side * lane, size.h / 2, layout.height - size.h / 2),

@@ -106,7 +106,10 @@ function drawProgress() {
   Object.assign(byId("slider"), { max: steps.length - 1, value: position, ariaValueText: `${label("page.step")} ${now}, ${view.Time}` });
   byId("scrubber").style.setProperty("--position", position / (steps.length - 1));
   byId("clock").textContent = view.Time;
-  const glyphs = new Map(view.Landmarks.filter((s) => "✗?".includes(s.Glyph)).map((s) => [s.Step, s]));
+  // A violation is not marked while a question is ahead, because the mark could give the answer away.
+  const questions = view.Landmarks.filter((s) => s.Glyph === "?"), isQuestionAhead = questions.some((s) => s.Step >= now);
+  const violations = view.Landmarks.filter((s) => s.Glyph === "✗" && (s.Step < now || !isQuestionAhead));
+  const glyphs = new Map([...questions, ...violations].map((s) => [s.Step, s]));
   byId("landmarks").replaceChildren(...steps.flatMap((step, i) => steps.length > 40 && !glyphs.has(step) ? [] : [element("span", {
     style: `left:${100 * i / (steps.length - 1)}%`, class: classes(step <= now && "passed", glyphs.has(step) && "glyph", glyphs.get(step)?.Glyph === "✗" && "bad"),
   }, glyphs.get(step)?.Glyph)]));

@@ -6,22 +6,24 @@ const maxNamedMessages = 16; // If there are more messages than this, they are d
 // shownMessages returns the messages of a picture that are drawn.
 const shownMessages = (p) => p.Messages.slice(0, maxMessages);
 
-// These functions return the lines of text on a message, from the fullest form to the shortest.
+// messageForms lists the ways to write on a message, from the fullest to the shortest. Each has a function
+// that returns the lines of text, and one that reports whether a box that was found for them will do.
 const messageForms = [
-  (m) => textWidth(m.Label) > 8 && m.Detail ? [m.Name, ...wrapText(m.Detail, layout.width < 520 ? 9 : 13)] : [m.Label],
-  (m) => [m.Name],
-  () => [],
+  { lines: (m) => wrapText(m.Label, 13), fits: (box) => box.covered < 0.01 && box.detour < 0.3 },
+  { lines: (m) => textWidth(m.Label) > 6 && m.Detail ? [m.Name, ...wrapText(m.Detail, 9)] : [m.Label], fits: (box) => box.covered < 0.08 },
+  { lines: (m) => [textWidth(m.Label) > 6 ? m.Name : m.Label], fits: (box) => box.covered < 0.3 },
+  { lines: () => [], fits: () => true },
 ];
 
-// wrapText breaks text after spaces and Chinese commas, into lines of about the given width in multiples
-// of the font size.
+// wrapText breaks text into lines of about the given width, in multiples of the font size. It breaks
+// after commas and colons, and at other spaces only within a phrase that is too long for a line.
 function wrapText(text, width) {
   const lines = [];
-  for (const word of text.split(/(?<=[ ，])/)) {
-    if (lines.length && textWidth(lines.at(-1) + word.trim()) <= width) lines[lines.length - 1] += word;
-    else lines.push(word);
+  for (const part of text.split(/(?<=[,:] |[，：])/).flatMap((phrase) => textWidth(phrase) > 1.1 * width ? phrase.split(/(?<= )/) : phrase)) {
+    if (lines.length && textWidth(lines.at(-1) + part.trim()) <= width) lines[lines.length - 1] += part;
+    else lines.push(part);
   }
-  return lines.map((line) => line.trim());
+  return lines.map((line) => line.replace(/[,:，：]? ?$/, ""));
 }
 
 // placeMessages returns each message of a picture with its lines of text and its box. The messages say
@@ -34,23 +36,22 @@ function placeMessages(p) {
   for (const form of forms) {
     const taken = [...cards];
     placed = messages.map((message) => {
-      const lines = message.IsRoutine ? [] : form(message), from = layout.boxes.get(message.From), to = layout.boxes.get(message.To);
+      const lines = message.IsRoutine ? [] : form.lines(message), from = layout.boxes.get(message.From), to = layout.boxes.get(message.To);
       const size = lines.length ? { w: (Math.max(...lines.map(textWidth)) + 2) * fontSize, h: (1.15 * lines.length + 0.5) * fontSize } : { w: fontSize, h: fontSize };
-      const box = placeMessage(layout, from, to, fractionOfLink(message, p), size, taken);
+      const isBlocked = !message.Outcome && p.Cut.some((link) => `n${link.from}` === message.From && `n${link.to}` === message.To);
+      const box = isBlocked ? placeMessage(layout, from, to, 0.25, 0.45, size, taken) : placeMessage(layout, from, to, fractionOfLink(message), 0.95, size, taken);
       taken.push(box);
       return { message, lines, box, fontSize };
     });
-    if (placed.every((m) => m.box.covered < (form === messageForms[0] ? 0.08 : 0.45))) break;
+    if (placed.every((m) => form.fits(m.box))) break;
   }
   return placed;
 }
 
-// fractionOfLink returns how far along its link a message is drawn. A message that has just been sent is
-// already clear of its sender, and one that is held up by a cut stays in front of the cut.
-function fractionOfLink(message, p) {
-  if (message.Outcome === "arrived") return 0.85;
-  if (p.Cut.some((link) => `n${link.from}` === message.From && `n${link.to}` === message.To)) return 0.3;
-  return message.Outcome === "lost" ? 0.6 : 0.4 + (message.WillBeLost ? 0.15 : 0.35) * message.Progress;
+// fractionOfLink returns how far along its link a message is drawn, unless a cut holds it up. A message
+// that has just been sent is already clear of its sender.
+function fractionOfLink(message) {
+  return { arrived: 0.85, lost: 0.55 }[message.Outcome] ?? 0.4 + (message.WillBeLost ? 0.1 : 0.35) * message.Progress;
 }
 
 // positionOf returns the value of the CSS property translate that centres a message on a point.
@@ -80,7 +81,7 @@ function moveMessages(placed, duration) {
       chip.disabled = true;
     } else if (from && to) {
       moveTo(chip, edgeOf(to, from, -to.h / 4), duration);
-      animate(chip, { opacity: [1, 1, 1, 0], transform: ["none", "none", "none", "scale(.5)"] }, duration);
+      animate(chip, { opacity: [1, 1, 1, 0], transform: ["none", "scale(.9)", "scale(.3)"] }, duration);
       chip.style.opacity = 0;
     }
   }
@@ -101,7 +102,7 @@ function drawMessages(placed, duration) {
     if (isNew && duration) {
       hasDepartures = true;
       moveTo(chip, edgeOf(from, to, -from.h / 4));
-      animate(chip, { opacity: [0, 1, 1, 1], transform: ["scale(.5)", "none", "none", "none"] }, duration);
+      animate(chip, { opacity: [0, 1, 1, 1], transform: ["scale(.3)", "scale(.8)", "none"] }, duration);
     }
     moveTo(chip, box, isNew && duration);
   }

@@ -11,17 +11,21 @@ let layoutKey;
 // longest. The layout keeps that much room, so that the nodes do not move back and forth.
 let factRoom;
 
+// tileColours maps what the tiles have shown since resetPicture (describeGroup) to the index of a colour.
+const tileColours = new Map();
+
 // resetPicture forgets the picture that is shown, before another scenario is opened.
 function resetPicture() {
   picture = layoutKey = undefined;
   factRoom = { count: 0, width: 0 };
+  tileColours.clear();
   for (const id of ["cards", "messages", "links", "logs"]) byId(id).replaceChildren();
 }
 
 // updateLayout divides the picture's area between the network and the logs, and lays out the network.
 function updateLayout(next) {
   const { clientWidth: width, clientHeight: height } = byId("picture");
-  const facts = next.Nodes.map((n) => n.Facts);
+  const facts = ringNodes(next).map((n) => n.Facts);
   factRoom.count = Math.max(factRoom.count, ...facts.map((f) => f.length));
   factRoom.width = Math.ceil(Math.max(factRoom.width, ...facts.flat().map(textWidth)));
   const key = JSON.stringify([width, height, factRoom, next.Nodes.map((n) => n.HasLog), next.Clients.map((c) => c.Key)]);
@@ -32,7 +36,7 @@ function updateLayout(next) {
     const networkWidth = logs.isBeside ? width - logs.width : width, networkHeight = logs.isBeside ? height : height - logs.height;
     return { ...layOut(next, networkWidth, networkHeight, areFactsOnCards ? factRoom : { count: 0, width: 0 }), logs };
   };
-  layout = arrange(factRoom.count <= maxFactLines && next.Nodes.length <= maxRingNodes);
+  layout = arrange(factRoom.count <= maxFactLines);
   if (layout.factLines && layout.fontSize < 12) layout = arrange(false);
   byId("picture").classList.toggle("beside", layout.logs.isBeside);
   Object.assign(byId("network").style, { width: layout.width + "px", height: layout.height + "px", fontSize: layout.fontSize + "px" });
@@ -70,6 +74,16 @@ function drawState(next, isAnimated) {
 // describeNode returns all that a node's card says, for screen readers and as a tooltip.
 const describeNode = (node) => [node.Name, node.StatusText, node.Role, node.State, ...node.Facts].filter(Boolean).join(", ");
 
+// describeGroup returns what a node has in common with others of its kind that are in the same state.
+const describeGroup = (node) => describeNode({ ...node, Name: node.Name.replace(/\d+$/, "") });
+
+// tileColour returns the class that gives a node's tile the same colour as all others in the same state.
+function tileColour(node) {
+  if (node.Status) return "";
+  if (!tileColours.has(describeGroup(node))) tileColours.set(describeGroup(node), tileColours.size % 6);
+  return "colour" + tileColours.get(describeGroup(node));
+}
+
 // drawCards draws the nodes and clients. It reuses their elements, so that they keep the focus.
 function drawCards(before) {
   const cards = byId("cards"), items = [...picture.Nodes, ...picture.Clients];
@@ -83,7 +97,7 @@ function drawCards(before) {
     Object.assign(card, { appearance, ariaLabel: description, title: description, disabled: !isNode || !canIntervene() });
     card.onclick = () => openActions(card, item.Name, { node: i + 1 });
     card.dataset.key = item.Key;
-    card.className = classes(isNode ? "node" : "client", item.Status, item.Leads && "leads colour" + item.Colour, item.IsApplication && "application", item.Waiting && "waiting", box.isTile && "tile");
+    card.className = classes(isNode ? "node" : "client", item.Status, item.Leads && "leads colour" + item.Colour, item.IsApplication && "application", item.Waiting && "waiting", box.isTile && "tile", box.isTile && isNode && tileColour(item));
     card.style = `left:${box.x - box.w / 2}px;top:${box.y - box.h / 2}px;width:${box.w}px;height:${box.h}px`;
     card.replaceChildren(...(box.isTile ? [box.hasName && item.Name] : isNode ? nodeLines(item, box) : clientLines(item, box)).filter(Boolean));
     if (earlier.has(item.Key) && earlier.get(item.Key) !== description && !box.isTile) animate(card, { scale: [1, 1.07, 1] }, 350);
@@ -106,7 +120,8 @@ function nodeLines(node, box) {
 // clientLines returns the content of a client's card: its name, and its latest request with the outcome.
 function clientLines(client, box) {
   const width = box.w / layout.fontSize - 0.9;
-  return [fittedLine("name", client.Name, 0.95, width), fittedLine("state", client.State || label("page.client"), 0.82, width)];
+  const state = 0.7 * textWidth(client.State) > width ? client.State.replace(/(: |：).*/, "") : client.State; // The tooltip has the reason.
+  return [fittedLine("name", client.Name, 0.95, width), fittedLine("state", state || label("page.client"), 0.82, width)];
 }
 
 const lineBetween = (a, b, kind, more) => element(":line", { x1: a.x, y1: a.y, x2: b.x, y2: b.y, class: kind, ...more });
@@ -120,7 +135,8 @@ function drawLinks() {
   const sides = sidesOfPartition(isCut), shapes = [], marks = [];
   for (const [a, b] of pairsOf(layout.ring)) {
     const isBroken = isCut(a, b) || isCut(b, a);
-    shapes.push(lineBetween(...ends(a, b), classes("link", isBroken && "cut")));
+    const applications = picture.Nodes.filter((n) => n.IsApplication && (n.Key === a || n.Key === b)).length;
+    if (applications < 2 || layout.ring.length <= 4) shapes.push(lineBetween(...ends(a, b), classes("link", applications && "local", isBroken && "cut")));
     if (!isBroken || sides.get(a) !== sides.get(b)) continue;
     // A cut that separates no groups is marked on its link. A one-way cut is marked near the receiver.
     const at = pointBetween(...ends(a, b), isCut(a, b) === isCut(b, a) ? 0.5 : isCut(a, b) ? 0.8 : 0.2);
@@ -157,7 +173,7 @@ function partitionLines(sides) {
   const points = [...sides.keys()].map((key) => layout.boxes.get(key)), tooth = layout.fontSize / 2;
   return pairsOf([...sides.keys()]).flatMap(([a, b]) => {
     const border = sides.get(a) !== sides.get(b) && borderBetween(layout.boxes.get(a), layout.boxes.get(b), points, layout.width);
-    if (!border) return [];
+    if (!border || !(distance(...border) > 0)) return [];
     const [start, end] = border, length = distance(start, end), teeth = Math.ceil(length / tooth / 1.5);
     const corners = Array.from({ length: teeth + 1 }, (_, i) => {
       const p = pointBetween(start, end, i / teeth), offset = i % teeth === 0 ? 0 : (i % 2 - 0.5) * tooth / length;
