@@ -227,7 +227,16 @@ func (r *Report) visibilityPlot(rows []*RowReport) *plot {
 		title = i18n.New("report.plot.visibility.title", "Row", worst.row.shortName(), "Percent", formatWholePercent(worst.value), "Millis", visibilityIntervalMillis)
 	}
 	chart := &charts.Lines{X: r.axis("since-acknowledgement"), Y: r.percentAxis("fresh"), Panels: []charts.Panel{panel}}
-	return &plot{title, i18n.New("report.plot.visibility.caption", "Millis", visibilityIntervalMillis), "visibility.svg", chart}
+	caption := i18n.New("report.plot.visibility.caption", "Millis", visibilityIntervalMillis)
+	if slices.ContainsFunc(panel.Series, hasDip) {
+		caption = i18n.Sentences(caption, i18n.New("report.plot.visibility.dips"))
+	}
+	return &plot{title, caption, "visibility.svg", chart}
+}
+
+// hasDip reports whether a point of the series is lower than the one before it.
+func hasDip(s charts.Series) bool {
+	return !slices.IsSortedFunc(s.Points, func(a, b charts.Point) int { return cmp.Compare(a.Y, b.Y) })
 }
 
 // visibilitySeries returns a line with a point, and its confidence interval, in the middle of each

@@ -296,6 +296,7 @@ report.plot.baseline.reads: "Without faults, a read takes {{.Range}}"
 report.plot.baseline.writes: "Without faults, a write takes {{.Range}}"
 report.plot.tradeoff.both: "{{.Inconsistent}} gave up consistency and {{.Unavailable}} gave up availability"
 report.axis.partition-requests: "share of requests in the partition (%)"
+report.plot.visibility.dips: "A line dips where a read missed a write that an earlier read had seen, as can happen when each read asks different nodes."
 
 # Names of models, sides and phases. The English ones are also identifiers in report.json.
 report.model.linearizable: "linearizable"

@@ -280,6 +280,7 @@ report.plot.baseline.reads: "没有故障时，一次读耗时 {{.Range}}"
 report.plot.baseline.writes: "没有故障时，一次写入耗时 {{.Range}}"
 report.plot.tradeoff.both: "{{.Inconsistent}} 个放弃了一致性，{{.Unavailable}} 个放弃了可用性"
 report.axis.partition-requests: "占分区期间请求的比例（%）"
+report.plot.visibility.dips: "曲线下降之处，是有读漏掉了更早的读已经看到的写入；每次读询问的节点不同时就可能如此。"
 
 # Names of models, sides and phases. The English ones are also identifiers in report.json.
 report.model.linearizable: "线性一致"
