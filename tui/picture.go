@@ -207,6 +207,9 @@ func (m *Model) nodeLines(s *stepper.Scene, width int, wrapFacts bool) (lines []
 	}
 	for i := range s.Nodes {
 		n, line, replaced := &s.Nodes[i], headings[i], ""
+		if len(s.Terms) == 0 { // The logs of a commit protocol are not copies of each other, and share no columns.
+			g = newLogGrid(s.Nodes[i:i+1], width-len(indent)-1)
+		}
 		if n.HasLog && len(g.widths) > 0 {
 			var log string
 			log, replaced = m.logLines(&g, n)
