@@ -22,12 +22,13 @@ workload:
 timeline:
   - on: {send: Prepare, count: 2}
     say: "The coordinator, n1, sends each participant a Prepare: n2 is to take 130 from kim, and n3 is to give 130 to zoe."
+    shows: [{send: Prepare, to: n2}, {send: Prepare, to: n3}]
   - on: {send: Vote, from: n2, with: {Vote: "no"}}
     say: "kim has only 100, so n2 sends Vote NO. It promises nothing, so it keeps no lock and logs nothing."
     state: {n2: {log: []}}
   - on: {send: Vote, from: n3, with: {Vote: "yes"}}
     say: "n3 sees nothing wrong. It locks zoe's account, logs \"prepared\" and sends Vote YES, over a slow link."
-    state: {n3: {log: [prepared]}}
+    state: {n3: {log: [prepared], facts: {locks: zoe}}}
   - ask: "The NO will reach n1 first. What does n1 do then?"
     choices:
       - text: "It waits for n3's vote, and follows the majority"

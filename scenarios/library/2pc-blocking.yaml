@@ -2,8 +2,7 @@ name: 2pc-blocking
 title: "Two-phase commit: the coordinator crashes"
 about: |
   n1 coordinates a transfer of 30 from kim, on n2, to zoe, on n3. It crashes at the worst
-  moment: after the participants have voted, and before they hear its decision. Two runs
-  differ only in what n1 has on its disk.
+  moment: after the participants have voted, and before they hear its decision.
 source: Gray, Notes on Data Base Operating Systems (1978); Skeen, Nonblocking commit protocols (SIGMOD 1981)
 
 protocol: twopc
@@ -29,19 +28,19 @@ runs:
     timeline:
       - on: {send: Vote, with: {Vote: "yes"}, count: 2}
         say: "n2 and n3 have locked their accounts, logged \"prepared\" and voted YES. Until they learn the decision, they are in doubt."
-        state: {n2: {log: [prepared]}, n3: {log: [prepared]}}
+        state: {n2: {log: [prepared], facts: {locks: kim}}, n3: {log: [prepared], facts: {locks: zoe}}}
       - {crash: n1, keep: all}
       - on: {send: Inquire}
         say: "n1 has crashed, and no decision comes. After a timeout, a participant sends Inquire to n1 and to the other participant: commit or abort?"
         shows: [{crash: n1}, {send: Inquire, count: 2}]
         never: [{send: Decide}]
-      - ask: "n2 and n3 are healthy, and can talk to each other. Both have voted YES. What may they safely do?"
+      - ask: "n2 and n3 are healthy, and can talk to each other. Both have voted YES. Given only what they know, what may they safely do?"
         choices:
           - text: "Commit, since all votes are YES"
             why: "n1 may have timed out on a vote, aborted, and told the teller so."
           - text: "Abort, since n1 is silent"
             why: "n1 may have logged \"commit\", and told the teller so."
-          - text: "Neither"
+          - text: "Neither, for now"
             correct: true
             why: "n1 may have decided either way, and only its disk knows."
       - at: 2s
@@ -70,7 +69,7 @@ runs:
         state: {n2: {log: [prepared]}, n3: {log: [prepared]}}
         never: [{receive: Decide}]
         choices:
-          - text: "No"
+          - text: "No, however long they talk"
             correct: true
             why: "They have the same logs, and have received the same messages."
           - text: "Yes, by comparing their logs"

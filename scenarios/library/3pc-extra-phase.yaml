@@ -29,19 +29,19 @@ runs:
         say: "Phase 1 is as in 2PC. n1 has sent CanCommit, 3PC's name for Prepare, and both participants vote YES."
         shows: [{receive: CanCommit, count: 2}]
       - on: {send: PreCommit, count: 2}
-        say: "The extra phase: n1 does not commit yet, but sends PreCommit, which means \"all have voted YES\". Only when every live participant has acknowledged that will it commit, and send DoCommit."
+        say: "The extra phase: n1 does not commit yet, but sends PreCommit, which means \"all have voted YES\". It will commit, and send DoCommit, only after every live participant has acknowledged."
         never: [{note: decided}]
       - {partition: {one-way: {from: n1, to: n2}}, for: 15ms}
       - {on: {lose: PreCommit, to: n2}, crash: n1, keep: all}
       - on: {note: precommit, node: n3}
-        say: "n1 crashes, and only n3 has received its PreCommit. n3 logs \"precommit\". n2 knows only its own vote."
+        say: "n1 crashes, and only n3 has received its PreCommit. n3 logs it, and is now \"precommitted\". n2 knows only its own vote."
         shows: [{crash: n1}]
         state: {n3: {log: [prepared, precommit]}, n2: {log: [prepared]}}
       - on: {send: Report, from: n3, with: {State: precommitted}}
         say: "After a timeout n2 takes over as coordinator. It has sent Poll to ask for everybody's state. n3's Report says \"precommitted\"."
         shows: [{send: Poll, from: n2}]
       - on: {send: PreCommit, from: n2, to: n3}
-        say: "n1 stays silent, so n2 takes it for dead. A survivor has precommitted, so all voted YES, and n1 cannot have aborted. n2 heads for commit, and first repeats the PreCommit phase, in case it crashes too."
+        say: "n1 stays silent, so n2 takes it for dead. A survivor has precommitted, so all voted YES, and n1 cannot have aborted. n2 will commit, but first repeats the PreCommit phase, in case it crashes too."
         never: [{receive: Report, from: n1}]
       - on: {note: decided, node: n3, text: commit}
         say: "n3 has acknowledged, and n2 has sent DoCommit. Both have committed and released their locks, while n1 is still down."
@@ -68,7 +68,7 @@ runs:
       - on: {note: decided, node: n3, text: abort}
         say: "n2 has sent DoAbort, and both abort. In this very position 2PC blocks. The extra phase ensures that nobody commits while a live node is still unsure of the votes."
         shows: [{receive: DoAbort, node: n3}, {note: decided, node: n2, text: abort}]
-      - say: "There are limits. 3PC costs a third round trip. If all nodes crash, those that return must wait for the last one to fail. And a silent node must really be dead."
+      - say: "There are limits. 3PC costs a third round trip. If all nodes crash, the others must wait until the one that crashed last is back. And 3PC assumes that a silent node is dead."
         explains: true
 
 expect:

@@ -39,7 +39,7 @@ runs:
           - text: "n1 and n2 commit, and n3 aborts"
             correct: true
             why: "Each side takes itself for the only survivors, and applies the rule to what it sees."
-          - text: "n1 and n2 commit, and n3 waits"
+          - text: "n1 and n2 commit, and n3 waits for them"
             why: "n3 cannot tell a partition from two crashes, and after crashes 3PC lets the survivor decide."
       - on: {note: decided, node: n2, text: commit}
         say: "n1 has taken n3 for dead. All other nodes had precommitted, so it has committed and sent DoCommit. n2 takes 30 from kim, and the teller hears of success."
@@ -66,7 +66,8 @@ runs:
         state: {n3: {log: [prepared], facts: {locks: zoe}}}
       - {at: 2s, heal: all}
       - on: {note: decided, node: n3, text: commit}
-        say: "The partition heals, and n3 learns of the commit. The outcome is the same everywhere, but n3 was blocked, as in 2PC. No commit protocol can let both sides of a partition always decide, and keep them in agreement."
+        say: "The partition heals, and n3 learns of the commit. The outcome is the same everywhere, but n3 was blocked, as in 2PC. No commit protocol can guarantee that both sides of a partition decide, and decide alike."
+        state: {n2: {data: {kim: 70}}, n3: {data: {zoe: 130}}}
 
 expect:
   all:

@@ -22,7 +22,7 @@ until: 250ms
 
 runs:
   at-once:
-    title: a rejected proposer tries again at once
+    title: impatient proposers
     topics:
       Paxos: "Proposers that start again at once depose each other: this is safe, but nothing is ever chosen."
     parameters: {backoff: off}
@@ -36,13 +36,13 @@ runs:
         ask: "The Prepare arrives first, and n2 promises 1.3. What will n2 do with n1's Accept for 1.1?"
         state: {n2: {term: "1.3", log: []}}
         choices:
-          - text: "Reject it"
+          - text: "Reject it: 1.1 is too low now"
             correct: true
             why: "n2 is telling n3 that it has accepted nothing. That must stay true for all lower ballots."
           - text: "Accept it: n1 was promised first"
             why: "A promise only excludes lower ballots. If n2 accepted, A would be chosen while n3 feels free to propose B."
       - on: {receive: Accept, from: n1, node: n2}
-        say: "n2 keeps its promise and answers Reject, which carries the ballot that it has promised, 1.3. The Heartbeat that n1 sent along gets a Reject too."
+        say: "n2 keeps its promise and answers Reject, which carries the ballot that it has promised, 1.3. The other Reject answers n1's Heartbeat, a routine sign of life."
         shows: [{send: Reject, from: n2, to: n1, with: {Promised: "1.3"}, count: 2}]
         state: {n2: {log: []}}
       - on: {send: Accept, from: n3, to: n2, with: {Ballot: "1.3", Values: B}}
@@ -64,7 +64,7 @@ runs:
         never: [{note: chosen}]
         state: {n2: {log: []}}
   backoff:
-    title: a rejected proposer first waits
+    title: patient proposers
     parameters: {backoff: on}
     timeline:
       - {at: 50ms, partition: {cut: [n1 <-> n3]}}

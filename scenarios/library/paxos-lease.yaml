@@ -32,6 +32,7 @@ runs:
       - {at: 1200ms, partition: {isolate: n1}}
       - on: {return: bob, outcome: ok}
         say: "n1 was cut off just after its heartbeat at 1 s. At 5 s the promises ran out. Now n2 has become the leader, and has written bob's B."
+        shows: [{note: leading, node: n2}]
         state: {n1: {log: [A]}, n2: {role: leader, log: [A, B]}}
       - on: {return: alice, operation: read, outcome: info}
         say: "alice reads at n1 again, and gets no answer. n1 has timed the lease on its own clock, and gave it up slightly early. It is unavailable, but not wrong."

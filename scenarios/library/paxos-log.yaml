@@ -38,7 +38,7 @@ timeline:
       - text: "Accept with its old ballot"
         correct: true
         why: "Its first Prepare covered every slot from 1 on, and those promises still hold."
-      - text: "Commit, since it leads"
+      - text: "Commit, since it is the leader"
         why: "Even a leader's value is chosen only when a majority accepts it."
   - on: {note: chosen, node: n1, slot: 2, value: B}
     say: "n1 skips phase 1. Its Accept carries ballot 1.1, slot 2 and B, and B is chosen in one round trip."
@@ -50,7 +50,7 @@ timeline:
   - {at: 320ms, heal: all}
   - {at: 320ms, partition: {cut: [n1 -> n3]}}
   - on: {note: accepted, node: n2, slot: 4, value: D}
-    say: "A leader need not wait for one slot before it proposes the next. bob's D goes into slot 4, and n2 accepts it. D is chosen, but cannot be executed before slot 3 is."
+    say: "A leader need not wait for one slot before it proposes the next. bob's D goes into slot 4, and n2 accepts it. D is chosen, but cannot be executed while slot 3 is open."
     shows: [{note: accepted, node: n1, slot: 4, value: D}]
     state: {n1: {log: [A, B, C, D], committed: 2}}
   - {crash: n1, keep: all}
@@ -62,18 +62,18 @@ timeline:
   - on: {send: Promise, from: n2, with: {Accepted: D}}
     ask: "n2's Promise reports D in slot 4, and nothing in slot 3. What will n3 propose for slot 3?"
     choices:
-      - text: "C"
+      - text: "C, as n1 did"
         why: "Only n1 has C. No Promise reports it, so it cannot have been chosen."
-      - text: "D, moved up"
+      - text: "D, moved up to close the gap"
         why: "Each slot is a separate decision. D may be chosen in slot 4, so it must stay there."
-      - text: "A command that does nothing"
+      - text: "An empty command"
         correct: true
         why: "Any value is safe there, and the gap must be closed before D can be executed."
   - on: {send: Accept, from: n3, to: n2, with: {First: 3, Values: D}}
     say: "n3 fills slot 3 with a no-op, a command that does nothing. In slot 4 it adopts D, as any later proposer must."
     state: {n3: {log: [A, B, no-op, D], committed: 2}}
   - on: {return: carol, outcome: ok}
-    say: "The gap is closed, and E is chosen for slot 5 in one round trip. C is gone, but alice was never told that it succeeded. Phase 1 runs once per leader, and phase 2 once per command."
+    say: "The gap is closed, and E is chosen for slot 5 in one round trip. C was never chosen, and alice was never told that it was. Phase 1 runs once per leader, and phase 2 once per command."
     never: [{send: Prepare}, {return: alice, outcome: ok}]
     state: {n3: {log: [A, B, no-op, D, E], committed: 5}}
 

@@ -20,7 +20,7 @@ until: 1500ms
 
 runs:
   both-voted:
-    title: both participants have voted
+    title: both votes reach n2
     timeline:
       - on: {send: Prepare, from: n1, to: n3}
         say: "The teller moves 30 from kim, on n2, to zoe, on n3. As in two-phase commit, n1 asks both to vote, with Prepare."
@@ -33,11 +33,11 @@ runs:
         ask: "n1 has crashed for good. Acceptor n2 has accepted both votes in ballot 0, which is reserved for the participants. What will the participants do when they time out?"
         shows: [{crash: n1}, {note: accepted, node: n2, count: 2}]
         choices:
-          - text: "Keep waiting for n1"
-            why: "Two-phase commit must. Here the outcome depends only on the acceptors, and a majority is up."
-          - text: "Abort on their own"
+          - text: "Keep their locks, and wait for n1"
+            why: "In two-phase commit they must. Here the outcome depends only on the acceptors, and a majority is up."
+          - text: "Abort, since n1 is silent"
             why: "For all they know, n1 accepted both votes and announced a commit."
-          - text: "Ask the acceptors, and commit"
+          - text: "Commit without n1"
             correct: true
             why: "Any node can finish the Paxos ballots, and it must adopt the accepted votes."
       - on: {send: Phase1a, from: n2, to: n3}
@@ -57,10 +57,12 @@ runs:
       - {on: {send: ProposePrepared, from: n3, to: n2}, partition: {cut: [n3 -> n2]}, for: 50ms}
       - {crash: n1, keep: all}
       - on: {lose: ProposePrepared, from: n3, to: n2}
-        say: "Start again. Both vote yes and n1 crashes, but this time n3's vote is lost on its way to n2."
+        say: "Start again. Both vote yes and n1 crashes, but this time n3's vote is lost on its way to n2. To save a disk write, an acceptor accepts all votes together, so n2 accepts neither."
         shows: [{note: voted, text: "yes", count: 2}, {crash: n1}]
+        never: [{note: accepted}]
       - on: {send: Phase2a, from: n2, to: n3, with: {Values: aborted}}
-        say: "n2 times out, and no acceptor reports an accepted vote. So none can have been chosen, and n2 is free to propose aborted."
+        say: "n2 times out and takes over. n2 and n3, a majority, report no accepted vote. So none can have been chosen, and n2 is free to propose aborted."
+        shows: [{receive: Phase1b, from: n3}]
         never: [{note: accepted}]
       - on: {note: decided, node: n3, text: abort}
         say: "Both abort and unlock. Either way nobody waits for the coordinator, as long as a majority of the acceptors is up. Two-phase commit is Paxos Commit with a single acceptor, the coordinator."

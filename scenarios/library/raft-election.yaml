@@ -3,7 +3,7 @@ title: Raft elects a leader
 about: |
   In Raft one leader appends commands to a log, and followers copy it. Time is divided
   into numbered terms. A follower that hears no leader for a random time starts an
-  election for the next term. In our Raft, a node that refuses its vote stays silent.
+  election for the next term.
 source: Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), sections 5.2 and 5.4.1
 
 protocol: raft
@@ -27,12 +27,12 @@ timeline:
     shows: [{send: RequestVote, from: n3, to: n2, with: {Term: 1}}]
     choices:
       - text: "Yes, the later request wins"
-        why: "Then both would have two votes, and term 1 two leaders."
-      - text: "No"
+        why: "Then both would have two votes, and term 1 would have two leaders."
+      - text: "No, the first request wins"
         correct: true
         why: "A node votes once per term, so only one candidate can get a majority."
   - on: {note: elected, node: n1, term: 1}
-    say: "n3 gets no vote from n2. n1 has two of three, and leads term 1. It appends a no-op, an empty entry, and sends it in AppendEntries."
+    say: "n3 gets no vote from n2. (The paper sends a refusal; our Raft stays silent.) n1 has two votes of three, and leads term 1. It appends a no-op, an empty entry, and sends it in AppendEntries."
     shows: [{receive: RequestVote, from: n3, node: n2}, {send: AppendEntries, from: n1}]
     never: [{send: Vote, to: n3}]
     state: {n1: {role: leader, log: [no-op]}}
@@ -50,7 +50,7 @@ timeline:
     ask: "n1 has crashed. n3 times out first, and requests votes for term 2. Its last entry is 1@1: index 1, term 1. n2 has not voted in term 2. Will it vote for n3?"
     shows: [{crash: n1}]
     choices:
-      - text: "No"
+      - text: "No, n3's log is behind"
         correct: true
         why: "n3's log lacks A. As the leader, n3 would overwrite a committed entry."
       - text: "Yes, n3's term is higher"
@@ -58,7 +58,8 @@ timeline:
       - text: "Yes, and it sends A along"
         why: "Paxos does that. In Raft, entries flow only from leader to follower."
   - on: {receive: RequestVote, from: n3, node: n2}
-    say: "n2 adopts term 2, but withholds its vote. The candidate's log must be at least as up to date as its own: a later last term wins, and with equal terms the longer log."
+    say: "n2 adopts term 2, but withholds its vote: a candidate's log must be at least as up to date as the voter's. Logs are compared by the term of their last entry, then by length."
+    never: [{send: Vote, to: n3}]
     state: {n2: {role: follower, term: 2}}
   - {at: 400ms, fire: n2, timer: election}
   - on: {note: elected, node: n2, term: 3}

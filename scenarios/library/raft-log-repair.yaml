@@ -42,18 +42,18 @@ timeline:
   - {at: 580ms, restart: n1}
   - {at: 600ms, fire: n2, timer: heartbeat}
   - on: {receive: AppendEntries, from: n2, node: n1, with: {Prev.Index: 4, Prev.Term: 2}}
-    ask: "n1 is back, and gets n2's heartbeat, an AppendEntries without entries: the previous entry has index 4 and term 2. n1 has four entries too. How will it answer?"
+    ask: "n1 is back, and gets n2's heartbeat, an AppendEntries without entries. It names 4@2 as the previous entry. n1 has four entries too. How will it answer?"
     state: {n1: {log: [no-op, A, B, C]}}
     choices:
-      - text: "Success: it has index 4"
-        why: "The term must match too. Otherwise n1 would take C for the committed D."
-      - text: "Rejection"
+      - text: "It accepts the heartbeat"
+        why: "Having index 4 is not enough: the term must match too. Otherwise n1 would take C for the committed D."
+      - text: "It rejects the heartbeat"
         correct: true
         why: "Its entry 4 is from term 1, so it is a different entry."
   - on: {send: AppendReply, from: n1, with: {Rejected: 4}}
     say: "n1 rejects it: at index 4 it has term 1, not term 2. This consistency check is part of every AppendEntries."
   - on: {send: AppendEntries, from: n2, to: n1, with: {Prev.Index: 2, Prev.Term: 1}}
-    say: "n2 goes back, and tries index 2 with term 1. Basic Raft goes back one entry at a time. Here the rejection names n1's term, so n2 skips all of term 2."
+    say: "n2 goes back, and tries index 2 with term 1. Basic Raft goes back one entry at a time. Here the rejection says that n1's entry is from term 1, so n2 skips all of term 2."
   - on: {send: AppendEntries, from: n2, to: n1, with: {Entries: D}}
     ask: "That matches. Logs that share an entry's index and term are equal up to there, so n2 sends only its entries 3 and 4. What happens to B and C?"
     shows: [{send: AppendReply, from: n1, with: {Match.Index: 2}}]
@@ -61,13 +61,14 @@ timeline:
       - text: "n1 deletes them"
         correct: true
         why: "A leader has every committed entry, so entries that conflict with its log were never committed."
-      - text: "They move behind D"
+      - text: "They are placed after D"
         why: "An entry never changes its index. Only a client can submit the command again."
       - text: "They replace n2's entries"
         why: "A leader never overwrites its own log, and D is committed."
   - on: {send: AppendReply, from: n1, with: {Match.Index: 4}}
     say: "n1 truncates its log after index 2, and stores the leader's entries. All three logs are equal. B and C are gone, but no client was told that they succeeded."
     shows: [{truncate: n1}]
+    never: [{return: alice, outcome: ok}, {return: bob, outcome: ok}]
     state: {n1: {log: [no-op, A, no-op, D], committed: 4}, n2: {log: [no-op, A, no-op, D]}, n3: {log: [no-op, A, no-op, D]}}
 
 expect:

@@ -50,10 +50,10 @@ runs:
         choices:
           - text: "Yes, a majority has it"
             why: "That suffices only for an entry of the leader's own term. Look at the term of n3's last entry."
-          - text: "No, A can still be overwritten"
+          - text: "No, A can still be lost"
             correct: true
             why: "n3's log ends in term 2 and n2's in term 1, so n2 would still vote for n3."
-          - text: "No, all three must have it"
+          - text: "No, not until all three have it"
             why: "Raft never needs all nodes. The trouble is A's old term."
       - on: {receive: AppendReply, from: n2, with: {Match.Index: 2}}
         say: "n1 knows that a majority has A, and does not commit it. It sends its no-op from term 3 next."
@@ -70,7 +70,7 @@ runs:
         shows: [{lose: AppendEntries, from: n1, to: n2}, {crash: n1}, {send: Vote, from: n2, to: n3}]
         state: {n2: {log: [no-op, A]}}
       - on: {truncate: n2}
-        say: "n3 overwrites A on n2. A was on a majority, and is lost all the same. Had n1 committed it by counting copies, a committed entry would be gone."
+        say: "n3 overwrites A on n2, although a majority had stored A. Had n1 committed A by counting copies, n3 would now be overwriting a committed entry."
         state: {n2: {log: [no-op, no-op]}}
   late-crash:
     title: one more message arrives
@@ -100,6 +100,7 @@ runs:
       - on: {receive: RequestVote, from: n3, node: n2, with: {Term: 4}}
         say: "n1 crashes and n3 tries again, but n2's log now ends in term 3, so n3 gets no vote. A is safe. Hence the rule: a leader counts copies only for entries of its own term."
         shows: [{crash: n1}]
+        never: [{send: Vote, to: n3}]
         state: {n2: {log: [no-op, A, no-op]}, n3: {role: candidate}}
 
 expect:

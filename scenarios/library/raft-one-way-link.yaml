@@ -30,7 +30,7 @@ runs:
       - on: {send: RequestVote, from: n3, to: n2, with: {Term: 2}}
         ask: "n3 times out, and sends RequestVote for term 2. It will never hear an answer. What happens to n1?"
         choices:
-          - text: "It keeps leading, with n2"
+          - text: "It keeps leading, since n2 follows it"
             why: "n1 cannot tell that n3 is faulty. A higher term might mean that there is a newer leader."
           - text: "It steps down, and n3 leads"
             why: "n3 would have to receive a vote."

@@ -35,7 +35,7 @@ timeline:
         why: "That leader would lack x=A, and would later make n3 truncate it. A confirmed write would be lost."
       - text: "Elect n2, whose disk is intact"
         why: "n2's log is intact but empty. With n1's vote it would erase x=A."
-      - text: "Wait for n3"
+      - text: "Elect nobody until n3 is back"
         correct: true
         why: "The damaged record may be a committed write, so n1 cannot vouch for n2's log."
   - at: 1200ms
@@ -48,7 +48,7 @@ timeline:
     say: "n3 is back. It and n2 are a majority with intact logs, and n3's is the more recent. n3 leads epoch 2, and has sent x=A to n2."
     state: {n3: {role: leader, term: 2, log: [A]}, n2: {log: [A]}}
   - on: {receive: UpToDate, node: n1}
-    say: "n1 joins, and replaces its damaged log with the leader's. All three have x=A again. ZooKeeper itself would refuse to start n1, and leave this repair to an operator."
+    say: "n1 joins, and replaces its damaged log with the leader's. All three have x=A again. ZooKeeper itself usually refuses to start with such a log, and leaves the repair to an operator."
     state: {n1: {log: [A], committed: 1}, n2: {log: [A]}, n3: {log: [A]}}
 until: 2500ms
 swarm: {faults: [crash, partition], from: 100ms, until: 2s}

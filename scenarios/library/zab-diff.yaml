@@ -1,5 +1,5 @@
 name: zab-diff
-title: "Zab synchronization 1: a follower has missed two writes"
+title: "Zab synchronization 1: a follower restarts"
 about: |
   Before a node may follow a leader, its log must equal the leader's. The leader has three
   ways to achieve that: DIFF, TRUNC and SNAP. It chooses by a single number, the last zxid

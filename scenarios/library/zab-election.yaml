@@ -54,7 +54,7 @@ timeline:
     say: "n2 promises, on disk, never to follow an epoch below 2. Its ACKEPOCH carries the epoch of its log and its last zxid, 1:1. With a majority bound by this promise, a leader of epoch 1 can commit nothing more."
     shows: [{fsync: n2}]
   - on: {receive: AckEpoch, node: n1}
-    say: "n1 checks that no log in this majority is more recent than its own. So it has every committed write, and discovery is over. It sends n2 what n2 lacks."
+    say: "n1 checks that no log in this majority is more recent than its own. (In the Zab paper, the leader would fetch such a log.) So n1 has every committed write, and discovery is over. It sends n2 the missing write."
     shows: [{send: Propose, to: n2, with: {Transaction: "1:2"}}]
   - on: {receive: UpToDate, node: n2}
     say: "The logs are equal, and n1 leads epoch 2. Its first write will be 2:1. The committed x=B has survived the crash."

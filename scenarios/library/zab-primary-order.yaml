@@ -75,7 +75,7 @@ runs:
         say: "n3 has crashed. The new leader, n2, takes over one whole log, not single slots, and commits it before it proposes anything of its own. Both nodes apply A, then B."
         shows: [{crash: n3}]
         state: {n2: {role: leader, log: [A, B], committed: 2}, n1: {log: [A, B], committed: 2}}
-      - say: "This is primary order: a change is applied only after all that its primary proposed before it, and an earlier primary's changes never follow a later one's. A crash may leave nothing, A, or A and B, but never B alone."
+      - say: "This is primary order: a primary's changes are applied in the order proposed, without gaps, and never after those of a later primary. A crash may leave nothing, A, or A and B, but never B alone."
         explains: true
 
 expect:

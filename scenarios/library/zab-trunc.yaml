@@ -2,8 +2,8 @@ name: zab-trunc
 title: "Zab synchronization 2: a crashed leader returns"
 about: |
   The leader crashes between proposing a write and committing it. The others elect a new
-  leader and go on. When the old leader returns, its log is not just shorter than the new
-  leader's: it is different.
+  leader and go on. When the old leader returns, its log and the new leader's each hold a
+  write that the other lacks.
 source: Junqueira, Reed and Serafini, Zab (DSN 2011), section IV, phase 2; Apache ZooKeeper, LearnerHandler.syncFollower
 topics:
   Zab: "A write that only the crashed leader had is truncated. No client was told that it was done."

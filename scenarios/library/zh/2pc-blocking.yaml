@@ -1,14 +1,14 @@
 # The narration of 2pc-blocking in Chinese, by the English line.
 title: "两阶段提交：协调者崩溃"
-about: "n1 协调一笔转账：从 n2 上的 kim 转 30 给 n3 上的 zoe。它在最糟的时刻崩溃：参与者已经投票，却还没听到决定。两次运行的区别只在于 n1 的磁盘上有什么。"
+about: "n1 协调一笔转账：从 n2 上的 kim 转 30 给 n3 上的 zoe。它在最糟的时刻崩溃：参与者已经投票，却还没听到决定。"
 run undecided: "n1 在决定之前崩溃"
 run decided: "n1 刚作出决定就崩溃"
 "n2 and n3 have locked their accounts, logged \"prepared\" and voted YES. Until they learn the decision, they are in doubt.":
   "n2 和 n3 锁住了账户，记下“prepared”，并投了 YES。在得知决定之前，它们处于存疑状态。"
 "n1 has crashed, and no decision comes. After a timeout, a participant sends Inquire to n1 and to the other participant: commit or abort?":
   "n1 崩溃了，决定迟迟不来。超时之后，一个参与者向 n1 和另一个参与者发送 Inquire：提交还是中止？"
-"n2 and n3 are healthy, and can talk to each other. Both have voted YES. What may they safely do?":
-  "n2 和 n3 都正常，也能互相通信，而且都投了 YES。它们怎样做才安全？"
+"n2 and n3 are healthy, and can talk to each other. Both have voted YES. Given only what they know, what may they safely do?":
+  "n2 和 n3 都正常，也能互相通信，而且都投了 YES。仅凭它们知道的情况，怎样做才安全？"
 "Commit, since all votes are YES":
   "提交，因为选票全是 YES"
 "n1 may have timed out on a vote, aborted, and told the teller so.":
@@ -17,10 +17,10 @@ run decided: "n1 刚作出决定就崩溃"
   "中止，因为 n1 没有回音"
 "n1 may have logged \"commit\", and told the teller so.":
   "n1 可能已经记下“commit”，并且告诉了柜员。"
-"Neither":
-  "两样都不行"
+"Neither, for now":
+  "暂时两样都不行"
 "n1 may have decided either way, and only its disk knows.":
-  "两种决定 n1 都可能作过，只有它的磁盘知道。"
+  "n1 作出哪种决定都有可能，答案只在它的磁盘上。"
 "They have asked each other, but neither knows. So they wait, and keep their locks: kim cannot even read her balance. This is blocking.":
   "它们互相问过了，但谁也不知道。于是只能等待，并继续持有锁：kim 连自己的余额都读不到。这就是阻塞。"
 "n1 restarts, and finds no trace of the transfer on its disk. So it cannot have committed, and answers the next Inquire with Decide ABORT.":
@@ -31,8 +31,8 @@ run decided: "n1 刚作出决定就崩溃"
   "还是同一笔转账。这次 n1 收到了两张选票，并记下“commit”。它还没来得及发送 Decide 就崩溃了。"
 "n2 and n3 are in doubt again. Can they tell this run from the first?":
   "n2 和 n3 又处于存疑状态。它们能分辨这次运行和上一次吗？"
-"No":
-  "不能"
+"No, however long they talk":
+  "不能，再怎么互相询问也不行"
 "They have the same logs, and have received the same messages.":
   "它们的日志相同，收到的消息也相同。"
 "Yes, by comparing their logs":

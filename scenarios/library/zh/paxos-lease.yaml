@@ -8,13 +8,13 @@ run exact-clock: "时钟准确"
   "n1 在第 1 秒的心跳之后被隔离。到第 5 秒，承诺到期。现在 n2 已成为领导者，并写入了 bob 的 B。"
 "alice reads at n1 again, and gets no answer. n1 has timed the lease on its own clock, and gave it up slightly early. It is unavailable, but not wrong.":
   "alice 再次在 n1 读取，没有得到回答。n1 用自己的时钟给租约计时，并稍稍提前放弃了它。它不可用，但没有答错。"
-run slow-clock: "领导者的时钟只有一半快"
+run slow-clock: "领导者的时钟慢了一半"
 "Start again. n1 is cut off at the same moment, but now its clock runs at half speed. Again n2 will wait for the lease to end, and write B. What will alice then read at n1?":
-  "从头再来。n1 在同一时刻被隔离，但现在它的时钟只有一半快。n2 同样会等到租约结束再写入 B。之后 alice 在 n1 会读到什么？"
+  "从头再来。n1 在同一时刻被隔离，但现在它的时钟只以一半的速度走。n2 同样会等到租约结束再写入 B。之后 alice 在 n1 会读到什么？"
 "By n1's clock, fewer than 3 of the 4 seconds will have passed.":
-  "按 n1 的时钟，到那时 4 秒才过去不到 3 秒。"
+  "按 n1 的时钟，到那时 4 秒的租期才过了不到 3 秒。"
 "n1 is cut off, and will never hear of B.":
-  "n1 被隔离了，不会听说 B。"
+  "n1 被隔离了，不可能得知 B。"
 "Nothing, as before":
   "和刚才一样，读不到"
 "The lease will have ended for n2 and n3, but n1 can consult only its own clock.":
@@ -27,4 +27,4 @@ run no-lease: "时钟同样慢，但不用租约"
 "Without a lease, n1 sends a Heartbeat before each read, and answers once a majority confirms that it still leads. That costs a round trip.":
   "不用租约时，n1 在每次读取之前发出 Heartbeat，等多数确认它仍是领导者才回答。这要花一次往返。"
 "n1 is cut off, its clock is slow, and n2 has written B. No majority confirms n1, so alice gets no answer instead of a stale one. This way needs no trust in clocks.":
-  "n1 被隔离，时钟变慢，n2 已写入 B。没有多数来确认 n1，所以 alice 得不到回答，而不是得到过时的回答。这种做法不必信任时钟。"
+  "n1 被隔离，时钟变慢，n2 已写入 B。n1 得不到多数的确认，所以 alice 得不到回答，而不是得到过时的回答。这种做法不必信任时钟。"

@@ -15,7 +15,7 @@ run one-value: "之前有一个值"
 "None until n1 is back":
   "n1 恢复之前不发"
 "n1 may never return. A majority must suffice.":
-  "n1 可能永远不会恢复。有多数就必须能继续。"
+  "n1 可能永远不会恢复。只要多数节点还在，协议就必须能继续。"
 "A, although bob wants B":
   "A，尽管 bob 想要 B"
 "A may be chosen, so only A is safe.":
@@ -36,9 +36,9 @@ run two-values: "之前有两个值"
 "Had A been chosen, ballot 2.3 would have adopted it.":
   "假如 A 已被选定，轮次 2.3 就会沿用它。"
 "B, the latest":
-  "B，最晚的那个"
+  "B，最新的那个"
 "Ballot 2.3 obeyed the same rule, so it already accounts for all lower ballots.":
-  "轮次 2.3 遵守了同样的规则，所以它已经顾及了所有更低的轮次。"
+  "轮次 2.3 遵守了同样的规则，所以它已经考虑了所有更低的轮次。"
 "C, since they disagree":
   "C，因为两者不一致"
 "One of them may be chosen. Indeed B is.":

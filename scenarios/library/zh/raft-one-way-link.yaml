@@ -6,14 +6,14 @@ run basic: "基本的 Raft"
   "n1 是任期 1 的领导者。表明它还活着的心跳仍能到达 n2，却到不了 n3 了。"
 "n3 times out, and sends RequestVote for term 2. It will never hear an answer. What happens to n1?":
   "n3 超时，为任期 2 发出 RequestVote。它永远听不到回答。n1 会怎样？"
-"It keeps leading, with n2":
-  "它和 n2 一起继续领导"
+"It keeps leading, since n2 follows it":
+  "它继续领导，因为 n2 还跟随它"
 "n1 cannot tell that n3 is faulty. A higher term might mean that there is a newer leader.":
-  "n1 看不出 n3 有故障。更高的任期可能意味着已有更新的领导者。"
+  "n1 看不出 n3 有故障。更高的任期可能意味着已有新的领导者。"
 "It steps down, and n3 leads":
   "它退位，由 n3 领导"
 "n3 would have to receive a vote.":
-  "那得 n3 收到选票才行。"
+  "n3 必须收到选票才能当选。"
 "It steps down, and nobody leads":
   "它退位，无人领导"
 "Any message with a higher term makes a leader a follower, and the votes never reach n3.":
@@ -23,7 +23,7 @@ run basic: "基本的 Raft"
 "After an election timeout n1 wins term 3, and commits the write. But n3 hears nothing of that.":
   "一个选举超时之后，n1 赢得任期 3，提交了这次写入。但 n3 对此一无所知。"
 "n3 keeps timing out and raising its term. At term 4 it deposes n1 again. No data is lost, but one faulty node interrupts the healthy majority again and again.":
-  "n3 不断超时，不断提高任期。到任期 4，它又一次把 n1 赶下台。数据没有丢失，但一个故障节点一再打断正常的多数。"
+  "n3 不断超时，不断提高任期。到任期 4，它又一次迫使 n1 退位。数据没有丢失，但一个故障节点一再打断正常的多数。"
 run pre-vote: "节点在发起选举之前先询问"
 "The same failure, now with pre-vote. n3 times out, but stays in term 1. It first sends PreVote, which only asks: would you vote for me?":
   "同样的故障，这次启用预投票。n3 超时了，但留在任期 1。它先发出 PreVote，只是问一句：你会投票给我吗？"

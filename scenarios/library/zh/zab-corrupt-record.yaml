@@ -15,13 +15,13 @@ about: "已提交的写入之所以不会丢，是因为任何两个多数都有
   "选磁盘完好的 n2"
 "n2's log is intact but empty. With n1's vote it would erase x=A.":
   "n2 的日志完好，却是空的。有了 n1 这一票，它就会抹掉 x=A。"
-"Wait for n3":
-  "等待 n3"
+"Elect nobody until n3 is back":
+  "n3 回来之前不选领导者"
 "The damaged record may be a committed write, so n1 cannot vouch for n2's log.":
-  "损坏的记录可能是已提交的写入，所以 n1 不能为 n2 的日志作保。"
+  "损坏的记录可能是已提交的写入，所以 n1 无法确认 n2 的日志是否足够新。"
 "n2 keeps asking for votes, but n1 withholds its own. There is no leader, and the cluster serves nobody. That is the price of losing nothing.":
   "n2 不断请求选票，但 n1 不肯投票。没有领导者，集群无法提供服务。这就是不丢数据的代价。"
 "n3 is back. It and n2 are a majority with intact logs, and n3's is the more recent. n3 leads epoch 2, and has sent x=A to n2.":
-  "n3 回来了。它和 n2 构成日志完好的多数，而 n3 的日志更新。n3 领导纪元 2，并已把 x=A 发给 n2。"
-"n1 joins, and replaces its damaged log with the leader's. All three have x=A again. ZooKeeper itself would refuse to start n1, and leave this repair to an operator.":
-  "n1 加入进来，用领导者的日志替换了损坏的日志。三个节点又都有了 x=A。真正的 ZooKeeper 会拒绝启动 n1，把修复留给运维人员。"
+  "n3 回来了。它和 n2 构成日志完好的多数，而 n3 的日志较新。n3 领导纪元 2，并已把 x=A 发给 n2。"
+"n1 joins, and replaces its damaged log with the leader's. All three have x=A again. ZooKeeper itself usually refuses to start with such a log, and leaves the repair to an operator.":
+  "n1 加入进来，用领导者的日志替换了损坏的日志。三个节点又都有了 x=A。真正的 ZooKeeper 遇到这样的日志通常会拒绝启动，把修复留给运维人员。"

@@ -23,7 +23,7 @@ about: "领导者崩溃了，另外两个节点的日志并不相同。要重新
   "n1 现在知道了多数节点（n2 和它自己）的纪元。它把其中最高的加一，用 LEADERINFO 发出新纪元：2。"
 "n2 promises, on disk, never to follow an epoch below 2. Its ACKEPOCH carries the epoch of its log and its last zxid, 1:1. With a majority bound by this promise, a leader of epoch 1 can commit nothing more.":
   "n2 在磁盘上记下承诺：不再跟随低于 2 的纪元。它的 ACKEPOCH 带有其日志所属的纪元和最后的 zxid：1:1。多数节点作出这一承诺后，纪元 1 的领导者就再也提交不了任何东西。"
-"n1 checks that no log in this majority is more recent than its own. So it has every committed write, and discovery is over. It sends n2 what n2 lacks.":
-  "n1 确认这个多数中没有谁的日志比它的更新。因此它拥有所有已提交的写入，发现阶段结束。它把 n2 缺少的内容发过去。"
+"n1 checks that no log in this majority is more recent than its own. (In the Zab paper, the leader would fetch such a log.) So n1 has every committed write, and discovery is over. It sends n2 the missing write.":
+  "n1 确认这个多数中没有比自己新的日志（按 Zab 论文，如果有，领导者会取来使用）。因此 n1 拥有所有已提交的写入，发现阶段结束。它把缺少的那次写入发给 n2。"
 "The logs are equal, and n1 leads epoch 2. Its first write will be 2:1. The committed x=B has survived the crash.":
   "两份日志已经一致，n1 成为纪元 2 的领导者，它的第一次写入将是 2:1。已提交的 x=B 没有因崩溃而丢失。"

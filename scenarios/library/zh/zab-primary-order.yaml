@@ -26,8 +26,8 @@ run zab: "使用 Zab"
 "Now Zab. n3 proposes A as 1:1 while its links are down for a moment.":
   "现在换成 Zab。n3 把 A 作为 1:1 提议，此时它的链路短暂中断。"
 "B, as 1:2, cannot overtake A: TCP sends A again first, and a follower logs proposals only in zxid order. A Zab log may be short, but it never has a gap.":
-  "B（1:2）不可能超过 A：TCP 会先重发 A，而且跟随者只按 zxid 的顺序记录提议。Zab 的日志可能较短，但绝不会有空洞。"
+  "B（1:2）不可能抢在 A 之前：TCP 会先重发 A，而且跟随者只按 zxid 的顺序记录提议。Zab 的日志可能较短，但绝不会有空洞。"
 "n3 has crashed. The new leader, n2, takes over one whole log, not single slots, and commits it before it proposes anything of its own. Both nodes apply A, then B.":
   "n3 崩溃了。新领导者 n2 接手的是一整份日志，而不是一个个槽位；它先提交这份日志，然后才提议自己的变更。两个节点都先执行 A，再执行 B。"
-"This is primary order: a change is applied only after all that its primary proposed before it, and an earlier primary's changes never follow a later one's. A crash may leave nothing, A, or A and B, but never B alone.":
-  "这就是主节点顺序（primary order）：一个变更，只有在同一主节点先前提议的变更都执行之后才会执行；前任主节点的变更也绝不会排在后任的之后。崩溃后可能什么都不剩，可能剩 A，也可能剩 A 和 B，但绝不会只剩 B。"
+"This is primary order: a primary's changes are applied in the order proposed, without gaps, and never after those of a later primary. A crash may leave nothing, A, or A and B, but never B alone.":
+  "这就是主节点顺序（primary order）：同一主节点的变更按提议的顺序执行，中间没有遗漏，而且绝不会排在后任主节点的变更之后。崩溃后可能什么都不剩，可能剩 A，也可能剩 A 和 B，但绝不会只剩 B。"

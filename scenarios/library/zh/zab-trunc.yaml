@@ -1,12 +1,12 @@
 # The narration of zab-trunc in Chinese, by the English line.
 title: "Zab 同步之二：崩溃的领导者回来了"
-about: "领导者在提议一次写入之后、提交之前崩溃。其他节点选出新领导者，继续工作。旧领导者回来时，它的日志不只是落后于新领导者，而是与之不同。"
+about: "领导者在提议一次写入之后、提交之前崩溃。其他节点选出新领导者，继续工作。旧领导者回来时，它和新领导者的日志里各有一次对方没有的写入。"
 "All nodes have committed x=A as 1:1. The leader, n3, logs ann's x=B as 1:2 and proposes it. But n3's links have just failed.":
   "所有节点都已把 x=A 作为 1:1 提交。领导者 n3 把 ann 的 x=B 记为 1:2 并发出提议。但 n3 的链路刚刚断了。"
 "n3 crashes before it can commit. x=B is on its disk and nowhere else. ann's request ends without an answer.":
   "n3 还没能提交就崩溃了。x=B 只在它的磁盘上，别处都没有。ann 的请求没有得到答复。"
 "n1 and n2 have elected n2 for epoch 2, and committed bob's x=C as 2:1. They have never heard of x=B.":
-  "n1 和 n2 选出 n2 领导纪元 2，并把 bob 的 x=C 作为 2:1 提交。它们从未听说过 x=B。"
+  "n1 和 n2 选出 n2 领导纪元 2，并把 bob 的 x=C 作为 2:1 提交。它们对 x=B 一无所知。"
 "n3 is back as a follower. Its ACKEPOCH reports its last zxid, 1:2. What will its log hold after synchronization?":
   "n3 以跟随者的身份回来了。它的 ACKEPOCH 报告了最后的 zxid：1:2。同步之后，它的日志里会有什么？"
 "The others have applied C directly after A. It is too late to put B between them.":
