@@ -12,9 +12,9 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// newContentsMenu returns the table of contents of the built-in course, as a menu of lessons. The
-// cursor starts on the lesson that the user has just left unfinished, or else on the next lesson to
-// do.
+// newContentsMenu returns the table of contents of the built-in course, as a menu of lessons and
+// challenges. The cursor starts on the lesson that the user has just left unfinished, or else on the
+// next lesson to do.
 func newContentsMenu(m *Model) *menu {
 	c := m.controller
 	contents := &menu{title: i18n.New("terminal.contents.title"), cursor: -1, extraHint: i18n.New("terminal.hint.contents")}
@@ -44,6 +44,7 @@ func newContentsMenu(m *Model) *menu {
 			})
 		}
 	}
+	contents.items = append(contents.items, challengeItems(m)...)
 	if resumeAt >= 0 {
 		contents.cursor = min(resumeAt, len(contents.items)-1)
 	}

@@ -99,6 +99,9 @@ func (m *Model) render(message i18n.Message) string { return m.controller.Render
 // Init returns the commands that Bubble Tea runs at startup. It implements tea.Model.
 func (m *Model) Init() tea.Cmd {
 	go m.glossary() // Loading the glossary takes longer than a frame, so it is done in advance.
+	if m.options.Game != nil {
+		return tea.Batch(tea.RequestBackgroundColor, m.openChallenge(m.options.Game))
+	}
 	if m.options.Source.Scenario == nil {
 		m.overlay = newContentsMenu(m)
 		return tea.RequestBackgroundColor

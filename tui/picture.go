@@ -251,9 +251,8 @@ func (m *Model) clientLines(s *stepper.Scene, width int) (lines []string) {
 	return lines
 }
 
-// pictureLegend explains the symbols that occur in the cells of the current step's logs.
-func (m *Model) pictureLegend() string {
-	s := m.controller.Scene()
+// pictureLegend explains the symbols that occur in the cells of a scene's logs.
+func (m *Model) pictureLegend(s *stepper.Scene) string {
 	var cells, removed []display.Cell
 	for i := range s.Nodes {
 		cells, removed = append(cells, s.Nodes[i].Log...), append(removed, s.Nodes[i].Removed...)

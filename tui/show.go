@@ -8,6 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 )
@@ -24,6 +25,8 @@ type Options struct {
 	Step int
 	// Lang is the code of the user's language; "" means English.
 	Lang string
+	// Game, if not nil, is a challenge to show in place of a run.
+	Game *challenge.Game
 	// Course holds the built-in lessons, whose table of contents is shown when the user leaves a
 	// lesson. If Course is empty, leaving quits the program.
 	Course []course.Chapter

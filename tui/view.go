@@ -128,7 +128,7 @@ func (m *Model) panelTitle(p panel) i18n.Message {
 func (m *Model) panelBorder(b box) string {
 	title := fmt.Sprintf(" [%d] %s", b.panel, m.render(m.panelTitle(b.panel)))
 	if b.panel == panelNodes && m.layout.isSimple {
-		title += "   " + m.pictureLegend()
+		title += "   " + m.pictureLegend(m.controller.Scene())
 	}
 	title = strings.TrimRight(fit(title, min(b.width-2, Columns(title))), " ") + " "
 	rest := max(0, b.width-1-Columns(title))

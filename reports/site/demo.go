@@ -74,7 +74,7 @@ func playDemo(lab *scenarios.Lab, lang string) (frames []demoFrame, err error) {
 			if err := s.doInPlayground(command); err != nil {
 				return err
 			}
-			frame := demoFrame{s.views.render(part.caption), s.views.picture(false)}
+			frame := demoFrame{s.views.render(part.caption), s.views.picture(s.views.controller.Scene(), false)}
 			if frames = append(frames, frame); part.isOver(&frame.Picture) {
 				return nil
 			}

@@ -29,6 +29,8 @@ type homeContent struct {
 	Labels Labels
 	// Chapters lists the lessons of the course.
 	Chapters []course.Chapter
+	// Challenges lists the challenges, from the shortest to the longest.
+	Challenges []challengeEntry
 	// Library lists all built-in scenarios.
 	Library []runner.LibraryEntry
 	// Demo holds the frames (demoFrame) of the run that the home page plays, each as a patch to the one
@@ -61,6 +63,9 @@ func Files(lab *scenarios.Lab, program, runtime []byte) (map[string][]byte, erro
 func newHomeContent(lab *scenarios.Lab, lang string) (content *homeContent, err error) {
 	content = &homeContent{Labels: newLabels(lab, lang)}
 	if content.Chapters, err = course.Chapters(lab, lang); err != nil {
+		return nil, err
+	}
+	if content.Challenges, err = listChallenges(lang); err != nil {
 		return nil, err
 	}
 	if content.Library, err = lab.Library(); err != nil {

@@ -35,6 +35,13 @@ type Link struct {
 	// Branch holds the user's manual actions in the run, such as crashing a node, as JSON in
 	// URL-safe base64. It is "" if there are none.
 	Branch string `json:"branch"`
+	// Challenge is the name of the challenge that is played, or "". If it is set, Moves and Hints take
+	// the place of all fields above.
+	Challenge string `json:"challenge"`
+	// Moves holds the IDs of the challenge's moves so far, separated by commas.
+	Moves string `json:"moves"`
+	// Hints is the number of hints that the student has asked for, or "".
+	Hints string `json:"hints"`
 	// Lang is the code of the reader's language, or "" for English.
 	Lang string `json:"lang"`
 }
@@ -67,6 +74,9 @@ func (s *Session) openLink(link *Link) error {
 	if link.Lang != "" && !slices.Contains(course.Languages(), link.Lang) {
 		return malformedLink("lang", link.Lang)
 	}
+	if link.Challenge+link.Moves+link.Hints != "" {
+		return s.openChallenge(link)
+	}
 	interventions, err := decodeInterventions(link.Branch)
 	if err != nil {
 		return refusal{i18n.New("page.link.unreadable")}
@@ -86,7 +96,7 @@ func (s *Session) openLink(link *Link) error {
 	if c.Tree.Step() != link.Step {
 		c.Notice = i18n.New("page.link.no-step", "Step", link.Step, "Last", c.Tree.StepCount())
 	}
-	s.views.controller, s.views.playground = c, link.Playground
+	s.views.controller, s.views.playground, s.game = c, link.Playground, nil
 	s.views.playback.showsRoutine = s.views.playback.showsRoutine && link.Protocol != ""
 	return nil
 }

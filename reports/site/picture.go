@@ -140,10 +140,10 @@ func endpointKey(e stepper.Endpoint) string {
 	return ""
 }
 
-// picture returns the drawing of the cluster at the current step. If withArrivals is true, it includes
+// picture returns the drawing of scene, which shows the current step. If withArrivals is true, it includes
 // the message that has just arrived, so that a caption can refer to it.
-func (b *viewBuilder) picture(withArrivals bool) Picture {
-	scene, t := b.controller.Scene(), b.controller.Tree
+func (b *viewBuilder) picture(scene *stepper.Scene, withArrivals bool) Picture {
+	t := b.controller.Tree
 	p := Picture{Step: scene.Step, Cut: scene.Cut, Legend: b.logLegend()}
 	for _, node := range b.startedNodes(scene) {
 		p.Nodes = append(p.Nodes, b.node(&node))

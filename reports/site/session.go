@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/challenge"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -54,6 +55,7 @@ type Session struct {
 	lab    *scenarios.Lab
 	course []course.Chapter // course is nil until the language is set.
 	views  viewBuilder
+	game   *challenge.Game // game is nil unless a challenge is open.
 }
 
 // NewSession returns the debugger's state for one browser tab, with no scenario open yet.
@@ -95,6 +97,8 @@ func (s *Session) respond(request *Request) (response any, err error) {
 		return struct{}{}, err
 	case request.Name == OpenLink:
 		err = s.openLink(&request.Link)
+	case s.game != nil:
+		return s.doInChallenge(request.Command)
 	case c == nil || c.Tree == nil:
 		err = refusal{i18n.New("page.error.nothing-open")}
 	case request.Name == GetActions:
@@ -112,6 +116,9 @@ func (s *Session) respond(request *Request) (response any, err error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if s.game != nil {
+		return s.challengeView(challenge.Hint{})
 	}
 	return s.views.view(), nil
 }

@@ -65,6 +65,9 @@ type View struct {
 
 	// Picture is the drawing of the cluster.
 	Picture Picture
+	// Challenge holds the goal and the moves. It is nil unless a challenge is open, in which case only
+	// Link, Title and Picture are set besides.
+	Challenge *Challenge `json:",omitempty"`
 	// Details holds the tables and the diagram. It is nil unless the page has asked for them.
 	Details *Details `json:",omitempty"`
 }
@@ -147,7 +150,7 @@ func (b *viewBuilder) view() *View {
 		v.IsStop, v.IsIdle = true, b.playback.isIdle(t)
 		v.StopsPlayback = v.StopsPlayback || v.IsIdle
 	}
-	v.Picture = b.picture(v.Narration.IsAtStop || v.Violations != nil)
+	v.Picture = b.picture(c.Scene(), v.Narration.IsAtStop || v.Violations != nil)
 	if b.detail != noDetails {
 		v.Details = b.details()
 	}

@@ -265,8 +265,14 @@ func (c *Controller) recordProgress() {
 	if c.Tree == nil || !c.Tree.IsFinished() {
 		return
 	}
-	name := c.Tree.Scenario.Name
-	if lesson, _ := course.FindLesson(c.Course, name); lesson == nil || slices.Contains(c.CompletedLessons, name) {
+	if lesson, _ := course.FindLesson(c.Course, c.Tree.Scenario.Name); lesson != nil {
+		c.Complete(lesson.Name)
+	}
+}
+
+// Complete adds a name to the completed lessons and saves them, unless it is among them already.
+func (c *Controller) Complete(name string) {
+	if slices.Contains(c.CompletedLessons, name) {
 		return
 	}
 	c.CompletedLessons = append(c.CompletedLessons, name)

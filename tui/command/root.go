@@ -12,6 +12,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
+	"quorumlab/tui/command/internal/challengecmd"
 	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/clustercmd"
 	"quorumlab/tui/command/internal/labcmd"
@@ -40,7 +41,7 @@ func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Comman
 	root.SetOut(s.Out)
 	root.SetErr(s.Err)
 	root.SetFlagErrorFunc(cli.FlagError)
-	cli.Group(root, "", slices.Concat(labcmd.Commands(env), clustercmd.Commands(env), []*cobra.Command{newMan(env)})...)
+	cli.Group(root, "", slices.Concat(labcmd.Commands(env), challengecmd.Commands(env), clustercmd.Commands(env), []*cobra.Command{newMan(env)})...)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return root, nil

@@ -25,6 +25,7 @@ func TestSiteInABrowser(t *testing.T) {
 	page := "file://" + folder + "/index.html"
 	b.openSite(page)
 	b.part("lesson by clicks", func() { playsLessonByClicks(b) })
+	b.part("challenge by clicks", func() { solvesChallengeByClicks(b) })
 	b.part("keyboard", func() { worksByKeyboard(b) })
 	b.part("playground", func() { worksAsPlayground(b) })
 	b.part("frame rate", func() { holdsFrameRate(b) })

@@ -102,7 +102,7 @@ type OutlineLine struct {
 // something from that simulation, the summary begins with the simulation's last two important
 // events.
 func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLine) {
-	events, err := m.collectEvents(path, property)
+	events, err := m.Events(path, property)
 	if err != nil {
 		return nil
 	}
@@ -128,11 +128,11 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLin
 // property is violated. A note is a milestone that a node reports, such as becoming leader.
 var outlineNotes = []protocols.NoteKind{protocols.Leading, notes.Decided, notes.LockAcquired, notes.LockReleased}
 
-// collectEvents replays the counterexample path, and describes the events that its summary should
+// Events replays the counterexample path, and describes the events that its summary should
 // show. These are the returns of client operations, and the important events that nodes report,
 // such as becoming leader. Which events are important depends in part on the violated property.
 // Element i of the result holds the events of step i, and element 0 those before the search began.
-func (m *Model) collectEvents(path *explore.Path, property string) ([][]i18n.Message, error) {
+func (m *Model) Events(path *explore.Path, property string) ([][]i18n.Message, error) {
 	set, err := invariant.NewSet(slices.DeleteFunc(slices.Clone(m.invariants), func(i protocols.Invariant) bool { return i.Name != property })...)
 	if err != nil {
 		return nil, err

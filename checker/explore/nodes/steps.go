@@ -85,6 +85,74 @@ func (m *Model) Kinds() []string {
 	return names
 }
 
+// Action is a step of the model as data, for callers that select among the possible steps.
+type Action struct {
+	// Kind is the step's name in Model.Kinds, such as "deliver".
+	Kind string
+	// Node is the node at which the step happens. For a message it is the receiver, and for a new
+	// operation of a client it is the node that the client contacts first.
+	Node protocols.NodeID
+	// Peer is the sender of the message, or the other end of the connection that breaks.
+	Peer protocols.NodeID
+	// Message is the message that is delivered or lost, or nil.
+	Message protocols.Message
+	// Timer is the timer that fires.
+	Timer protocols.Timer
+	// Client is the name of the client that invokes Command.
+	Client string
+	// Command is the command that Client invokes, or nil.
+	Command protocols.Command
+	// LostPackets is the number of packets that a crashing node has sent, but that never arrive.
+	LostPackets int
+	// IsVariant is true for the less common forms of a fault: a crash that keeps unsynced writes, a
+	// broken connection on which packets still arrive, and a restart with another disk or a newer
+	// version.
+	IsVariant bool
+}
+
+// Action decodes the step that label identifies.
+func (m *Model) Action(label explore.Label) Action {
+	a, b, c := operands(label)
+	action := Action{Kind: kinds[label.Kind()].name, Node: protocols.NodeID(a)}
+	switch label.Kind() {
+	case kindDeliver, kindDrop, kindDuplicate, kindLostToPartition, kindLostToCrash:
+		action.Peer, action.Node, action.Message = protocols.NodeID(a), protocols.NodeID(b), m.messages.At(c)
+	case kindDisconnect:
+		action.Peer, action.Node = protocols.NodeID(a), protocols.NodeID(b)
+	case kindBreak:
+		action.Peer, action.IsVariant = protocols.NodeID(b), c != 0
+	case kindFire:
+		action.Timer = m.timers.At(c)
+	case kindCrash:
+		action.IsVariant = b != 0
+		for _, peer := range m.ids {
+			action.LostPackets += lostPackets(c).of(peer)
+		}
+	case kindRestart:
+		action.IsVariant = b != restartIntact
+	case kindInvoke:
+		client := &m.config.Clients[a]
+		if action.Client, action.Node = client.Name, client.Contacts[0]; a != m.operator {
+			action.Command = client.Commands[b]
+		}
+	case kindRequest, kindReply, kindTimeout, kindLate, kindRetry:
+		action.Client, action.Node = m.config.Clients[a].Name, protocols.NodeID(b)
+	}
+	return action
+}
+
+// OnlyRemovesMessage reports whether the step that label identifies, taken in state, does nothing
+// but take a message out of the network. That is so if the message is dropped, or if its receiver
+// ignores it.
+func (m *Model) OnlyRemovesMessage(state []uint32, label explore.Label) bool {
+	if label.Kind() != kindDeliver {
+		return label.Kind() == kindDrop
+	}
+	sender, receiver, message := operands(label)
+	o := m.transitionOf(state[receiver-1], input{kind: inputMessage, peer: protocols.NodeID(sender), message: message})
+	return o.node == state[receiver-1] && o.isSilent()
+}
+
 // Actor returns the number of the process that takes the step that label identifies. The nodes are
 // numbered from 0, the clients follow, and the last number stands for the environment, which causes
 // faults.

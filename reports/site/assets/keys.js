@@ -42,6 +42,7 @@ function changeSpeed(steps) {
 function handleKey(e) {
   if (document.body.dataset.page !== "stage" || !view || e.ctrlKey || e.metaKey || e.altKey) return;
   if (e.target.closest("dialog, select, textarea, input[type=text]")) return;
+  if (view.Challenge) return handleChallengeKey(e);
   if (e.key === " " && e.target.closest("button, summary, input[type=checkbox]")) return;
   if (e.key.length > 1 && e.key !== "Escape" && e.target.closest("input[type=range], #details")) return;
   if (e.key === "Escape") showDetails(false);

@@ -5,7 +5,7 @@ let view;
 
 // viewListeners holds the functions that draw the parts of the page around the picture. They are called
 // whenever the view has changed.
-const viewListeners = [drawHeader, drawProgress, drawToolbar, drawDetails];
+const viewListeners = [drawHeader, drawProgress, drawToolbar, drawDetails, drawChallenge];
 
 const currentStep = () => +view.Link.step;
 
@@ -23,7 +23,7 @@ let lastAddress; // This is the fragment of the address that the page last opene
 // another address: the browser reports that choice a moment later, and it would be lost.
 function saveAddress() {
   if (!view || location.hash !== lastAddress) return;
-  history.replaceState(null, "", recording ? "#step=" + view.Link.step : addressOf(view.Link));
+  history.replaceState(null, "", recording ? "#step=" + view.Link.step : view.Challenge?.Address ?? addressOf(view.Link));
   lastAddress = location.hash;
 }
 
@@ -41,7 +41,7 @@ async function copyLink() {
 }
 
 function switchLanguage() {
-  history.replaceState(null, "", addressOf({ ...view?.Link, lang: lang === "zh" ? "" : "zh" }));
+  history.replaceState(null, "", addressOf({ ...view?.Challenge ? Object.fromEntries(new URLSearchParams(view.Challenge.Address.slice(1))) : view?.Link, lang: lang === "zh" ? "" : "zh" }));
   location.reload();
 }
 

@@ -84,13 +84,13 @@ function holdPicture() {
 function send(command) {
   return perform("busy", async () => {
     const next = await request(command), steps = next.Picture.Step - (view?.Picture.Step ?? -Infinity);
-    await showView(next, steps === 1 && isSameRun(next) ? roundDuration / 2 / speed() : 0);
+    await showView(next, (steps === 1 || steps > 0 && next.Challenge) && isSameRun(next) ? roundDuration / 2 / speed() : 0);
   });
 }
 
 const goToStep = (number) => send({ do: "go", number });
 
-const isSameRun = (next) => view?.Link.scenario === next.Link.scenario && view.Link.run === next.Link.run;
+const isSameRun = (next) => ["scenario", "run", "challenge"].every((part) => view?.Link[part] === next.Link[part]);
 
 // advance animates the next round of messages.
 async function advance(duration) {

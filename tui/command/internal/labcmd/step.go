@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -124,7 +123,7 @@ func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, o
 		if options.Course, err = course.Chapters(l.Lab, l.Lang); err != nil {
 			return err
 		}
-		options.CompletedLessons, options.SaveProgress = loadProgress()
+		options.CompletedLessons, options.SaveProgress = cli.LoadProgress()
 	}
 	options.ReopenCommand = func(t *stepper.Tree) string {
 		name, branch, step := target, t.Branch(), t.Step()
@@ -149,20 +148,6 @@ func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, o
 	return tui.Show(ctx, options)
 }
 
-// loadProgress returns the lessons of the built-in course that the user has completed. It also
-// returns a function that saves an updated list of them in the user's configuration directory.
-func loadProgress() (completed []string, save func([]string) error) {
-	dir, err := os.UserConfigDir()
-	if err != nil {
-		return nil, func([]string) error { return err }
-	}
-	const name = cli.ProgramName + "/progress"
-	data, _ := os.ReadFile(filepath.Join(dir, name)) // The file does not exist before the first lesson.
-	return strings.Fields(string(data)), func(done []string) error {
-		return cli.WriteFiles(dir, map[string][]byte{name: []byte(strings.Join(done, "\n") + "\n")})
-	}
-}
-
 // printCourse prints the table of contents of the built-in course, whose lessons are scenarios to
 // step through.
 func (l *lab) printCourse() error {
@@ -178,6 +163,7 @@ func (l *lab) printCourse() error {
 			}
 		}
 		l.Hint("on a terminal you can pick one; %s prints one", cli.CommandLine("step", course[0].Lessons[0].Name))
+		l.Hint("%s lists the challenges", cli.CommandLine("challenge"))
 	})
 	return nil
 }

@@ -1,0 +1,100 @@
+// This file draws the panel in which the reader plays a challenge (challenge.go), and lists the challenges
+// on the home page.
+
+// progressName returns the name under which a solved challenge is stored among the completed lessons.
+const progressName = (name) => "challenge/" + name;
+
+function challengesSection() {
+  const completed = completedLessons();
+  const link = (c) => listLink(addressOf({ challenge: c.Name, lang }), (completed.includes(progressName(c.Name)) ? "✓ " : "") + c.Title, c.Par);
+  return homeSection("challenges", label("page.heading.challenges"), label("page.about.challenges"),
+    element("ul", { class: "columns" }, ...homeContent().Challenges.map(link)));
+}
+
+// listedMoves returns the moves that have a line of their own. A drop shares the line of its message's
+// delivery.
+const listedMoves = () => view.Challenge.Moves.filter((move) => move.Kind !== "drop" || !findMove("deliver", move.Message));
+
+// findMove returns the move that delivers or drops a message, if there is one.
+const findMove = (kind, message) => view.Challenge.Moves.find((move) => move.Kind === kind && move.Message === message);
+
+// sendOnce sends a command unless another is still in flight, which may change the position to which this
+// one refers.
+const sendOnce = (command) => byId("task").ariaBusy === "true" || sendInChallenge(command);
+
+// sendInChallenge sends a command, and marks the panel as busy until it shows the result.
+async function sendInChallenge(command) {
+  byId("task").ariaBusy = true;
+  if (command.do === "hint") byId("advice").textContent = label("page.challenge.searching");
+  await send(command);
+  byId("task").ariaBusy = false;
+}
+
+const playMove = (move) => move && sendOnce({ do: "move", text: move.ID });
+
+// moveLine returns the buttons for one listed move. Pointing at them marks the message in the picture.
+function moveLine(move, index) {
+  const mark = (isOn) => () => byId("messages").querySelector(`[data-id="${move.Message}"]`)?.toggleAttribute("data-marked", isOn);
+  const moveButton = (m, ...content) => element("button", {
+    type: "button", "data-move": m.ID, class: classes(m.IsHinted && "hinted"), "aria-label": m.Label, onclick: () => playMove(m),
+    onpointerenter: mark(true), onpointerleave: mark(false), onfocus: mark(true), onblur: mark(false),
+  }, ...content);
+  const drop = move.Kind === "deliver" && findMove("drop", move.Message);
+  return element("li", {}, moveButton(move, element("b", {}, String(index + 1)), element("span", {}, move.Label)), drop && moveButton(drop, label("page.challenge.drop")));
+}
+
+// downloadSolution saves the address of the game as a text file, which `quorumlab grade` checks.
+function downloadSolution() {
+  saveAddress();
+  const file = new Blob([location.href.split("#")[0] + view.Challenge.Address + "\n"], { type: "text/plain" });
+  element("a", { href: URL.createObjectURL(file), download: view.Link.challenge + ".txt" }).click();
+}
+
+// solvedParts returns the checker's verdict, the explanation, and the ways to hand in and to go on.
+function solvedParts(c) {
+  const all = homeContent().Challenges, next = all[all.findIndex((other) => other.Name === view.Link.challenge) + 1];
+  const copy = button(label("page.copy-link"), async () => {
+    await copyLink();
+    if (byId("copy").classList.contains("done")) copy.textContent = label("page.copied");
+  });
+  return [
+    paragraph("violated", c.Violation), paragraph("explanation", c.Explanation),
+    element("div", { class: "offers" }, copy, button(label("page.challenge.download"), downloadSolution, { id: "download" }),
+      next && element("a", { class: "button main", href: addressOf({ challenge: next.Name, lang }) }, label("page.challenge.next"))),
+  ];
+}
+
+// drawChallenge shows the panel of the challenge, or hides it if none is open.
+function drawChallenge() {
+  const c = view.Challenge, panel = byId("task");
+  document.body.classList.toggle("challenge", Boolean(c));
+  panel.hidden = !c;
+  if (!c) return;
+  if (c.IsSolved) completedLessons(progressName(view.Link.challenge));
+  // The introduction is open at first. It closes at the first move, unless the reader opens it again.
+  const isOpen = !c.IsSolved && (!c.Played.length || panel.dataset.moves !== "0" && Boolean(byId("introduction")?.open));
+  const tool = (id, text, command, isOff) => button(text, () => sendOnce({ do: command }), { id, disabled: isOff && "" });
+  const hadFocus = panel.contains(document.activeElement), focusedID = document.activeElement.id;
+  panel.replaceChildren(
+    element("div", { id: "game" },
+      paragraph("goal", c.Goal),
+      element("details", { id: "introduction", open: isOpen && "" }, element("summary", {}, label("page.challenge.introduction")), paragraph("", c.Introduction)),
+      element("p", { id: "score", tabindex: -1, class: classes(c.IsSolved && "solved") }, (c.IsSolved ? "✓ " : "") + c.Score, !c.IsSolved && element("span", { class: "soft" }, c.Limits)),
+      ...c.IsSolved ? solvedParts(c) : [c.Moves.length ? element("ul", { id: "moves" }, ...listedMoves().map(moveLine)) : paragraph("", label("page.challenge.no-moves"))],
+      c.Played.length > 0 && element("ol", { id: "played", reversed: "", "aria-label": label("page.challenge.played") },
+        ...c.Played.map(([move, ...events]) => element("li", {}, move, ...events.map((text) => element("div", { class: "soft" }, text)))).reverse())),
+    element("p", { id: "advice", role: "status" }, c.Hint),
+    element("div", { class: "offers" }, tool("hint", label("page.challenge.hint"), "hint", c.IsSolved),
+      tool("undo", label("page.challenge.undo"), "undo", !c.Played.length), tool("start-over", label("page.challenge.restart"), "start-over", !c.Played.length)));
+  Object.assign(panel, { ariaBusy: false }).dataset.moves = c.Played.length;
+  const hinted = panel.querySelector(".hinted");
+  hinted?.scrollIntoView({ block: "nearest" });
+  if (hadFocus) (hinted ?? panel.querySelector(`[id="${focusedID}"]:enabled`) ?? panel.querySelector("[data-move]") ?? byId("score")).focus({ preventScroll: true });
+}
+
+// handleChallengeKey plays the listed move with the key's number, or presses the button for the key.
+function handleChallengeKey(e) {
+  const id = { h: "hint", u: "undo", r: "start-over", q: "home" }[e.key];
+  if (id) byId(id).click();
+  else if (/^[1-9]$/.test(e.key)) playMove(listedMoves()[e.key - 1]);
+}

@@ -1,0 +1,184 @@
+package site
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"strings"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/challenge"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/stepper"
+)
+
+// These are the requests with which the web page plays a challenge, besides stepper.Undo and GetActions.
+const (
+	// PlayMove plays the move whose ID is Text.
+	PlayMove stepper.CommandName = "move"
+	// RestartChallenge takes back all moves.
+	RestartChallenge stepper.CommandName = "start-over"
+	// GetHint makes the next view include a hint.
+	GetHint stepper.CommandName = "hint"
+)
+
+// Challenge is what the web page shows of a challenge beside the picture, in the reader's language.
+type Challenge struct {
+	// Address is the fragment of the page's URL that holds the moves so far. It is also the solution that
+	// a student hands in.
+	Address string
+	// Goal says what the student must achieve.
+	Goal string
+	// Introduction explains the bug and the starting position.
+	Introduction string
+	// Score compares the number of moves with par.
+	Score string
+	// Limits says how many faults and timeouts are left, or is "".
+	Limits string
+	// Moves lists the moves that the student has.
+	Moves []Move
+	// Played describes each move so far, followed by its consequences.
+	Played [][]string
+	// Hint is the advice that the student has just asked for, or "".
+	Hint string
+	// IsSolved is true if the checker finds the violation.
+	IsSolved bool
+	// Violation is the checker's account of the violation, or "".
+	Violation string
+	// Explanation says why the solution works. It is "" until the challenge is solved.
+	Explanation string
+}
+
+// Move is a move of a challenge that the web page offers as a button.
+type Move struct {
+	// ID is the Text of the request PlayMove.
+	ID string
+	// Kind says what the move does.
+	Kind challenge.MoveKind
+	// Label describes the move.
+	Label string
+	// Message is the ID of the picture's message that is delivered or dropped, or "".
+	Message string
+	// IsHinted is true if the hint suggests this move.
+	IsHinted bool
+}
+
+// challengeEntry is one challenge in the list on the home page.
+type challengeEntry struct {
+	// Name identifies the challenge in links.
+	Name string
+	// Title is the challenge's title.
+	Title string
+	// Par gives the length of the shortest solution in words.
+	Par string
+}
+
+// listChallenges returns the home page's list of challenges in the language with the given code.
+func listChallenges(lang string) (entries []challengeEntry, err error) {
+	all, err := challenge.All()
+	b := viewBuilder{lang: lang}
+	for _, c := range all {
+		entries = append(entries, challengeEntry{c.Name, c.Text(lang).Title, b.render(i18n.New("challenge.par", "Par", c.Par))})
+	}
+	return entries, err
+}
+
+// openChallenge starts the challenge that a link names, and plays the link's moves. If it fails, the
+// session stays as it was.
+func (s *Session) openChallenge(link *Link) error {
+	if other := (Link{Challenge: link.Challenge, Moves: link.Moves, Hints: link.Hints, Lang: link.Lang}); *link != other {
+		return refusal{i18n.New("page.challenge.mixed-link")}
+	}
+	parts := url.Values{"challenge": {link.Challenge}, "moves": {link.Moves}, "hints": {cmp.Or(link.Hints, "0")}}
+	saved, err := challenge.ReadSubmission(strings.NewReader(parts.Encode()))
+	if err != nil {
+		return err
+	}
+	c, err := challenge.Find(saved.Challenge)
+	if err != nil {
+		return err
+	}
+	game, err := challenge.NewGame(s.lab, c)
+	if err != nil {
+		return err
+	}
+	game.Language = cmp.Or(s.views.lang, course.English)
+	if err := game.Replay(saved); err != nil {
+		return err
+	}
+	s.game, s.views.playground = game, Playground{}
+	return nil
+}
+
+// doInChallenge executes a request while a challenge is open, and returns the response.
+func (s *Session) doInChallenge(command stepper.Command) (response any, err error) {
+	var hint challenge.Hint
+	switch command.Name {
+	case PlayMove:
+		err = s.game.Play(command.Text)
+	case stepper.Undo:
+		s.game.Undo()
+	case RestartChallenge:
+		s.game.Restart()
+	case GetHint:
+		hint, err = s.game.Hint(context.Background())
+	case GetActions:
+		return s.movesOf(command)
+	default:
+		err = refusal{i18n.New("page.challenge.only-moves")}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.challengeView(hint)
+}
+
+// movesOf returns the menu of the moves that concern the message with the ID command.Text, or else the
+// node command.Node.
+func (s *Session) movesOf(command stepper.Command) (menu []MenuEntry, err error) {
+	position, err := s.game.View(context.Background())
+	if err != nil {
+		return nil, err
+	}
+	for _, move := range position.Moves {
+		if move.Message == command.Text && (move.Message != "" || move.Node == command.Node || move.Peer == command.Node) {
+			menu = append(menu, MenuEntry{Label: s.views.render(move.Text), Command: stepper.Command{Name: PlayMove, Text: move.ID}})
+		}
+	}
+	switch {
+	case menu != nil:
+		return menu, nil
+	case command.Text != "" && !position.IsSolved:
+		return nil, refusal{i18n.New("page.challenge.message-waits")}
+	}
+	return nil, refusal{i18n.New("page.challenge.no-move-here")}
+}
+
+// challengeView returns what the web page shows of the open challenge, with the given hint.
+func (s *Session) challengeView(hint challenge.Hint) (*View, error) {
+	position, err := s.game.View(context.Background())
+	if err != nil {
+		return nil, err
+	}
+	b, saved, text := &s.views, s.game.Submission(), s.game.Challenge.Text(s.game.Language)
+	b.controller = stepper.NewController(context.Background(), stepper.Config{Render: b.render})
+	b.controller.OpenTree(position.Tree)
+	c := &Challenge{
+		Address: saved.Link(), Goal: b.render(i18n.New("challenge.goal", "Goal", text.Goal)), Introduction: text.Introduction,
+		Score: b.render(position.Score), Limits: b.render(position.Limits), Hint: b.render(hint.Text),
+		IsSolved: position.IsSolved, Violation: b.render(position.Violation),
+	}
+	if b.lang != "" {
+		c.Address += "&lang=" + b.lang
+	}
+	if c.IsSolved {
+		c.Explanation = text.Explanation
+	}
+	for _, move := range position.Moves {
+		c.Moves = append(c.Moves, Move{move.ID, move.Kind, b.render(move.Text), move.Message, move.ID == hint.Move})
+	}
+	for _, move := range position.Played {
+		c.Played = append(c.Played, append([]string{b.render(move.Text)}, b.renderAll(move.Consequences)...))
+	}
+	return &View{Link: Link{Challenge: saved.Challenge, Lang: b.lang}, Title: text.Title, Picture: b.picture(position.Scene, false), Challenge: c}, nil
+}

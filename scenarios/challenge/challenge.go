@@ -1,0 +1,141 @@
+package challenge
+
+import (
+	"cmp"
+	"embed"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/hint"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/spec"
+)
+
+// files holds the built-in challenges, one YAML file each.
+//
+//go:embed library/*.yaml
+var files embed.FS
+
+// Challenge is the content of a challenge's file.
+type Challenge struct {
+	// Name identifies the challenge in commands and links.
+	Name string `yaml:"name" jsonschema:"required"`
+	// Par is the number of moves in a shortest solution. A test compares it with the model checker's
+	// result.
+	Par int `yaml:"par" jsonschema:"required"`
+	// Violate names the property that a solution violates, such as "agreement".
+	Violate string `yaml:"violate" jsonschema:"required"`
+	// Mutant names the bug that is planted in all nodes, or is "" if the protocol is unchanged.
+	Mutant string `yaml:"mutant,omitempty"`
+	// Fix lists overrides of the scenario, each of the form path=value, that remove the weakness of
+	// a challenge without a mutant. A test checks that the challenge then has no solution.
+	Fix []string `yaml:"fix,omitempty"`
+	// Scenario is the YAML text of a scenario without the key `name`. The game starts in the state
+	// that the simulator reaches at the time check.from, and the clients' later operations become
+	// moves.
+	Scenario string `yaml:"scenario" jsonschema:"required"`
+	// Opening lists the IDs of moves that are played before the student's first. They may crash any
+	// node and fire any timer, and do not count against the limits in Rules.
+	Opening []string `yaml:"opening,omitempty"`
+	// Rules says which moves the student has.
+	Rules Rules `yaml:"rules" jsonschema:"required"`
+	// Texts holds the challenge's texts by the code of their language.
+	Texts map[string]Text `yaml:"text" jsonschema:"required"`
+}
+
+// Rules says which moves a challenge allows besides deliveries and clients' requests, and which
+// steps happen automatically.
+type Rules struct {
+	// Crashes is how many times the student may crash a node.
+	Crashes int `yaml:"crashes,omitempty"`
+	// Crashable lists the nodes that may crash. If it is empty, all may.
+	Crashable []string `yaml:"crashable,omitempty"`
+	// NoRestarts keeps a crashed node down.
+	NoRestarts bool `yaml:"no-restarts,omitempty"`
+	// Drops is how many messages the student may drop or, if the links are streams, how many
+	// connections the student may break.
+	Drops int `yaml:"drops,omitempty"`
+	// Partitions is how many times the student may cut one node off from all others.
+	Partitions int `yaml:"partitions,omitempty"`
+	// Timeouts is how many times the student may fire a timer.
+	Timeouts int `yaml:"timeouts,omitempty"`
+	// Timers maps the name of each timer that the student may fire to the nodes at which it may.
+	Timers map[string][]string `yaml:"timers,omitempty"`
+	// TimeoutsWhenIdle lets a timer fire only while no message can arrive and no request is left to
+	// send, as in a system whose timeouts are much longer than its delays.
+	TimeoutsWhenIdle bool `yaml:"timeouts-when-idle,omitempty"`
+	// ManualFsync lists the nodes at which the completion of an fsync is a move. Such a node
+	// handles nothing else during its fsync. Once no crash is left, all fsyncs are automatic.
+	ManualFsync []string `yaml:"manual-fsync,omitempty"`
+	// Automatic lists the types of the messages that arrive without a move, as soon as they can.
+	Automatic []string `yaml:"automatic,omitempty"`
+	// Withheld lists the types of the messages that never arrive and are not shown, such as
+	// heartbeats. A datagram network may lose any message, so this only narrows the student's choice.
+	Withheld []string `yaml:"withheld,omitempty"`
+	// Disconnected lists nodes that cannot reach each other. All datagrams between two of them are
+	// withheld, and the picture shows their links as cut.
+	Disconnected []string `yaml:"disconnected,omitempty"`
+}
+
+// Text holds what a student reads about a challenge, in one language.
+type Text struct {
+	// Title names the bug or weakness in a few words.
+	Title string `yaml:"title" jsonschema:"required"`
+	// Goal says in one sentence what the student must achieve.
+	Goal string `yaml:"goal" jsonschema:"required"`
+	// Introduction explains the bug and the starting position, but not the solution.
+	Introduction string `yaml:"introduction" jsonschema:"required"`
+	// Explanation is shown after the challenge is solved. It says why the solution works, and how a
+	// correct system prevents it.
+	Explanation string `yaml:"explanation" jsonschema:"required"`
+	// Timers says for each timer in Rules.Timers what its expiry means, such as "starts an election".
+	Timers map[string]string `yaml:"timers,omitempty"`
+}
+
+// Text returns the challenge's texts in the language with the code lang, or else in English.
+func (c *Challenge) Text(lang string) Text {
+	if text, ok := c.Texts[lang]; ok {
+		return text
+	}
+	return c.Texts[course.English]
+}
+
+// All returns the built-in challenges, ordered by par.
+func All() ([]*Challenge, error) {
+	names, err := fs.Glob(files, "library/*.yaml")
+	if err != nil {
+		return nil, err
+	}
+	var all []*Challenge
+	for _, name := range names {
+		data, err := files.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		c, err := spec.Decode[Challenge](name, data)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, &c)
+	}
+	slices.SortFunc(all, func(a, b *Challenge) int { return cmp.Or(cmp.Compare(a.Par, b.Par), strings.Compare(a.Name, b.Name)) })
+	return all, nil
+}
+
+// Find returns the built-in challenge with the given name.
+func Find(name string) (*Challenge, error) {
+	all, err := All()
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, c := range all {
+		if c.Name == name {
+			return c, nil
+		}
+		names = append(names, c.Name)
+	}
+	return nil, fmt.Errorf("there is no challenge %s; %s", quote(name), hint.For(clip(name), names))
+}

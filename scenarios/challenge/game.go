@@ -1,0 +1,137 @@
+package challenge
+
+import (
+	"fmt"
+	"slices"
+
+	"quorumlab/checker/explore"
+	"quorumlab/scenarios"
+)
+
+// Game is one student's attempt at a challenge. It is not safe for concurrent use.
+type Game struct {
+	// Challenge is the challenge that is played.
+	Challenge *Challenge
+	// Hints counts the hints that the student has asked for. Undo and Restart do not change it.
+	Hints int
+	// Language is the code of the language for the texts that come from the challenge's file. The
+	// default is English.
+	Language string
+
+	lab   *scenarios.Lab
+	model *model
+	path  explore.Path // all steps so far, including the opening and the automatic ones
+	turns []turn       // the student's moves so far
+	// hopeless holds the states from which a search has found the goal to be unreachable.
+	hopeless map[string]bool
+}
+
+// turn is a move that has been played.
+type turn struct {
+	option
+	stepsBefore int // the number of steps in Game.path before the move
+}
+
+// maxMoves limits the length of a game, and so the work of checking a submission.
+const maxMoves = 200
+
+// NewGame starts a game of the challenge c.
+func NewGame(lab *scenarios.Lab, c *Challenge) (*Game, error) { return newGame(lab, c, c.Mutant, nil) }
+
+// newGame starts a game of the challenge c with the given planted bug and overrides of its scenario.
+func newGame(lab *scenarios.Lab, c *Challenge, mutant string, overrides []string) (*Game, error) {
+	m, err := newModel(lab, c, mutant, overrides)
+	if err != nil {
+		return nil, err
+	}
+	g := &Game{Challenge: c, lab: lab, model: m, path: explore.Path{States: m.stepper.Initial()}, hopeless: map[string]bool{}}
+	m.settle(g.state(), &g.path)
+	for _, id := range c.Opening {
+		if err := g.playOneOf(m.options(g.state()), id); err != nil {
+			return nil, fmt.Errorf("the opening of the challenge %s: %w", c.Name, err)
+		}
+	}
+	g.turns = nil
+	return g, m.err
+}
+
+// state returns the model's state in the current position.
+func (g *Game) state() []uint32 { return g.path.States[len(g.path.Steps)] }
+
+// stateAfter returns the model's state after the first moveCount moves of the student.
+func (g *Game) stateAfter(moveCount int) []uint32 {
+	if moveCount == len(g.turns) {
+		return g.state()
+	}
+	return g.path.States[g.turns[moveCount].stepsBefore]
+}
+
+// IsSolved reports whether the checker finds the challenge's property violated in the current
+// position.
+func (g *Game) IsSolved() bool { return g.model.isSolved(g.state()) }
+
+// options returns the moves that the student has in the current position.
+func (g *Game) options() []option {
+	if g.IsSolved() || len(g.turns) >= maxMoves {
+		return nil
+	}
+	return slices.DeleteFunc(g.model.options(g.state()), func(o option) bool { return !o.isAllowed })
+}
+
+// Play plays the move with the given ID. It returns an error, and changes nothing, if the current
+// position has no such move.
+func (g *Game) Play(id string) error {
+	if g.IsSolved() {
+		return fmt.Errorf("move %d, %s, comes after the goal was reached", len(g.turns)+1, quote(id))
+	}
+	return g.playOneOf(g.options(), id)
+}
+
+// playOneOf plays the option that has the given ID, and the automatic steps that follow it.
+func (g *Game) playOneOf(options []option, id string) error {
+	at := slices.IndexFunc(options, func(o option) bool { return o.id == id })
+	if at < 0 {
+		return fmt.Errorf("move %d, %s, is not possible in its position", len(g.turns)+1, quote(id))
+	}
+	move := options[at]
+	g.turns = append(g.turns, turn{move, len(g.path.Steps)})
+	g.path.States, g.path.Steps = append(g.path.States, move.next), append(g.path.Steps, move.label)
+	g.model.settle(move.next, &g.path)
+	return g.model.err
+}
+
+// Undo takes back the last move, if there is one.
+func (g *Game) Undo() { g.keepMoves(max(len(g.turns)-1, 0)) }
+
+// Restart takes back all moves.
+func (g *Game) Restart() { g.keepMoves(0) }
+
+// keepMoves takes back all but the first moveCount moves.
+func (g *Game) keepMoves(moveCount int) {
+	if moveCount < len(g.turns) {
+		steps := g.turns[moveCount].stepsBefore
+		g.path.States, g.path.Steps, g.turns = g.path.States[:steps+1], g.path.Steps[:steps], g.turns[:moveCount]
+	}
+}
+
+// Submission returns the moves so far, in the form that a student hands in.
+func (g *Game) Submission() Submission {
+	s := Submission{Challenge: g.Challenge.Name, Hints: g.Hints}
+	for _, t := range g.turns {
+		s.Moves = append(s.Moves, t.id)
+	}
+	return s
+}
+
+// Replay restarts the game and plays the moves of a submission. It stops at the first move that is
+// not possible, and returns an error that names it.
+func (g *Game) Replay(s Submission) error {
+	g.Restart()
+	g.Hints = max(s.Hints, 0)
+	for _, id := range s.Moves {
+		if err := g.Play(id); err != nil {
+			return err
+		}
+	}
+	return nil
+}

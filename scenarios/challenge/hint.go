@@ -1,0 +1,138 @@
+package challenge
+
+import (
+	"context"
+	"encoding/binary"
+	"slices"
+
+	"quorumlab/checker/explore"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// Hint is the model checker's advice in one position.
+type Hint struct {
+	// Move is the ID of the first move of a shortest solution from the position. It is "" if the
+	// search has found none.
+	Move string
+	// MovesLeft is the length of that solution.
+	MovesLeft int
+	// Undo is how many moves the student must take back before the goal can be reached again. It is
+	// 0 unless the goal is out of reach.
+	Undo int
+	// Text gives the advice in words.
+	Text i18n.Message
+}
+
+// maxSearchStates limits one search for a hint, so that the student never waits long. A test checks
+// that no built-in challenge has this many positions.
+const maxSearchStates = 30_000
+
+// Hint searches for a shortest solution from the current position, and counts the hint. If the goal
+// is out of reach, it finds the latest earlier position that has a solution. It returns the zero
+// Hint if the challenge is solved.
+func (g *Game) Hint(ctx context.Context) (Hint, error) {
+	if g.IsSolved() {
+		return Hint{}, nil
+	}
+	g.Hints++
+	for undo := 0; undo <= len(g.turns); undo++ {
+		solution, isComplete, err := g.solve(ctx, g.stateAfter(len(g.turns)-undo))
+		switch {
+		case err != nil:
+			return Hint{}, err
+		case solution != nil && undo > 0:
+			return Hint{Undo: undo, Text: i18n.New("challenge.hint.undo", "Count", undo)}, nil
+		case solution != nil:
+			move := solution[0]
+			return Hint{Move: move.id, MovesLeft: len(solution), Text: i18n.New("challenge.hint.move", "Move", g.describe(move.step), "Count", len(solution))}, nil
+		case !isComplete:
+			return Hint{Text: i18n.New("challenge.hint.unknown")}, nil
+		}
+	}
+	return Hint{Text: i18n.New("challenge.hint.unsolvable")}, nil
+}
+
+// solve returns a shortest solution from a state, or nil if it finds none. isComplete is true if the
+// search has shown that there is none.
+func (g *Game) solve(ctx context.Context, start []uint32) (solution []option, isComplete bool, err error) {
+	var visited []string
+	result, err := explore.Run(ctx, &moveModel{Model: g.model.nodes, game: g, start: start}, explore.Options{
+		Workers: 1, StopAtViolation: true, MaxStates: maxSearchStates,
+		Visit: func(state []uint32) { visited = append(visited, stateKey(state)) },
+	})
+	for _, failure := range []error{err, ctx.Err(), g.model.err} {
+		if failure != nil {
+			return nil, false, failure
+		}
+	}
+	if path := result.Findings[0].Path; path != nil {
+		for i, label := range path.Steps {
+			options := g.model.options(path.States[i])
+			solution = append(solution, options[slices.IndexFunc(options, func(o option) bool { return o.label == label })])
+		}
+		return solution, false, nil
+	}
+	if result.IsComplete() {
+		for _, key := range visited {
+			g.hopeless[key] = true
+		}
+	}
+	return nil, result.IsComplete(), nil
+}
+
+// stateKey encodes a state of the model as a key for a map.
+func stateKey(state []uint32) string {
+	key := make([]byte, 0, 4*len(state))
+	for _, word := range state {
+		key = binary.LittleEndian.AppendUint32(key, word)
+	}
+	return string(key)
+}
+
+// moveModel presents a game to the model checker, with one step for each move of the student. It is
+// its own explore.Expander, so a search must use a single worker.
+type moveModel struct {
+	explore.Model
+	game  *Game
+	start []uint32 // the state in which the search starts
+}
+
+// Expander returns m.
+func (m *moveModel) Expander() explore.Expander { return m }
+
+// Properties returns the one property that a solution violates.
+func (m *moveModel) Properties() []explore.Property {
+	return []explore.Property{{Name: m.game.Challenge.Violate, Expectation: explore.Always}}
+}
+
+// Initial adds the state in which the search starts to the batch.
+func (m *moveModel) Initial(batch *explore.Batch) {
+	copy(batch.Reserve(), m.start)
+	batch.Add(0)
+}
+
+// Expand adds the position after each move to the batch. It leaves out a move that only removes a
+// datagram, because leaving the datagram in flight is as good and takes no move. That is not so if
+// timeouts wait until the network is idle.
+func (m *moveModel) Expand(state []uint32, batch *explore.Batch) {
+	model := m.game.model
+	if model.isSolved(state) || m.game.hopeless[stateKey(state)] {
+		return
+	}
+	removalIsUseless := model.links == protocols.Datagram && !model.challenge.Rules.TimeoutsWhenIdle
+	for _, o := range model.options(state) {
+		if o.isAllowed && !(removalIsUseless && model.nodes.OnlyRemovesMessage(state, o.label)) {
+			copy(batch.Reserve(), model.settle(o.next, nil))
+			batch.Add(o.label)
+		}
+	}
+}
+
+// Matches returns 1 if the challenge is solved in the state, and otherwise 0.
+func (m *moveModel) Matches(state []uint32) uint64 {
+	if m.game.model.isSolved(state) {
+		return 1
+	}
+	return 0
+}

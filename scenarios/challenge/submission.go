@@ -1,0 +1,122 @@
+package challenge
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// Submission is what a student hands in: a list of moves, which need not solve the challenge.
+type Submission struct {
+	// Challenge is the name of the challenge.
+	Challenge string
+	// Moves lists the IDs of the moves, such as "deliver.n1.n2.Prepare".
+	Moves []string
+	// Hints is the number of hints that the student reports having used, or UnknownHints. Nothing
+	// can verify it.
+	Hints int
+}
+
+// UnknownHints is the value of Submission.Hints if a link does not give the number.
+const UnknownHints = -1
+
+// Link returns the submission as the fragment of a URL, beginning with "#". Appended to the address
+// of the site that `quorumlab site` writes, it opens the game at the same position.
+func (s Submission) Link() string {
+	link := "#challenge=" + s.Challenge
+	if s.Hints != UnknownHints {
+		link += "&hints=" + strconv.Itoa(s.Hints)
+	}
+	return link + "&moves=" + strings.Join(s.Moves, ",")
+}
+
+// MaxSubmissionBytes is the size of the largest file or link that is read as a submission.
+const MaxSubmissionBytes = 64 << 10
+
+// linkPattern finds the parameters of a link in a text. They follow a "#", or stand alone.
+var linkPattern = regexp.MustCompile(`(?:^|[#\s])((?:\w+=[\w.,%-]*&)*challenge=[^\s<>"')\]]*)`)
+
+// IsLink reports whether a text contains a link to a challenge.
+func IsLink(text string) bool { return linkPattern.MatchString(text) }
+
+// ReadSubmission reads a text that contains one link to a challenge, with or without the address of
+// a site. It ignores the rest of the text, such as the student's name. Along with an error it returns
+// the name of the challenge, if that could be read.
+func ReadSubmission(r io.Reader) (Submission, error) {
+	unread := Submission{Hints: UnknownHints}
+	data, err := io.ReadAll(io.LimitReader(r, MaxSubmissionBytes+1))
+	switch {
+	case err != nil:
+		return unread, err
+	case len(data) > MaxSubmissionBytes:
+		return unread, fmt.Errorf("the submission is larger than %d KiB, so it is not a solution", MaxSubmissionBytes>>10)
+	}
+	// Windows may save a text with a byte order mark, or in UTF-16, where ASCII alternates with zeros.
+	text := strings.NewReplacer("\ufeff", "", "\xff\xfe", "", "\xfe\xff", "", "\x00", "").Replace(string(data))
+	var links []string
+	for _, match := range linkPattern.FindAllStringSubmatch(text, -1) {
+		links = append(links, strings.TrimRight(match[1], "."))
+	}
+	switch links = slices.Compact(links); {
+	case strings.TrimSpace(text) == "":
+		return unread, errors.New("the submission is empty")
+	case len(links) == 0:
+		return unread, errors.New("the submission contains no link of the form #challenge=NAME&moves=MOVES")
+	case len(links) > 1:
+		return unread, fmt.Errorf("the submission contains %d links; save each in a file of its own", len(links))
+	}
+	return parseLink(links[0])
+}
+
+// parseLink parses the parameters of a link.
+func parseLink(parameters string) (Submission, error) {
+	values, err := url.ParseQuery(parameters)
+	s := Submission{Challenge: values.Get("challenge"), Hints: UnknownHints}
+	if err != nil {
+		return s, fmt.Errorf("the link is damaged: %w", err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		switch {
+		case !slices.Contains([]string{"challenge", "hints", "moves", "lang"}, name):
+			return s, fmt.Errorf("the link has the unknown parameter %s", quote(name))
+		case len(values[name]) > 1:
+			return s, fmt.Errorf("the link has the parameter %s more than once", quote(name))
+		}
+	}
+	if values.Has("hints") {
+		hints, err := strconv.ParseUint(values.Get("hints"), 10, 16)
+		if err != nil {
+			return s, fmt.Errorf("the link gives %s as the number of hints", quote(values.Get("hints")))
+		}
+		s.Hints = int(hints)
+	}
+	if moves := values.Get("moves"); moves != "" {
+		s.Moves = strings.Split(moves, ",")
+	}
+	if len(s.Moves) > maxMoves {
+		return s, fmt.Errorf("the link has %d moves, but a game has at most %d", len(s.Moves), maxMoves)
+	}
+	return s, nil
+}
+
+// maxQuotedRunes is how much of a submission's text an error repeats.
+const maxQuotedRunes = 60
+
+// clip shortens a text from a submission to maxQuotedRunes.
+func clip(text string) string {
+	if utf8.RuneCountInString(text) > maxQuotedRunes {
+		return string([]rune(text)[:maxQuotedRunes]) + "…"
+	}
+	return text
+}
+
+// quote prepares a text from a submission for an error. It shortens the text, and escapes control
+// characters.
+func quote(text string) string { return strconv.Quote(clip(text)) }

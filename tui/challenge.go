@@ -1,0 +1,219 @@
+package tui
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/challenge"
+)
+
+// challengeScreen is the overlay in which a student plays a challenge. It fills the screen, because
+// the stepper has no run open meanwhile.
+type challengeScreen struct {
+	game *challenge.Game
+	view *challenge.View
+	// showsIntroduction is true while the introduction replaces the list of moves.
+	showsIntroduction bool
+	cursor            int // cursor is an index into listedMoves.
+	scroll            int // scroll is the first visible line of the introduction or the explanation.
+	// isSearching is true while another goroutine searches for a hint. The game must not be used then.
+	isSearching bool
+	hint        i18n.Message         // hint is the advice for the current position, if the student has asked for it.
+	saved       challenge.Submission // saved holds the moves that lead to the position on the screen.
+}
+
+// progressName returns the name under which a solved challenge is stored among the completed lessons.
+func progressName(c *challenge.Challenge) string { return "challenge/" + c.Name }
+
+// challengeItems returns the entries for the challenges in the table of contents.
+func challengeItems(m *Model) (items []menuItem) {
+	all, err := challenge.All()
+	if err != nil {
+		m.controller.Notice = i18n.Plain(err.Error())
+	}
+	for _, c := range all {
+		tick := " "
+		if slices.Contains(m.controller.CompletedLessons, progressName(c)) {
+			tick = glyphHolds
+		}
+		items = append(items, menuItem{
+			text:    tick + "  " + m.render(i18n.New("challenge.par", "Par", c.Par)) + "  " + c.Text(m.options.Lang).Title,
+			heading: m.render(i18n.New("challenge.heading")),
+			choose: func() tea.Cmd {
+				game, err := challenge.NewGame(m.options.Source.Lab, c)
+				if err != nil {
+					m.overlay, m.controller.Notice = newContentsMenu(m), i18n.Plain(err.Error())
+					return nil
+				}
+				return m.openChallenge(game)
+			},
+		})
+	}
+	return items
+}
+
+// openChallenge shows a game in its current position.
+func (m *Model) openChallenge(game *challenge.Game) tea.Cmd {
+	game.Language = m.options.Lang
+	s := &challengeScreen{game: game, showsIntroduction: len(game.Submission().Moves) == 0}
+	m.overlay = s
+	return s.refresh(m)
+}
+
+// refresh updates the screen after the game has changed, and records a solution.
+func (s *challengeScreen) refresh(m *Model) tea.Cmd {
+	view, err := s.game.View(m.ctx)
+	if err != nil {
+		m.overlay, m.exitText = nil, "error: "+err.Error()
+		return tea.Quit
+	}
+	s.view, s.saved, s.cursor, s.scroll, s.hint = view, s.game.Submission(), 0, 0, i18n.Message{}
+	if len(s.saved.Moves) > 0 {
+		m.exitText = m.render(i18n.New("challenge.link", "Link", s.saved.Link()))
+	}
+	if s.view.IsSolved {
+		m.controller.Complete(progressName(s.game.Challenge))
+	}
+	return nil
+}
+
+// listedMoves returns the moves that have a line of their own. A drop shares the line of the
+// message's delivery.
+func (s *challengeScreen) listedMoves() []challenge.Move {
+	return slices.DeleteFunc(slices.Clone(s.view.Moves), func(move challenge.Move) bool {
+		return move.Kind == challenge.Drop && s.findMove(challenge.Deliver, move.Message) != ""
+	})
+}
+
+// findMove returns the ID of the move that delivers or drops a message, or "" if there is none.
+func (s *challengeScreen) findMove(kind challenge.MoveKind, message string) string {
+	for _, move := range s.view.Moves {
+		if move.Kind == kind && move.Message == message {
+			return move.ID
+		}
+	}
+	return ""
+}
+
+// handleKey implements overlay.
+func (s *challengeScreen) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
+	switch key := msg.String(); {
+	case key == "q" || key == "esc" && !s.showsIntroduction:
+		return s.leave(m)
+	case s.isSearching:
+	case key == "i" || key == "?" || s.showsIntroduction && (key == "enter" || key == "esc" || key == "space"):
+		s.showsIntroduction, s.scroll = !s.showsIntroduction, 0
+	case key == "down" || key == "j":
+		s.moveCursor(1)
+	case key == "up" || key == "k":
+		s.moveCursor(-1)
+	case s.showsIntroduction:
+	case key == "u" || key == "backspace":
+		s.game.Undo()
+		return s.refresh(m)
+	case key == "r":
+		s.game.Restart()
+		return s.refresh(m)
+	case key == "s":
+		m.controller.Notice = s.save()
+	case key == "h" && !s.view.IsSolved:
+		return s.searchHint(m)
+	default:
+		return s.playKey(m, key)
+	}
+	return nil
+}
+
+// leave returns to the table of contents, or quits if the game was opened without one.
+func (s *challengeScreen) leave(m *Model) tea.Cmd {
+	if len(m.options.Course) == 0 {
+		return tea.Quit
+	}
+	contents := newContentsMenu(m)
+	title := s.game.Challenge.Text(m.options.Lang).Title
+	contents.cursor = max(0, slices.IndexFunc(contents.items, func(item menuItem) bool { return strings.HasSuffix(item.text, title) }))
+	m.overlay = contents
+	return nil
+}
+
+// moveCursor selects another move, or scrolls the text that replaces the moves.
+func (s *challengeScreen) moveCursor(by int) {
+	if s.showsIntroduction || s.view.IsSolved {
+		s.scroll = max(0, s.scroll+by)
+	} else {
+		s.cursor = max(0, min(s.cursor+by, len(s.listedMoves())-1))
+	}
+}
+
+// playKey plays the move that a key stands for, if there is one.
+func (s *challengeScreen) playKey(m *Model, key string) tea.Cmd {
+	moves, id := s.listedMoves(), ""
+	switch {
+	case len(moves) == 0:
+		return nil
+	case key == "enter":
+		id = moves[s.cursor].ID
+	case len(key) == 1 && key >= "1" && key <= "9" && int(key[0]-'0') <= len(moves):
+		id = moves[key[0]-'1'].ID
+	case key == "x":
+		if id = s.findMove(challenge.Drop, moves[s.cursor].Message); id == "" {
+			m.controller.Notice = i18n.New("challenge.terminal.cannot-drop")
+			return nil
+		}
+	default:
+		return nil
+	}
+	if err := s.game.Play(id); err != nil {
+		m.controller.Notice = i18n.Plain(err.Error())
+	}
+	return s.refresh(m)
+}
+
+// searchHint returns the Bubble Tea command that searches for a hint in the background, shows it, and
+// selects the suggested move.
+func (s *challengeScreen) searchHint(m *Model) tea.Cmd {
+	s.isSearching, s.hint = true, i18n.New("challenge.hint.searching")
+	return func() tea.Msg {
+		hint, err := s.game.Hint(m.ctx)
+		return callback(func() tea.Cmd {
+			if s.isSearching = false; m.overlay != s {
+				return nil
+			}
+			cmd := s.refresh(m)
+			if s.hint = hint.Text; err != nil {
+				s.hint = i18n.Plain(err.Error())
+			}
+			if at := slices.IndexFunc(s.view.Moves, func(move challenge.Move) bool { return move.ID == hint.Move }); at >= 0 {
+				id := cmp.Or(s.findMove(challenge.Deliver, s.view.Moves[at].Message), hint.Move)
+				s.cursor = max(0, slices.IndexFunc(s.listedMoves(), func(move challenge.Move) bool { return move.ID == id }))
+			}
+			return cmd
+		})
+	}
+}
+
+// save writes the game's link to a new file in the current folder, and returns a notice that names the
+// file or the error.
+func (s *challengeScreen) save() i18n.Message {
+	name := s.saved.Challenge + ".txt"
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
+			break
+		} else if err != nil {
+			return i18n.Plain(err.Error())
+		}
+		name = fmt.Sprintf("%s-%d.txt", s.saved.Challenge, n)
+	}
+	if err := os.WriteFile(name, []byte(s.saved.Link()+"\n"), 0o666); err != nil {
+		return i18n.Plain(err.Error())
+	}
+	return i18n.New("challenge.terminal.saved", "File", name)
+}

@@ -1,0 +1,148 @@
+// Package challengecmd holds the commands with which a student plays challenges, and a lecturer
+// checks the solutions.
+package challengecmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/challenge"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/tui"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// Commands returns the commands `challenge` and `grade`.
+func Commands(e *cli.Env) []*cobra.Command { return []*cobra.Command{newChallenge(e), newGrade(e)} }
+
+// newChallenge returns the command `challenge`, which lists the challenges or plays one.
+func newChallenge(e *cli.Env) *cobra.Command {
+	var wantsHint bool
+	cmd := &cobra.Command{
+		Use:   "challenge [NAME|LINK|FILE [MOVE...]]",
+		Short: "Break a faulty protocol by hand, in as few moves as you can",
+		Long: "A challenge is a protocol with a bug or a known weakness, and a goal such as making Paxos choose\n" +
+			"two values. You deliver and drop messages, crash nodes and fire timeouts, until the checker\n" +
+			"finds the violation. Par is the length of the shortest solution.\n\n" +
+			"Without an argument, challenge lists the challenges. A name starts one, and a link or a saved\n" +
+			"file continues a game. If you give moves or --hint, or if there is no terminal, challenge\n" +
+			"prints the position with its possible moves. The command grade checks solutions.",
+		Example: "  quorumlab challenge\n" +
+			"  quorumlab challenge paxos-forgotten-promise\n" +
+			"  quorumlab challenge quorum-too-small request.alice --hint",
+		ValidArgsFunction: cli.CompleteFrom(func() []string {
+			all, _ := challenge.All() // Completion has no way to report an error.
+			return cli.Map(all, func(c *challenge.Challenge) string { return c.Name })
+		}),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case len(args) == 0 && wantsHint:
+				return cli.UsageError("name one, as in "+cli.CommandLine("challenge", "quorum-too-small", "--hint"), "--hint needs a challenge")
+			case len(args) == 0:
+				return printList(e)
+			}
+			game, err := openGame(e, args[0], args[1:])
+			if err != nil {
+				return err
+			}
+			if !e.Interactive || e.JSON || wantsHint || len(args) > 1 {
+				return printPosition(cmd.Context(), e, game, wantsHint)
+			}
+			options := tui.Options{Source: &stepper.Source{Lab: e.Lab}, Game: game, Lang: e.Lang, In: e.In, Out: os.Stdout}
+			options.CompletedLessons, options.SaveProgress = cli.LoadProgress()
+			return tui.Show(cmd.Context(), options)
+		},
+	}
+	cmd.Flags().BoolVar(&wantsHint, "hint", false, "print the next move of a shortest solution, or how many moves to undo")
+	e.AddLanguageFlag(cmd)
+	return e.WithJSONFlag(cmd)
+}
+
+// printList prints the name, par and title of each challenge.
+func printList(e *cli.Env) error {
+	all, err := challenge.All()
+	if err != nil {
+		return cli.InternalError(err)
+	}
+	list := cli.Map(all, func(c *challenge.Challenge) cli.JSONObject {
+		return cli.JSONObject{"name": c.Name, "par": c.Par, "title": c.Text(e.Lang).Title, "goal": c.Text(e.Lang).Goal}
+	})
+	e.PrintResult(cli.JSONObject{"schema": 1, "challenges": list}, func() {
+		var rows [][]string
+		for _, c := range all {
+			rows = append(rows, []string{c.Name, e.Text(i18n.New("challenge.par", "Par", c.Par)), c.Text(e.Lang).Title})
+		}
+		printTable(e.Out, rows)
+		e.Hint("to play one: %s", cli.CommandLine("challenge", all[0].Name))
+	})
+	return nil
+}
+
+// openGame starts the game that target describes, and plays further moves in it. target is the name
+// of a challenge, a link, or a file that contains a link.
+func openGame(e *cli.Env, target string, moves []string) (game *challenge.Game, err error) {
+	saved := challenge.Submission{Challenge: target}
+	_, unknown := challenge.Find(target)
+	if _, missing := os.Stat(target); unknown != nil && missing == nil {
+		saved, err = cli.ReadFile(target, challenge.ReadSubmission)
+	} else if challenge.IsLink(target) {
+		saved, err = challenge.ReadSubmission(strings.NewReader(target))
+	}
+	if err != nil {
+		return nil, cli.UsageError("", "%w", err)
+	}
+	c, err := challenge.Find(saved.Challenge)
+	if err != nil {
+		return nil, cli.UsageError(cli.CommandLine("challenge")+" lists the challenges", "%w", err)
+	}
+	if game, err = challenge.NewGame(e.Lab, c); err != nil {
+		return nil, cli.InternalError(err)
+	}
+	game.Language, saved.Moves = e.Lang, append(saved.Moves, moves...)
+	if err := game.Replay(saved); err != nil {
+		before := slices.Concat([]string{"challenge", c.Name}, game.Submission().Moves)
+		return nil, cli.UsageError(cli.CommandLine(before...)+" shows that position", "%w", err)
+	}
+	return game, nil
+}
+
+// printPosition prints the moves so far, the cluster, the possible moves and, if wanted, a hint.
+func printPosition(ctx context.Context, e *cli.Env, game *challenge.Game, wantsHint bool) (err error) {
+	var hint challenge.Hint
+	if wantsHint {
+		if hint, err = game.Hint(ctx); err != nil {
+			return err
+		}
+	}
+	view, err := game.View(ctx)
+	if err != nil {
+		return cli.InternalError(err)
+	}
+	saved := game.Submission()
+	result := cli.JSONObject{
+		"schema": 1, "challenge": saved.Challenge, "par": game.Challenge.Par, "solved": game.IsSolved(), "link": saved.Link(),
+		"played": append([]string{}, saved.Moves...),
+		"moves":  cli.Map(view.Moves, func(m challenge.Move) cli.JSONObject { return cli.JSONObject{"id": m.ID, "text": e.Text(m.Text)} }),
+	}
+	if wantsHint {
+		result["hint"] = cli.JSONObject{"move": hint.Move, "moves_left": hint.MovesLeft, "undo": hint.Undo}
+	}
+	e.PrintResult(result, func() {
+		tui.WritePosition(ctx, e.Out, game, view)
+		printTable(e.Out, cli.Map(view.Moves, func(m challenge.Move) []string { return []string{"  " + m.ID, e.Text(m.Text)} }))
+		if !hint.Text.IsZero() {
+			fmt.Fprintln(e.Out, e.Text(hint.Text))
+		}
+		fmt.Fprintln(e.Out, e.Text(i18n.New("challenge.link", "Link", saved.Link())))
+		if len(view.Moves) > 0 {
+			e.Hint("to play a move, append its name to the command, such as %s", view.Moves[0].ID)
+		}
+	})
+	return nil
+}

@@ -1,0 +1,222 @@
+package challengecmd
+
+import (
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/scenarios/challenge"
+	"quorumlab/tui"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// newGrade returns the command `grade`, which checks students' solutions of challenges.
+func newGrade(e *cli.Env) *cobra.Command {
+	var asCSV bool
+	cmd := &cobra.Command{
+		Use:   "grade FOLDER|FILE|LINK...",
+		Short: "Check solutions of challenges, and print a table or CSV",
+		Long: "Grade plays the moves of each submission again, and asks the checker whether they reach the goal.\n" +
+			"A submission is a link from the terminal or the browser, or a text file that contains one. A\n" +
+			"folder stands for all files in it and below it, except hidden ones. Put links in quotes.\n\n" +
+			"Each submission gets one row. If it is damaged, has an impossible move or is no solution at all,\n" +
+			"the row says why. The number of hints is what the submission reports, and cannot be verified.\n\n" +
+			"The exit code is 0 if every submission solves its challenge, 1 if one does not, and 2 for a\n" +
+			"usage error.",
+		Example: "  quorumlab grade submissions --csv > grades.csv\n" +
+			"  quorumlab grade '#challenge=async-failover&moves=request.alice,timeout.n2.takeover,request.bob'",
+		Args: cli.MinArgs(1, "a folder, a file or a link"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if asCSV {
+				if err := cli.RejectTogether(cmd, "csv", "both choose the format", "json"); err != nil {
+					return err
+				}
+			}
+			rows := gradeAll(cmd.Context(), challenge.NewGrader(e.Lab), args)
+			solved := printGrades(e, rows, asCSV)
+			if err := cmd.Context().Err(); err != nil {
+				return err
+			}
+			return cli.ViolatedUnless(solved == len(rows))
+		},
+	}
+	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV with the columns "+strings.Join(columns, ", "))
+	return e.WithJSONFlag(cmd)
+}
+
+// row is the grade of one submission.
+type row struct {
+	source string // the path of the file, or "link N" for a link in the Nth argument
+	challenge.Grade
+}
+
+// failedRow returns the row for a submission that cannot be read.
+func failedRow(source string, err error) row {
+	if pathError, ok := errors.AsType[*fs.PathError](err); ok { // The row names the file already.
+		err = pathError.Err
+	}
+	return row{source, challenge.Grade{Hints: challenge.UnknownHints, Err: err}}
+}
+
+// gradeAll grades the links, files and folders in args. It returns at least one row for each, unless
+// ctx ends.
+func gradeAll(ctx context.Context, grader *challenge.Grader, args []string) (rows []row) {
+	for i, arg := range args {
+		switch info, err := os.Stat(arg); {
+		case ctx.Err() != nil:
+		case err != nil && (challenge.IsLink(arg) || strings.Contains(arg, "://")):
+			rows = append(rows, row{"link " + strconv.Itoa(i+1), grader.Grade(strings.NewReader(arg))})
+		case err == nil && info.IsDir():
+			rows = append(rows, gradeFolder(ctx, grader, arg)...)
+		default:
+			rows = append(rows, gradeFile(grader, arg))
+		}
+	}
+	return rows
+}
+
+// gradeFolder grades the files in a folder and below it, in the order of their paths. It skips hidden
+// files and folders, and follows no symbolic link to a folder.
+func gradeFolder(ctx context.Context, grader *challenge.Grader, folder string) (rows []row) {
+	var visit func(folder string)
+	visit = func(folder string) {
+		entries, err := os.ReadDir(folder)
+		if err != nil {
+			rows = append(rows, failedRow(folder, err))
+		}
+		for _, entry := range entries {
+			switch path := filepath.Join(folder, entry.Name()); {
+			case ctx.Err() != nil, strings.HasPrefix(entry.Name(), "."):
+			case entry.IsDir():
+				visit(path)
+			default:
+				rows = append(rows, gradeFile(grader, path))
+			}
+		}
+	}
+	if visit(folder); len(rows) == 0 && ctx.Err() == nil {
+		return []row{failedRow(folder, errors.New("the folder contains no submissions"))}
+	}
+	return rows
+}
+
+// gradeFile grades one file. It refuses anything but a regular file, because reading a pipe or a device
+// might never end.
+func gradeFile(grader *challenge.Grader, path string) row {
+	info, err := os.Stat(path)
+	if err != nil {
+		return failedRow(path, err)
+	}
+	if !info.Mode().IsRegular() {
+		return failedRow(path, errors.New("the submission is not a regular file"))
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return failedRow(path, err)
+	}
+	defer file.Close()
+	return row{path, grader.Grade(file)}
+}
+
+// columns holds the headings of the table and of the CSV, which are also the keys in JSON.
+var columns = []string{"file", "challenge", "solved", "moves", "par", "hints", "error"}
+
+// values returns the row's value for each of the columns, or nil where it is unknown.
+func (r *row) values() []any {
+	var name, moves, par, hints, problem any
+	if r.Challenge != nil {
+		name, par = r.Challenge.Name, r.Challenge.Par
+	}
+	if r.Err != nil {
+		problem = r.Err.Error()
+	} else {
+		moves = r.Moves
+	}
+	if r.Err == nil && r.Hints != challenge.UnknownHints {
+		hints = r.Hints
+	}
+	return []any{r.source, name, r.Solved, moves, par, hints, problem}
+}
+
+// formatCell returns a value of a row as text. It replaces control characters, with which the name of a
+// file could forge a row or command the terminal.
+func formatCell(value any) string {
+	switch value {
+	case nil:
+		return ""
+	case true:
+		return "yes"
+	case false:
+		return "no"
+	}
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsGraphic(r) {
+			return unicode.ReplacementChar
+		}
+		return r
+	}, fmt.Sprint(value))
+}
+
+// escapeFormula puts an apostrophe before a cell that a spreadsheet would take for a formula. In
+// locales that separate cells by semicolons, a formula could also begin after one.
+func escapeFormula(cell string) string {
+	parts := strings.Split(cell, ";")
+	for i, part := range parts {
+		if strings.IndexAny(strings.TrimLeft(strings.TrimSpace(part), `" `), "=+-@＝＋－＠") == 0 {
+			parts[i] = "'" + part
+		}
+	}
+	return strings.Join(parts, ";")
+}
+
+// printGrades prints the rows as a table, as CSV or as JSON, and returns how many are solved.
+func printGrades(e *cli.Env, rows []row, asCSV bool) (solved int) {
+	table, objects := [][]string{columns}, []cli.JSONObject{}
+	for i := range rows {
+		values, object := rows[i].values(), cli.JSONObject{}
+		for j, column := range columns {
+			object[column] = values[j]
+		}
+		table, objects = append(table, cli.Map(values, formatCell)), append(objects, object)
+		if rows[i].Solved {
+			solved++
+		}
+	}
+	e.PrintResult(cli.JSONObject{"schema": 1, "submissions": objects}, func() {
+		if !asCSV {
+			printTable(e.Out, table)
+			fmt.Fprintf(e.Out, "%d of %s solved\n", solved, cli.Plural(len(rows), "submission"))
+			return
+		}
+		// The output stream remembers a write error, and the command then fails.
+		_ = csv.NewWriter(e.Out).WriteAll(cli.Map(table, func(cells []string) []string { return cli.Map(cells, escapeFormula) }))
+	})
+	return solved
+}
+
+// printTable prints rows of equal length in aligned columns.
+func printTable(w io.Writer, rows [][]string) {
+	widths := map[int]int{}
+	for _, cells := range rows {
+		for i, cell := range cells {
+			widths[i] = max(widths[i], tui.Columns(cell))
+		}
+	}
+	for _, cells := range rows {
+		var line strings.Builder
+		for i, cell := range cells {
+			line.WriteString(cell + strings.Repeat(" ", widths[i]-tui.Columns(cell)+2))
+		}
+		fmt.Fprintln(w, strings.TrimRight(line.String(), " "))
+	}
+}
