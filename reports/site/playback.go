@@ -17,13 +17,15 @@ type playback struct {
 	stops   []stepper.Stop
 }
 
-// A lesson may have thousands of notable steps between two stops. If there are more than
-// maxStepsBetweenStops, playback shows the first and the last few, and crosses the rest in a few jumps.
+// A run may have thousands of notable steps between two narrations. If there are too many, playback shows
+// the first and the last few, and crosses the rest in a few jumps. The limit is higher in a run whose
+// narration is anchored to events, because such a run was written to be watched message by message.
 const (
-	maxStepsBetweenStops = 30
-	stepsAfterStop       = 4
-	stepsBeforeStop      = 10
-	jumpsBetweenStops    = 3
+	maxStepsBetweenStops         = 14
+	maxStepsBetweenAnchoredStops = 40
+	stepsAfterStop               = 3
+	stepsBeforeStop              = 6
+	jumpsBetweenStops            = 2
 )
 
 // minRoundDuration is the virtual time within which steps may belong to one round even if the first of
@@ -92,13 +94,33 @@ func (p *playback) target(c *stepper.Controller, command stepper.CommandName) in
 	if len(ahead) == 0 || c.Narration().AwaitsPrediction {
 		return nextStop
 	}
-	keySteps := b.KeySteps()
-	after, _ := slices.BinarySearch(keySteps, step+1)
-	behind := p.stepsBetween(b, keySteps[after-1]+1, step)
-	if total := len(behind) + len(ahead); total > maxStepsBetweenStops && len(behind) >= stepsAfterStop && len(ahead) > stepsBeforeStop {
-		return ahead[min(total/jumpsBetweenStops, len(ahead)-stepsBeforeStop)-1]
+	start, end := p.stretchAround(b, step)
+	done, left := p.stepsBetween(b, start+1, step), p.stepsBetween(b, step+1, end)
+	limit := maxStepsBetweenStops
+	if b.Run.IsAnchored() || !c.Tree.IsSimulated() {
+		limit = maxStepsBetweenAnchoredStops
+	}
+	if total := len(done) + len(left); total > limit && len(done) >= stepsAfterStop && len(left) > stepsBeforeStop {
+		return min(nextStop, left[min(total/jumpsBetweenStops, len(left)-stepsBeforeStop)-1])
 	}
 	return endOfRound(b, step, ahead)
+}
+
+// stretchAround returns the steps of the last narration up to step and of the first one after it, or the
+// start or the end of the run if there is none. In a run that has no narration, or that the user has
+// changed, all steps at which the command Next stops count instead.
+func (p *playback) stretchAround(b *stepper.Branch, step int) (start, end int) {
+	p.load(b)
+	bounds := b.KeySteps()
+	if len(p.stops) > 0 && len(b.Interventions) == 0 {
+		bounds = []int{0}
+		for _, stop := range p.stops {
+			bounds = append(bounds, stop.Step)
+		}
+		bounds = append(bounds, b.Len())
+	}
+	after, _ := slices.BinarySearch(bounds, step+1)
+	return bounds[after-1], bounds[min(after, len(bounds)-1)]
 }
 
 // endOfRound returns the last step of the round that follows the step start. ahead lists the steps after

@@ -216,7 +216,7 @@ func worksAsPlayground(b *browser) {
 }
 
 // holdsFrameRate plays five nodes with their heartbeats. A busy machine may delay any one measurement,
-// so the best of several seconds counts.
+// so the best of many half seconds counts.
 func holdsFrameRate(b *browser) {
 	b.goTo("protocol=raft&nodes=5&seed=1")
 	b.setSpeed(0)
@@ -225,10 +225,10 @@ func holdsFrameRate(b *browser) {
 		const nextFrame = () => new Promise(requestAnimationFrame);
 		const positions = () => [...document.querySelectorAll(".message")].map((e) => getComputedStyle(e).translate).join();
 		let best = 0;
-		for (let window = 0; window < 40 && best < 55; window++) {
+		for (let window = 0; window < 100 && best < 55; window++) {
 			const start = await nextFrame();
 			let now = start, frames = 0, moves = 0, before = positions();
-			for (; now - start < 1000; frames++) {
+			for (; now - start < 500; frames++) {
 				now = await nextFrame();
 				if (before !== (before = positions())) moves++;
 			}
