@@ -28,7 +28,7 @@ const sum = (items, valueOf) => items.reduce((total, item) => total + valueOf(it
 // cheapest returns the first of the candidates that has the lowest cost.
 function cheapest(candidates, costOf) {
   const costs = candidates.map(costOf);
-  return candidates[costs.indexOf(Math.min(...costs))];
+  return candidates[costs.indexOf(Math.min(...costs))] ?? candidates[0]; // In an area without size, no cost is a number.
 }
 
 // pairsOf returns every unordered pair of the items.
@@ -54,8 +54,8 @@ function layOut(picture, width, height, facts) {
   const fontSize = clamp(Math.sqrt(0.18 * width * ringHeight / area), minFontSize, Math.max(minFontSize, Math.min(ringHeight / 19, width / (isNarrow ? 28 : 38))));
   const scaled = (size) => ({ w: size.w * fontSize, h: size.h * fontSize });
 
-  // A few clients fit into the corners. More need room beside the ring, and those of a pair go below it.
-  const sideMargin = clients.length > 2 && ring.length > 3 && !isNarrow ? 3 * fontSize : 0;
+  // Clients fit into the corners around three nodes. They need room beside a larger ring, or below a pair.
+  const sideMargin = ring.length > 3 && !isNarrow ? 2.5 * fontSize : 0;
   placeRing(boxes, ring, scaled(card), width, clients.length && ring.length <= 2 ? 0.62 * ringHeight : ringHeight, sideMargin);
   for (const c of clients) placeClient(boxes, c, scaled(client), ring, width, ringHeight);
   return { width, height, fontSize, factLines: facts.count, boxes, ring: ring.map((n) => n.Key) };

@@ -53,11 +53,11 @@ function drawPicture(next) {
 // First the messages arrive, then the nodes change, and then the new messages set out.
 async function animatePicture(next, duration) {
   updateLayout(next);
-  const placed = placeMessages(next);
-  const hasArrivals = moveMessages(placed, 0.55 * duration);
+  const hasArrivals = moveMessages(placeMessages(next), 0.55 * duration);
   if (hasArrivals) await sleep(0.55 * duration);
+  updateLayout(next); // The window may have been resized meanwhile.
   drawState(next, true);
-  const hasDepartures = drawMessages(placed, 0.45 * duration);
+  const hasDepartures = drawMessages(placeMessages(next), 0.45 * duration);
   if (hasDepartures || !hasArrivals) await sleep(0.45 * duration);
 }
 
