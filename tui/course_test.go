@@ -18,7 +18,7 @@ import (
 
 // goldenLessons names one lesson for each kind of cluster: replicas, a commit protocol, a consensus
 // protocol, and applications around a service.
-var goldenLessons = []string{"quorum-rw", "2pc-blocking", "zab-trunc", "fencing"}
+var goldenLessons = []string{"quorum-rw", "2pc-blocking", "zab-trunc", "lock-fencing"}
 
 // TestLessons checks every lesson: its introduction fits on the first page, no verdict gives away
 // the answer to a question, and its decisive step shows the nodes and the translated reason on one

@@ -31,9 +31,10 @@ type DiskLog struct {
 	Unsynced []protocols.Record
 }
 
-// Abbreviator is a command of a state machine that has a short form for the cells of a log.
+// Abbreviator is a command of a state machine that has a short form for the cells of a log, or a
+// message that has one for its label if no Describer labels it.
 type Abbreviator interface {
-	// Abbreviate returns the command in one or two words.
+	// Abbreviate returns the command or message in one or two words.
 	Abbreviate() string
 }
 

@@ -22,6 +22,6 @@
 - title: {en: Raft, zh: Raft}
   lessons: [raft-election, raft-log-repair, raft-old-term]
 - title: {en: "Locks, transactions and jobs on top", zh: 建立在共识之上：锁、事务和任务}
-  lessons: [locks, lock-queue, leader-election, paused-owners, fencing, transfer, tcc, outbox, scheduled-jobs, operated-jobs, sharded-jobs]
+  lessons: [lock-lease, lock-failover, lock-queue, leader-election, lock-fencing, transfer, tcc, outbox, scheduled-jobs, operated-jobs, sharded-jobs]
 - title: {en: When things go wrong, zh: 出错的时候}
   lessons: [audit, raft-one-way-link, paxos-lease, zab-corrupt-record]

@@ -16,12 +16,7 @@ applications: {lock: [ann, bob], resource: account}
 cluster: {nodes: [z1, z2, z3], tick: 200ms}
 links: {delay: {uniform: [1ms, 5ms]}}
 timeline:
-  - {at: 1s, say: "Ann and Bob take turns. Each works for four seconds, and keeps writing to the account."}
-  - {at: 6s, say: "Ann's machine pauses for five seconds, and later Bob's does."}
   - {at: 6s, pause: ann, for: 5s}
-  - at: 8s
-    ask: "The paused client held the lock. What does it do first when it resumes?"
-    answer: "It writes, as it was about to. Only the next reply from the service tells it that somebody else now holds the lock."
   - {at: 14s, pause: bob, for: 5s}
 until: 25s
 check: {from: 5900ms, idle: 6}
@@ -29,14 +24,9 @@ check: {from: 5900ms, idle: 6}
 runs:
   unfenced:
     title: the account accepts every write
-    topics:
-      etcd: "Jepsen on etcd 3.4.3: etcd's locks alone do not guarantee mutual exclusion, since a lease can expire while its owner is paused."
-      ZooKeeper solves data consistency: "A lock kept by a consensus protocol has one owner. A paused owner writes all the same, because the resource never asks the service."
     parameters: {fence: off}
   fenced:
     title: the account checks the fencing tokens
-    topics:
-      ZooKeeper solves data consistency: "It does if the resource cooperates, and refuses tokens older than the newest it has seen."
     parameters: {fence: on}
 
 expect:

@@ -1,31 +1,55 @@
 name: lock-queue
-title: Ten clients wait for one lock, and a release wakes only the next one
+title: Waiting for a lock in ZooKeeper
 about: |
-  If all clients that wait for a lock watch the same node, each release wakes everybody,
-  and all but one wake up in vain: the herd effect. In ZooKeeper's recipe each client
-  has a numbered node and watches the one just before its own. So the lock is granted in
-  order of arrival, and a release costs the same for ten clients as for a thousand.
-source: "Apache ZooKeeper, Recipes, Locks (no herd effect); Apache Curator, InterProcessMutex"
-
-protocol: zookeeper
-parameters: {ttl: 30, hold: 5, rest: 1000}
-applications: {lock: 10}
-cluster: {nodes: [z1, z2, z3], tick: 100ms}
-links: {delay: {uniform: [1ms, 5ms]}}
+  ann, bob and kim want the same lock. ZooKeeper stores a tree of small entries, called
+  znodes, and can notify a client when one changes. That is enough to build a lock without
+  polling. Here one server, zk, stands for the whole cluster.
+source: "Apache ZooKeeper, Recipes, Locks; Apache Curator, InterProcessMutex"
 topics:
   lock by ZooKeeper: "With Curator's lock, a release wakes a single waiting client, however many there are."
+
+protocol: zookeeper
+parameters: {ttl: 20, hold: 3, rest: 1000}
+applications: {lock: [ann, bob, kim]}
+cluster: {nodes: [zk], tick: 1s, disk: {latency: {constant: 1ms}}}
+links: {delay: 10ms}
 timeline:
-  - {at: 1s, say: "Ten clients want the lock. Each holds it for half a second, and does not want it again."}
-  - at: 2s
-    ask: "One releases the lock, and the others wait. How many of them are notified?"
-    answer: "One: the client whose node comes next. The only other notification goes to the client that released the lock, because it watches its own node in case somebody deletes it."
-  - {at: 9s, say: "All ten have held the lock, with 19 notifications. If all had watched the same node, there would have been 55."}
+  - {at: 0s, crash: [bob, kim]} # so that they arrive in this order
+  - on: {note: sequential-created, node: ann}
+    say: "ann has created a sequential znode below /lock: ZooKeeper appends a rising number to its name. Hers is number 0."
+  - on: {note: acquired, node: ann}
+    say: "ann has listed the znodes below /lock. The lowest number holds the lock, and that is hers."
+    shows: [{note: lock-owner-found, node: ann}]
+  - {at: 1s, restart: bob}
+  - {at: 2s, restart: kim}
+  - at: 2500ms
+    say: "bob has created number 1, and kim number 2. Each has set a watch, a request to be notified once of a change, on the znode just before their own."
+    shows: [{note: sequential-created, node: bob}, {note: sequential-created, node: kim}]
+    never: [{note: acquired}]
+  - on: {note: released, node: ann}
+    ask: "ann releases the lock by deleting her znode. Which of the waiting clients will ZooKeeper notify?"
+    choices:
+      - text: "bob and kim"
+        why: "kim watches bob's znode, which has not changed."
+      - text: "Only bob"
+        correct: true
+        why: "Only he watches ann's znode."
+      - text: "Whoever asks first"
+        why: "Waiting clients do not ask. They rely on their watches."
+  - on: {note: acquired, node: bob}
+    say: "bob was notified, listed the znodes again, and found that his is now the lowest. He holds the lock. kim was not disturbed."
+    shows: [{note: watch-triggered, node: bob}, {note: lock-owner-found, node: bob}]
+    never: [{note: watch-triggered, node: kim}]
+  - on: {note: acquired, node: kim}
+    say: "bob's release has woken kim. So the lock is granted in order of arrival. If everybody watched the holder's znode, each release would wake them all, which is called the herd effect."
+    shows: [{note: released, node: bob}, {note: watch-triggered, node: kim}]
 until: 10s
 
 expect:
   all:
-    linearizable: any # the clients ask for nothing but the lock
+    linearizable: any # The clients ask for nothing but the lock.
     lock: holds
     happens:
-      - {note: acquired, count: 10, phrase: each client gets the lock once}
-      - {note: watch-triggered, count: 19, phrase: a release notifies only the next client and the one that released}
+      - {note: acquired, count: 3, phrase: each client gets the lock once}
+      # A holder also watches its own znode, in case somebody else deletes it.
+      - {note: watch-triggered, count: 5, phrase: a release notifies only the next client and the one that released}

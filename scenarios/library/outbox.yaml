@@ -1,13 +1,9 @@
 name: outbox
-title: A database and a message, and a crash between the two
+title: A database write and a message
 about: |
-  A shop takes money from a customer's wallet in its database, and sends a message through
-  a queue to the loyalty service, which credits as many points. The shop writes to two
-  systems, and can crash between the two writes: this is a dual write. With an outbox,
-  the message is written to the database together with the change, and the database
-  makes sure that it is delivered. RocketMQ's transactional messages and Debezium, which
-  reads the outbox from the database's log, work like this. Such a message may arrive
-  more than once, so the receiver has to recognize duplicates.
+  A shop takes cash in its database, and has a loyalty service credit as many points,
+  through a message queue. A payment of 20 succeeds. During the next one, of 10, something
+  crashes.
 source: Richardson, Microservices Patterns (2018), chapter 3 (transactional outbox); Helland, Life beyond distributed transactions (CIDR 2007)
 
 protocol: none
@@ -20,79 +16,105 @@ workload:
   script:
     - {at: 1s, client: clerk, transfer: {from: cash, to: points, amount: 20}}
     - {at: 4s, client: clerk, transfer: {from: cash, to: points, amount: 10}}
-timeline:
-  - {at: 1s, say: "The shop writes once, to the database: the new balance, and the message to be sent."}
-  - {at: 4250ms, crash: database}
-  - {at: 4250ms, say: "The queue has the message. The database crashes before it receives the acknowledgement."}
-  - {at: 6s, restart: database}
-  - at: 6s
-    ask: "The message is still in the outbox. What does the database do?"
-    answer: "It sends the message again, because it cannot know that it arrived. The loyalty service recognizes the duplicate, and credits nothing."
 until: 20s
 check: {from: 3900ms}
 swarm: {faults: [crash], from: 1s, until: 8s, down: 1, every: [50ms, 500ms], last: [100ms, 1s]}
 
 runs:
   lost:
-    title: the database first, and then the message
+    title: the database first
     topics:
       messages: "A database and a queue (RocketMQ, Kafka) are two writes: a crash between them loses the message."
     parameters: {transfers: steps}
     timeline:
-      - {at: 1s, say: "The shop writes to the database, and then sends the message."}
+      - on: {send: Publish, from: shop}
+        say: "The database has taken 20. Then the shop sends Publish to the queue: a second, separate write."
+        state: {database: {facts: {cash: 80}}}
       - {at: 4150ms, crash: shop}
-      - at: 4150ms
-        ask: "The customer has paid 10, and the shop crashes. What becomes of the points?"
-        answer: "The message was never sent, and nobody knows that it should have been. The customer has paid for nothing."
+      - say: "The database has taken another 10, and the shop crashes before it publishes."
+        never: [{send: Publish}]
+        state: {database: {facts: {cash: 70}}}
       - {at: 6s, restart: shop}
-      - {at: 16s, say: "Ten seconds after the restart the points are still missing."}
+      - at: 16s
+        say: "The customer has paid 30 for 20 points. Nobody knows that a message is missing."
+        state: {database: {facts: {cash: 70}}, loyalty: {facts: {points: 20}}}
   invented:
-    title: the message first, and then the database
+    title: the message first
     topics:
       messages: "With the message first, a crash between them announces something that never happened."
     parameters: {transfers: credit-first}
     timeline:
-      - {at: 1s, say: "Now the shop sends the message first, so that no points can be missing."}
       - {at: 4150ms, crash: shop}
-      - at: 4150ms
-        ask: "The shop crashes at the same point. Is that better?"
-        answer: "It is the opposite mistake. The customer has 10 points and has not paid. Neither order of the two writes is safe."
+      - ask: "This time the shop has published first, and then crashes. Does that solve the problem?"
+        shows: [{send: Publish, from: shop, count: 2}]
+        choices:
+          - text: "Yes"
+            why: "The second write is still missing."
+          - text: "No"
+            correct: true
+            why: "Now the payment is missing."
       - {at: 6s, restart: shop}
-      - {at: 16s, say: "Ten points too many, and nobody knows."}
+      - at: 16s
+        say: "The customer has paid 20 for 30 points. Neither order is safe."
+        state: {database: {facts: {cash: 80}}, loyalty: {facts: {points: 30}}}
   repeated:
-    title: an outbox, and a service that accepts every message
+    title: an outbox
     topics:
       messages: "An outbox, today read by Debezium, sends every message at least once, and some twice."
     parameters: {transfers: outbox, guards: off}
     timeline:
-      - {at: 1s, say: "The shop writes once, to the database: the new balance, and the message to be sent."}
+      - on: {send: Publish, from: database}
+        say: "Now one transaction stores both the balance and the message, in a table called the outbox. The database publishes the message, and keeps it until the queue answers OK."
+        state: {database: {facts: {cash: 80, outbox: points+20}}}
       - {at: 4250ms, crash: database}
-      - {at: 4250ms, say: "The queue has the message. The database crashes before it receives the acknowledgement."}
+      - ask: "The queue has the second message, but the database crashes before the OK arrives. loyalty credits every message. How many points will there be?"
+        state: {queue: {facts: {stored: points+10}}}
+        choices:
+          - text: "20"
+            why: "The queue delivers what it has."
+          - text: "30"
+            why: "The message is still in the outbox."
+          - text: "40"
+            correct: true
+            why: "The database will publish it again."
       - {at: 6s, restart: database}
-      - at: 6s
-        ask: "The message is still in the outbox. What does the database do?"
-        answer: "It sends the message again, because it cannot know that it arrived. The loyalty service credits the points twice."
+      - on: {send: Publish, from: database}
+        say: "The database restarts, finds the message in its outbox, and publishes it again."
+        state: {database: {facts: {outbox: points+10}}, loyalty: {facts: {points: 30}}}
+      - on: {note: decided, node: loyalty}
+        say: "loyalty credits it twice. An outbox delivers at least once, not exactly once."
+        state: {loyalty: {facts: {points: 40}}}
   once:
-    title: an outbox, and a service that recognizes duplicates
+    title: an outbox, and a receiver that remembers
     topics:
       messages: "With an outbox and a receiver that recognizes duplicates, both sides agree in the end."
     parameters: {transfers: outbox, guards: on}
+    timeline:
+      - {at: 4250ms, crash: database}
+      - say: "The same crash. But now loyalty stores the ID of each message together with the points."
+      - {at: 6s, restart: database}
+      - on: {send: PostingResponse, from: loyalty}
+        say: "loyalty recognizes the duplicate, and only answers OK. The customer has paid 30 for 30 points."
+        shows: [{send: Publish, from: database}]
+        state: {database: {facts: {cash: 70}}, loyalty: {facts: {points: 30}}}
   redelivered:
-    title: the same, and the receiver is down for a while
+    title: the receiver is down
     topics:
       messages: "A broker (RocketMQ, Kafka) keeps a message until its consumer has acknowledged it, so neither side has to wait for the other."
     parameters: {transfers: outbox, guards: on}
     check: {from: 0s}
     timeline:
       - {at: 3s, crash: loyalty}
-      - {at: 4s, say: "The loyalty service is down. The customer pays all the same, and the queue stores the message."}
+      - on: {send: PostingResponse, from: queue}
+        say: "loyalty is down, but the payment succeeds. The queue has the message on its disk."
+        state: {loyalty: {status: down}, database: {facts: {cash: 70}}, queue: {facts: {stored: points+10}}}
       - {at: 5s, crash: queue}
       - {at: 6s, restart: queue}
-      - at: 6s
-        ask: "The queue has crashed, too, and is back. The database no longer has the message in its outbox. Is it lost?"
-        answer: "No. The queue had it on its disk before it acknowledged it, and delivers it until the loyalty service answers."
       - {at: 8s, restart: loyalty}
-      - {at: 10s, say: "The points arrived four seconds late, and once."}
+      - on: {note: decided, node: loyalty, slot: "1.2"}
+        say: "Even after a crash of its own, the queue has kept retrying. The points arrive late, and once."
+        shows: [{restart: queue}]
+        state: {loyalty: {facts: {points: 30}}}
 
 expect:
   all: {linearizable: any, conservation: violated}

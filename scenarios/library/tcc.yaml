@@ -1,13 +1,9 @@
 name: tcc
-title: Try, confirm, cancel, and the three guards it needs
+title: Try, confirm, cancel
 about: |
-  The shop asks both databases to reserve their part of a transfer (try). If both can,
-  it tells both to go ahead (confirm), otherwise to give up the reservation (cancel). It
-  records its decision and repeats every request that is not answered, so requests
-  arrive twice, late, or for something that never began. This is TCC, once written by
-  hand in every service, now a mode of Seata. Whether it works depends on three guards
-  in each database: a repeated request counts once, a cancel may arrive before its try,
-  and a try that arrives after its cancel is refused.
+  A shop moves boxes between two databases: stock counts the shelf, and shipping the
+  truck. With TCC it first has both reserve their part (try), and then either confirms or
+  cancels. In these runs nobody crashes. Two messages are slow.
 source: Helland, Life beyond distributed transactions (CIDR 2007); Apache Seata, TCC mode
 
 protocol: none
@@ -21,39 +17,70 @@ workload:
   script:
     - {at: 1s, client: clerk, transfer: {from: shelf, to: truck, amount: 20}}
     - {at: 6s, client: clerk, transfer: {from: shelf, to: truck, amount: 10}}
-timeline:
-  - {at: 1s, say: "The shop has both sides reserve 20 boxes, and then has both sides confirm."}
-  - {at: 1250ms, links: {delay: 1s}, between: [stock -> shop], for: 200ms}
-  - at: 1800ms
-    ask: "The stock has confirmed, but its answer is slow. The shop asks again. What does the stock do?"
-    answer: "It sees that this transfer is already done, and only repeats its answer."
-  - {at: 5900ms, links: {delay: 3s}, between: [shop -> stock], for: 200ms}
-  - {at: 6s, say: "The next try takes three seconds to reach the stock. The shop does not wait that long, and cancels."}
-  - {at: 9s, say: "Now the try arrives, after the cancel. The stock refuses it, because nobody would ever confirm or cancel it."}
 until: 25s
 check: {from: 900ms, timers: 1}
 swarm: {faults: [crash, links], from: 1s, until: 10s, down: 2, every: [50ms, 500ms], last: [100ms, 1s]}
 
 runs:
   unguarded:
-    title: the databases accept every request
+    title: the databases carry out every request
     topics:
       TCC and Saga: "TCC, today in Seata: late and repeated requests break it if the databases accept every request."
     parameters: {guards: off}
     timeline:
-      - {at: 1s, say: "The shop has both sides reserve 20 boxes, and then has both sides confirm."}
+      - on: {note: voted, count: 2}
+        say: "Try: the shop has sent Reserve for 20 boxes. Both databases reserve their part, and change no balance yet."
+        state: {stock: {facts: {shelf: 100, reserved: shelf-20}}, shipping: {facts: {reserved: truck+20}}}
+      - on: {send: PostingRequest, to: stock, with: {Posting.State: booked}}
+        say: "Confirm: both have answered OK, so the shop records its decision and sends Book. It must repeat Book until both answer."
+        shows: [{receive: PostingResponse, count: 2}, {fsync: shop}]
       - {at: 1250ms, links: {delay: 1s}, between: [stock -> shop], for: 200ms}
-      - at: 1800ms
-        ask: "The stock has confirmed, but its answer is slow. The shop asks again. What does the stock do?"
-        answer: "It takes another 20 boxes off the shelf."
+      - on: {send: PostingRequest, to: stock, with: {Posting.State: booked}}
+        ask: "stock has booked the 20 boxes, but its OK is slow. The shop sends Book again. How many boxes will be on the shelf?"
+        state: {stock: {facts: {shelf: 80}}}
+        choices:
+          - text: "80"
+            why: "This database does not check whether it has seen a request before."
+          - text: "60"
+            correct: true
+            why: "The repeated request looks like a new one."
+      - on: {note: decided, node: stock}
+        say: "stock subtracts 20 a second time. The truck has only 20."
+        state: {stock: {facts: {shelf: 60}}, shipping: {facts: {truck: 20}}}
       - {at: 5900ms, links: {delay: 3s}, between: [shop -> stock], for: 200ms}
-      - {at: 6s, say: "The next try takes three seconds to reach the stock. The shop does not wait that long, and cancels."}
-      - {at: 9s, say: "Now the try arrives, after the cancel. The stock reserves the boxes, and nobody will ever confirm or cancel that."}
+      - on: {note: decided, node: stock, text: abort}
+        ask: "In the next transfer, the Reserve for stock is slow. The shop has given up, and its Cancel has arrived first. What will Reserve do?"
+        never: [{note: voted, node: stock}]
+        choices:
+          - text: "Reserve ten boxes for ever"
+            correct: true
+            why: "The shop is done with this transfer."
+          - text: "Reserve them until the next Cancel"
+            why: "Cancel was answered, so it is not repeated."
+          - text: "Nothing"
+            why: "This database does not check for an earlier Cancel."
+      - at: 12s
+        say: "The late Reserve has been carried out. Nobody confirms or cancels it, so ten boxes stay blocked."
+        shows: [{note: voted, node: stock}]
+        state: {stock: {facts: {reserved: shelf-10}}}
   guarded:
-    title: the databases check each request against what they know
+    title: the databases check what they know of each transfer
     topics:
       TCC and Saga: "TCC works with three guards: repeated requests count once, a cancel may come without its try, and no try after its cancel."
     parameters: {guards: on}
+    timeline:
+      - {at: 1250ms, links: {delay: 1s}, between: [stock -> shop], for: 200ms}
+      - on: {send: PostingResponse, from: stock, count: 2}
+        say: "Now each database looks up the transfer's ID first. Book has arrived twice, and stock only repeats its OK. A request that is harmless to repeat is called idempotent."
+        shows: [{receive: PostingRequest, node: stock, with: {Posting.State: booked}, count: 2}]
+        state: {stock: {facts: {shelf: 80}}}
+      - {at: 5900ms, links: {delay: 3s}, between: [shop -> stock], for: 200ms}
+      - on: {note: decided, node: stock, text: abort}
+        say: "Cancel overtakes Reserve again. stock has nothing to undo, but records that the transfer is cancelled."
+        never: [{note: voted, node: stock}]
+      - on: {send: PostingResponse, from: stock, with: {Refused: true}}
+        say: "So stock refuses the late Reserve. TCC needs all three rules: count a repeated request once, accept a cancel without a try, and refuse a try after its cancel."
+        state: {stock: {facts: {shelf: 80}}, shipping: {facts: {truck: 20}}}
 
 expect:
   all: {linearizable: any}

@@ -1,11 +1,9 @@
 name: transfer
-title: Boxes leave the stock, and the shop crashes
+title: One change in two databases
 about: |
-  A shop has two databases. One counts the boxes on the shelf, the other those on the
-  truck. Each is reliable, but no transaction spans both, so the shop itself has to make
-  sure that no box is lost on the way. First it does so in two plain steps. Then it
-  records what it has begun, and undoes what it cannot finish. That is a saga. Workflow
-  engines such as Temporal, or the saga mode of Seata, keep that record.
+  A shop moves boxes from the shelf to the truck. The database stock counts those on the
+  shelf, and the database shipping those on the truck. No transaction spans both. There
+  are 100 boxes in all.
 source: Garcia-Molina, Salem, Sagas (SIGMOD 1987); Helland, Life beyond distributed transactions (CIDR 2007)
 
 protocol: none
@@ -24,33 +22,61 @@ swarm: {faults: [crash], from: 1s, until: 8s, down: 1, every: [50ms, 500ms], las
 
 runs:
   steps:
-    title: two steps, and nothing is recorded
+    title: two separate steps
     topics:
       transfer from A to B: "Stock and shipping are two databases. A crash between the two steps loses exactly what was being moved."
     parameters: {transfers: steps}
     timeline:
-      - {at: 1s, say: "Twenty boxes move from the shelf to the truck. The shop tells the stock first, and then shipping."}
-      - {at: 4s, say: "Now ten more. The stock takes them off the shelf."}
+      - on: {send: PostingRequest, to: stock}
+        say: "The clerk moves 20 boxes. In the first step, the shop sends Book to stock: subtract 20 from the shelf."
+      - on: {return: clerk, outcome: ok}
+        say: "In the second step, shipping has added 20 to the truck. The sum is 100 again."
+        state: {stock: {facts: {shelf: 80}}, shipping: {facts: {truck: 20}}}
       - {at: 4150ms, crash: shop}
-      - at: 4150ms
-        ask: "The shop crashes before it has told shipping. Where are the ten boxes?"
-        answer: "Nowhere. The shelf has 70 and the truck has 20. Each database is consistent, and together they are wrong."
+      - ask: "Ten more boxes are to move. stock has subtracted them, and then the shop crashes. What will the sum be, long after its restart?"
+        state: {stock: {facts: {shelf: 70}}}
+        choices:
+          - text: "100: stock rolls back"
+            why: "stock has committed its own transaction, and waits for nothing."
+          - text: "100: the shop continues"
+            why: "Only its memory knew of the transfer."
+          - text: "90"
+            correct: true
+            why: "Nobody knows that a second step is missing."
       - {at: 6s, restart: shop}
-      - {at: 6s, say: "The shop is back and remembers nothing. Nobody will ever look for the ten boxes."}
+      - at: 10s
+        say: "The shop is back, and sends nothing. Each database is correct by itself, but together they have lost ten boxes."
+        never: [{send: PostingRequest}]
+        state: {shop: {status: up}, stock: {facts: {shelf: 70}}, shipping: {facts: {truck: 20}}}
   saga:
-    title: two steps, each of which can be undone
+    title: a saga
     topics:
       TCC and Saga: "A saga, today in Temporal or Seata: what cannot be finished is undone. Until then everybody can see half of it."
     parameters: {transfers: saga}
     timeline:
-      - {at: 1s, say: "The shop now records what it begins, and keeps the record until both steps are done."}
-      - at: 1s
-        ask: "It will crash as before, but in the end no box will be missing. Is the count ever wrong?"
-        answer: "Yes, for two seconds, and briefly in the first transfer as well. A saga is all or nothing in the end, but everybody can see the states in between."
+      - on: {send: PostingRequest, to: stock}
+        say: "Now the shop records each transfer on its disk before the first step. And each step has a compensation, a request that undoes it. Such a sequence is called a saga."
+        shows: [{fsync: shop}]
       - {at: 4150ms, crash: shop}
-      - {at: 4150ms, say: "It crashes at the same point as before. Ten boxes are off the shelf and not on the truck."}
+      - ask: "The shop crashes at the same point. What does a reader of both databases see while it is down?"
+        choices:
+          - text: "A sum of 90"
+            correct: true
+            why: "Each step commits by itself, and is visible at once."
+          - text: "A sum of 100"
+            why: "That would need isolation, which a saga lacks."
+          - text: "Nothing: the reader must wait"
+            why: "That is two-phase commit. A saga holds no locks between steps."
+      - at: 5900ms
+        say: "The shelf has 70 and the truck has 20. Anybody can read this half-finished state."
+        state: {stock: {facts: {shelf: 70}}, shipping: {facts: {truck: 20}}}
       - {at: 6s, restart: shop}
-      - {at: 6s, say: "The shop finds the transfer on its disk. It cannot know how far it got, so it has both steps undone."}
+      - on: {send: PostingRequest, to: shipping, with: {Posting.State: cancelled}}
+        say: "The shop restarts and finds the unfinished transfer. It does not know how far it got, so it sends the compensation, Cancel, to both databases."
+        shows: [{send: PostingRequest, to: stock, with: {Posting.State: cancelled}}]
+      - on: {receive: PostingResponse, node: shop, count: 2}
+        say: "stock has put the ten boxes back, and shipping had nothing to undo. A saga is all or nothing in the end, but not at every moment."
+        state: {stock: {facts: {shelf: 80}}, shipping: {facts: {truck: 20}}}
 
 expect:
   all: {linearizable: any, conservation: violated}

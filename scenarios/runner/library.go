@@ -110,7 +110,7 @@ func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spe
 // vocabularyOf returns the names of protocols, properties and applications that a scenario may use,
 // given the known protocols.
 func vocabularyOf(known catalog.Catalog) spec.Vocabulary {
-	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications}
+	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications, ApplicationTypes: recipes.Types()}
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
 	}

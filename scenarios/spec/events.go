@@ -163,12 +163,16 @@ func (d *decoder) validateNameOrAny(where position, noun, name string, knownName
 	}
 }
 
-// validateMessage reports an error if the protocol has no type of the given name, or if that type
-// lacks a field that the YAML mapping `with` names. with may be nil.
+// validateMessage reports an error if neither the protocol nor the applications have a type of the
+// given name, or if that type lacks a field that the YAML mapping `with` names. with may be nil.
 func (d *decoder) validateMessage(where position, name string, with *tree) {
 	var known []string
 	var types []reflect.Type // Types of different packages may share a name.
-	for _, value := range d.protocol.Types {
+	available := d.protocol.Types
+	if len(d.run.Applications) > 0 {
+		available = d.vocabulary.ApplicationTypes.With(available)
+	}
+	for _, value := range available {
 		t := withoutPointer(reflect.TypeOf(value))
 		if known = append(known, t.Name()); t.Name() == name {
 			types = append(types, t)

@@ -29,6 +29,9 @@ type Vocabulary struct {
 	// additional nodes that run example programs. The map gives the number of additional nodes for
 	// each program.
 	WithApplications func(service protocols.Protocol, applications map[string]int) protocols.Protocol
+	// ApplicationTypes holds the types of the example programs, so that an event of the timeline can
+	// name their messages.
+	ApplicationTypes protocols.Types
 	// Properties are the names allowed in `expect`, besides those of the protocol's
 	// invariants.
 	Properties []string

@@ -85,6 +85,9 @@ func (n *Narrator) MessageLabel(message protocols.Message) i18n.Message {
 			return label
 		}
 	}
+	if abbreviator, ok := message.(display.Abbreviator); ok {
+		return i18n.Plain(abbreviator.Abbreviate())
+	}
 	return i18n.Plain(n.labelFromFields(message))
 }
 

@@ -1,42 +1,48 @@
 # The narration of outbox in Chinese, by the English line.
-title: "一个数据库、一条消息，中间发生了宕机"
-about: "商店在自己的数据库里从顾客钱包扣款，并通过队列发消息给积分服务，由它记入同样多的积分。商店要写两个系统，可能在两次写入之间崩溃：这叫双写。使用发件箱时，消息和变更一起写入数据库，由数据库保证送达。RocketMQ 的事务消息，以及从数据库日志读取发件箱的 Debezium，都是这样工作的。这样的消息可能到达不止一次，所以接收方必须识别重复。"
-run redelivered: "同上，接收方宕机一段时间"
-run lost: "先写数据库，再发消息"
-run invented: "先发消息，再写数据库"
-run repeated: "发件箱，服务接受所有消息"
-run once: "发件箱，服务识别重复的消息"
-"The shop writes once, to the database: the new balance, and the message to be sent.":
-  "商店只写一次数据库：新的余额，连同要发送的消息。"
-"The queue has the message. The database crashes before it receives the acknowledgement.":
-  "消息队列已经收到消息。数据库还没得知就崩溃了。"
-"The message is still in the outbox. What does the database do?":
-  "消息还在发件箱里。数据库会怎么做？"
-"It sends the message again, because it cannot know that it arrived. The loyalty service recognizes the duplicate, and credits nothing.":
-  "它无从知道消息已经送到，所以再发一遍。积分服务认出这是重复的，不再记积分。"
-"The shop writes to the database, and then sends the message.":
-  "商店先写数据库，写完再发消息。"
-"The customer has paid 10, and the shop crashes. What becomes of the points?":
-  "顾客付了 10 元，商店崩溃了。积分会怎样？"
-"The message was never sent, and nobody knows that it should have been. The customer has paid for nothing.":
-  "消息没有发出，也没有人知道本该发出。顾客白付了钱。"
-"Ten seconds after the restart the points are still missing.":
-  "重启十秒之后，积分仍然没有到。"
-"Now the shop sends the message first, so that no points can be missing.":
-  "现在商店先发消息，这样积分就不会少了。"
-"The shop crashes at the same point. Is that better?":
-  "它在同样的时刻崩溃。这样更好吗？"
-"It is the opposite mistake. The customer has 10 points and has not paid. Neither order of the two writes is safe.":
-  "错误正好相反：顾客得到了 10 分，却没有付钱。两次写入无论哪个在先都不安全。"
-"Ten points too many, and nobody knows.":
-  "多出了 10 分，而没有人知道。"
-"It sends the message again, because it cannot know that it arrived. The loyalty service credits the points twice.":
-  "它无从知道消息已经送到，所以再发一遍。积分服务又记了一次积分。"
-"The loyalty service is down. The customer pays all the same, and the queue stores the message.":
-  "积分服务宕机了。顾客照样付款，消息由队列保存。"
-"The queue has crashed, too, and is back. The database no longer has the message in its outbox. Is it lost?":
-  "队列也崩溃了一次，现已恢复。数据库的发件箱里已经没有这条消息了。它丢了吗？"
-"No. The queue had it on its disk before it acknowledged it, and delivers it until the loyalty service answers.":
-  "没有。队列先把消息写入磁盘，然后才确认；它会反复投递，直到积分服务回答为止。"
-"The points arrived four seconds late, and once.":
-  "积分晚了四秒到账，而且只记了一次。"
+title: "一次数据库写入和一条消息"
+about: "商店在数据库里扣除现金（cash），再通过消息队列让积分服务 loyalty 增加同样多的积分（points）。第一笔 20 的付款成功了。在下一笔 10 的付款过程中，有节点崩溃。"
+run lost: "先写数据库"
+run invented: "先发消息"
+run repeated: "发件箱"
+run once: "发件箱，加上有记忆的接收方"
+run redelivered: "接收方停机"
+"The database has taken 20. Then the shop sends Publish to the queue: a second, separate write.":
+  "数据库已扣除 20。然后商店向队列发送 Publish：这是另一次独立的写入。"
+"The database has taken another 10, and the shop crashes before it publishes.":
+  "数据库又扣除了 10，而商店在发布消息之前崩溃了。"
+"The customer has paid 30 for 20 points. Nobody knows that a message is missing.":
+  "顾客付了 30，只得到 20 积分。没有人知道少了一条消息。"
+"This time the shop has published first, and then crashes. Does that solve the problem?":
+  "这次商店先发布消息，然后崩溃。问题解决了吗？"
+"Yes":
+  "解决了"
+"The second write is still missing.":
+  "第二次写入仍然缺失。"
+"No":
+  "没有"
+"Now the payment is missing.":
+  "现在缺的是付款。"
+"The customer has paid 20 for 30 points. Neither order is safe.":
+  "顾客付了 20，却得到 30 积分。两种顺序都不安全。"
+"Now one transaction stores both the balance and the message, in a table called the outbox. The database publishes the message, and keeps it until the queue answers OK.":
+  "现在，同一个事务既保存余额，也把消息存入一张称为发件箱（outbox）的表。数据库发布这条消息，并保留它，直到队列回答 OK。"
+"The queue has the second message, but the database crashes before the OK arrives. loyalty credits every message. How many points will there be?":
+  "队列已有第二条消息，但数据库在 OK 到达之前崩溃了。loyalty 每收到一条消息就加一次积分。最后会有多少积分？"
+"The queue delivers what it has.":
+  "队列会投递它已有的消息。"
+"The message is still in the outbox.":
+  "消息还在发件箱里。"
+"The database will publish it again.":
+  "数据库会再发布一次。"
+"The database restarts, finds the message in its outbox, and publishes it again.":
+  "数据库重启，在发件箱里发现这条消息，于是再次发布。"
+"loyalty credits it twice. An outbox delivers at least once, not exactly once.":
+  "loyalty 加了两次积分。发件箱保证至少投递一次，而不是恰好一次。"
+"The same crash. But now loyalty stores the ID of each message together with the points.":
+  "同样的崩溃。但现在 loyalty 把每条消息的 ID 和积分一起保存。"
+"loyalty recognizes the duplicate, and only answers OK. The customer has paid 30 for 30 points.":
+  "loyalty 认出了重复的消息，只回答 OK。顾客付了 30，得到 30 积分。"
+"loyalty is down, but the payment succeeds. The queue has the message on its disk.":
+  "loyalty 停机了，但付款照样成功。队列已把消息存到磁盘上。"
+"Even after a crash of its own, the queue has kept retrying. The points arrive late, and once.":
+  "即使自己也崩溃过，队列仍不断重试。积分来得晚，但只加了一次。"

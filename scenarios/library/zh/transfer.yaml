@@ -1,25 +1,45 @@
 # The narration of transfer in Chinese, by the English line.
-title: "货物出库，商店宕机"
-about: "商店有两个数据库，一个统计货架上的箱子，另一个统计卡车上的。两个都可靠，但没有事务能同时跨越两者，所以商店得自己保证箱子不在途中丢失。起初它只是简单地分两步做。然后它记下已经开始的事，并撤销做不完的事。这就是 saga。Temporal 等工作流引擎，或 Seata 的 saga 模式，负责保存这份记录。"
-run steps: "分两步，不作任何记录"
-run saga: "分两步，每一步都可以撤销"
-"Twenty boxes move from the shelf to the truck. The shop tells the stock first, and then shipping.":
-  "二十箱货从货架搬上卡车。商店先通知库存，再通知配送。"
-"Now ten more. The stock takes them off the shelf.":
-  "现在再搬十箱。库存先把它们从货架上扣掉。"
-"The shop crashes before it has told shipping. Where are the ten boxes?":
-  "商店还没来得及通知配送就崩溃了。这十箱货在哪里？"
-"Nowhere. The shelf has 70 and the truck has 20. Each database is consistent, and together they are wrong.":
-  "哪里都不在。货架上有 70 箱，卡车上有 20 箱。两个数据库各自都没错，合起来却错了。"
-"The shop is back and remembers nothing. Nobody will ever look for the ten boxes.":
-  "商店恢复了，却什么也不记得。再也不会有人去找这十箱货。"
-"The shop now records what it begins, and keeps the record until both steps are done.":
-  "现在商店把开始的每件事都记下来，直到两步都完成才划掉。"
-"It crashes at the same point as before. Ten boxes are off the shelf and not on the truck.":
-  "它在同样的时刻崩溃。十箱货离开了货架，却没上卡车。"
-"The shop finds the transfer on its disk. It cannot know how far it got, so it has both steps undone.":
-  "商店在磁盘上找到了这笔转移。它无法知道进行到了哪一步，于是让两步都撤回。"
-"It will crash as before, but in the end no box will be missing. Is the count ever wrong?":
-  "它会像上次一样崩溃，但最后一箱也不会少。总数有没有不对的时候？"
-"Yes, for two seconds, and briefly in the first transfer as well. A saga is all or nothing in the end, but everybody can see the states in between.":
-  "错过，错了两秒钟；第一笔转移时也错了一瞬间。Saga 最终要么全做、要么全不做，但中间状态人人都看得到。"
+title: "一次改动，两个数据库"
+about: "商店把箱子从货架（shelf）搬上卡车（truck）。数据库 stock 记录货架上的数量，数据库 shipping 记录卡车上的数量。没有哪个事务能同时涵盖两者。箱子共有 100 个。"
+run steps: "两个独立的步骤"
+run saga: "Saga 模式"
+"The clerk moves 20 boxes. In the first step, the shop sends Book to stock: subtract 20 from the shelf.":
+  "店员搬运 20 个箱子。第一步，商店向 stock 发送 Book：货架上减去 20。"
+"In the second step, shipping has added 20 to the truck. The sum is 100 again.":
+  "第二步，shipping 给卡车加上了 20。总数又是 100。"
+"Ten more boxes are to move. stock has subtracted them, and then the shop crashes. What will the sum be, long after its restart?":
+  "还要再搬 10 个。stock 已经减去了它们，这时商店崩溃了。商店重启很久以后，总数是多少？"
+"100: stock rolls back":
+  "100：stock 回滚"
+"stock has committed its own transaction, and waits for nothing.":
+  "stock 已经提交了自己的事务，不在等待任何东西。"
+"100: the shop continues":
+  "100：商店接着做"
+"Only its memory knew of the transfer.":
+  "这次搬运只记在它的内存里。"
+"Nobody knows that a second step is missing.":
+  "没有人知道还缺第二步。"
+"The shop is back, and sends nothing. Each database is correct by itself, but together they have lost ten boxes.":
+  "商店恢复了，但什么也不发送。每个数据库单独看都是对的，合起来却丢了 10 个箱子。"
+"Now the shop records each transfer on its disk before the first step. And each step has a compensation, a request that undoes it. Such a sequence is called a saga.":
+  "现在，商店在第一步之前先把每次搬运记到磁盘上。每一步还配有一个补偿操作，即撤销这一步的请求。这样的步骤序列称为 Saga。"
+"The shop crashes at the same point. What does a reader of both databases see while it is down?":
+  "商店在同一时刻崩溃。在它停机期间，读取两个数据库的人会看到什么？"
+"A sum of 90":
+  "总数是 90"
+"Each step commits by itself, and is visible at once.":
+  "每一步各自提交，立即可见。"
+"A sum of 100":
+  "总数是 100"
+"That would need isolation, which a saga lacks.":
+  "这需要隔离性，而 Saga 没有。"
+"Nothing: the reader must wait":
+  "什么也看不到：必须等待"
+"That is two-phase commit. A saga holds no locks between steps.":
+  "那是两阶段提交。Saga 在步骤之间不持有锁。"
+"The shelf has 70 and the truck has 20. Anybody can read this half-finished state.":
+  "货架上是 70，卡车上是 20。任何人都能读到这个做了一半的状态。"
+"The shop restarts and finds the unfinished transfer. It does not know how far it got, so it sends the compensation, Cancel, to both databases.":
+  "商店重启，发现了未完成的搬运。它不知道自己做到了哪一步，于是向两个数据库都发送补偿请求 Cancel。"
+"stock has put the ten boxes back, and shipping had nothing to undo. A saga is all or nothing in the end, but not at every moment.":
+  "stock 把 10 个箱子加了回去，shipping 没有什么可撤销的。Saga 最终是要么全做、要么全不做，但并非每时每刻都如此。"
