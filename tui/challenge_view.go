@@ -70,7 +70,7 @@ func (s *challengeScreen) clusterLines(m *Model, width int) []string {
 // playedLines draws the move with the given index and its consequences.
 func (s *challengeScreen) playedLines(m *Model, index, width int) []string {
 	move := s.view.Played[index]
-	lines := wrapIndented(fmt.Sprintf("%2d. %s", index+1, m.render(move.Text)), width, 4)
+	lines := wrapIndented(fmt.Sprintf("%d. %s", index+1, m.render(move.Text)), width, 3)
 	for _, event := range move.Consequences {
 		lines = append(lines, "      "+m.render(event))
 	}
