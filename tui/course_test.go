@@ -18,7 +18,7 @@ import (
 
 // goldenLessons names one lesson for each kind of cluster: replicas, a commit protocol, a consensus
 // protocol, and applications around a service.
-var goldenLessons = []string{"quorum-rw", "2pc-blocking", "zab-trunc", "lock-fencing"}
+var goldenLessons = []string{"quorum-overlap", "2pc-blocking", "zab-trunc", "lock-fencing"}
 
 // TestLessons checks every lesson: its introduction fits on the first page, no verdict gives away
 // the answer to a question, and its decisive step shows the nodes and the translated reason on one
@@ -164,11 +164,11 @@ func TestChinese(t *testing.T) {
 	}
 }
 
-// TestRestartInTheFirstLesson checks that a restart is explained in plain words, and that values
-// that the node has not rebuilt yet are not marked as changed.
+// TestRestartInTheFirstLesson checks that a restart by hand is explained in plain words, and that
+// values that the node has not rebuilt yet are not marked as changed.
 func TestRestartInTheFirstLesson(t *testing.T) {
 	s := show(t, "one-application", 0, 80, 24)
-	s.to(s.tree().Branch().StepAt(14*time.Second) + 1)
+	s.to(s.tree().Branch().StepAt(3*time.Second)).press("c", "1", "r", "1")
 	s.shows("n1 restarts from its disk. It has lost everything")
 	for _, fact := range s.tree().Summary() {
 		if fact.Changed[0] {

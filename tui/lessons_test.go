@@ -275,8 +275,8 @@ func consensusForks() []fork {
 	}
 }
 
-// TestLessonForks carries out the experiment that each run of each lesson proposes, and checks its
-// outcome.
+// TestLessonForks changes runs of the library by hand, as their narration proposes or as a student
+// might, and checks the outcome.
 func TestLessonForks(t *testing.T) {
 	forks := slices.Concat(capForks(), commitForks(), consensusForks())
 	for _, f := range forks {

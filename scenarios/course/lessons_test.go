@@ -24,11 +24,8 @@ const (
 // timedLessons lists the lessons whose narration is still tied to times. TestLessons skips such a
 // lesson until one of its runs is anchored to events. No lesson may be added.
 var timedLessons = strings.Fields(`
-	one-application tiers scaling-out service-registry web-sessions configuration
-	two-thousand-machines doozer cap-partition ca-without-p alipay-cable spanner-cuts
-	always-available called-cp mysql-ab quorum-rw lww-clock-skew overload primarybackup-failover
-	quorum-sloppy out-of-base locks lock-queue leader-election paused-owners fencing transfer tcc
-	outbox scheduled-jobs operated-jobs sharded-jobs audit`)
+	service-registry web-sessions configuration two-thousand-machines doozer
+	scheduled-jobs operated-jobs sharded-jobs`)
 
 // outsideReference matches a reference to something that a student may not have: lecture notes and
 // their figures, or a key or command of the terminal.

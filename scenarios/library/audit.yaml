@@ -1,16 +1,13 @@
 name: audit
-title: A nightly job finds what was lost, and repairs it
+title: Reconciliation
 about: |
-  Boxes move from the stock to shipping in two plain steps, and the shop crashes between
-  the two steps three times. A job compares the books of both databases. If one database
-  has booked its half of a transfer and the other still has not by the next comparison,
-  the job books the missing half. Every company that moves money has such a job,
-  whatever else it does: it is called reconciliation. When GitHub's databases diverged
-  for 43 seconds in 2018, the repair took more than 24 hours.
-source: GitHub, October 21 post-incident analysis (2018); Pat Helland, Dave Campbell, Building on quicksand (CIDR 2009)
+  A shop moves boxes from the shelf to the truck in two separate steps: the database stock
+  subtracts them, and the database shipping adds them. No transaction joins the steps.
+  Instead, a job regularly compares the two databases.
+source: Helland and Campbell, Building on Quicksand (CIDR 2009)
 
 topics:
-  compensation: "A nightly comparison of the books finds every difference and repairs it, hours later. After 43 seconds without a link GitHub needed a day for it."
+  compensation: "A regular comparison of the books finds every difference and repairs it afterwards."
 protocol: none
 applications: {teller: shop, bank: [stock, shipping], auditor: job}
 parameters: {transfers: steps, audit: 10}
@@ -26,17 +23,39 @@ workload:
     - {at: 7s, client: clerk, transfer: {from: shelf, to: truck, amount: 4}}
     - {at: 9s, client: clerk, transfer: {from: shelf, to: truck, amount: 5}}
 timeline:
-  - {at: 1s, say: "Five transfers, two seconds apart. The shop crashes in the middle of three of them."}
+  - on: {send: PostingResponse, from: stock}
+    say: "The first transfer begins. stock has subtracted a box, and shipping has not yet added it. For a moment, the total is wrong."
+    never: [{receive: PostingRequest, node: shipping}]
+  - on: {return: clerk, outcome: ok}
+    say: "The first box has moved. The shop sent each database a PostingRequest, and each has booked its half under the transfer's ID, 1.1."
+    shows: [{receive: PostingResponse, from: stock}, {receive: PostingResponse, from: shipping}]
   - {at: 3150ms, crash: shop}
+  - say: "The shop crashes in the middle of transfer 1.2, and forgets it. Two boxes have left the shelf, and are not on the truck."
+    shows: [{receive: PostingRequest, node: stock, with: {Posting.Transfer: "1.2"}}]
+    never: [{receive: PostingRequest, node: shipping}]
   - {at: 4s, restart: shop}
+  - on: {receive: Statement, node: job, count: 2}
+    ask: "The job has sent Audit, and each database has returned a Statement of its bookings. Only stock lists 1.2. What should the job do?"
+    shows: [{receive: Statement, from: stock, with: {Postings: "1.2"}}]
+    never: [{receive: Statement, from: shipping, with: {Postings: "1.2"}}]
+    choices:
+      - text: "Put the boxes back on the shelf"
+        why: "If the second half is merely late, the boxes would then exist twice."
+      - text: "Look again next time"
+        correct: true
+        why: "A transfer in progress looks just the same."
+      - text: "Ask the shop"
+        why: "The shop has forgotten the transfer."
   - {at: 5150ms, crash: shop}
   - {at: 6s, restart: shop}
+  - on: {send: PostingRequest, from: job, with: {Posting.Transfer: "1.2"}}
+    say: "Two seconds later the gap is still there, so the job sends shipping the missing half. It uses the same ID, so a late original would not be booked again. Meanwhile another crash has interrupted transfer 1.3."
+    shows: [{crash: shop}, {receive: PostingRequest, node: stock, with: {Posting.Transfer: "1.3"}}]
   - {at: 9150ms, crash: shop}
   - {at: 10s, restart: shop}
-  - at: 10s
-    ask: "Transfers of 2, 3 and 5 boxes have left the shelf and are not on the truck. The shop has forgotten all three. How can anybody find out?"
-    answer: "By comparing the books. Each half of a transfer names the other, so a half without its counterpart is easy to spot."
-  - {at: 15s, say: "The job acts only when it has seen the same gap twice, because a transfer may still be in progress. So a repair takes between two and four seconds here."}
+  - on: {receive: PostingResponse, node: job, with: {Transfer: "1.5"}}
+    say: "The job has repaired 1.3 and a third interrupted transfer, 1.5, in the same way. This is reconciliation: the books are wrong for a while, but right in the end."
+    shows: [{receive: PostingResponse, node: job, with: {Transfer: "1.3"}}]
 until: 25s
 check: {from: 8900ms}
 swarm: {faults: [crash], from: 1s, until: 12s, down: 1, every: [50ms, 500ms], last: [100ms, 1s]}

@@ -1,88 +1,101 @@
 name: ca-without-p
-title: Consistent and available, until the network is cut
+title: Can a pair of databases be CA?
 about: |
-  "CA without P" describes a pair of databases that copies every write to the other side
-  before it answers: consistent, and available as long as the link works. But nobody can
-  choose not to have partitions. When the link is cut, the pair must either stop, and
-  lose A, or go on separately, and lose C.
-
-  This is the classic pair of relational databases with synchronous replication: today
-  MySQL semi-synchronous replication, or PostgreSQL with synchronous_commit. In both, a
-  setting decides what the primary does when its standby does not answer.
-source: Brewer, CAP twelve years later (2012)
+  CAP is often told as "pick two of three". So why not pick consistency and availability?
+  Here two databases copy every write to each other before they answer. One seat is left
+  on a flight, and anna and ben both want it.
+source: Brewer, CAP Twelve Years Later (2012)
 
 protocol: primarybackup
 parameters: {replication: sync, reads: confirmed, takeover_after: 5}
 cluster: {nodes: [A, B]}
+links: {delay: 10ms, client-delay: 1ms}
 clients:
-  - {name: anna, at: A, timeout: 2s}
-  - {name: ben, at: B, timeout: 2s}
+  - {name: anna, at: A, timeout: 1s}
+  - {name: ben, at: B, timeout: 1s}
 initial: {seat: free}
 workload:
   script:
-    - {at: 2s, client: anna, read: seat}
-    - {at: 2s, client: ben, read: seat}
-    - {at: 8s, client: anna, cas: seat, from: free, to: Anna}
-    - {at: 8500ms, client: ben, cas: seat, from: free, to: Ben}
-    - {at: 15s, client: anna, read: seat}
-    - {at: 15s, client: ben, read: seat}
-until: 18s
-deadline: 1s
+    - {at: 3s, client: anna, cas: seat, from: free, to: anna}
+    - {at: 3500ms, client: ben, cas: seat, from: free, to: ben}
+    - {at: 7s, client: anna, read: seat}
+until: 8s
+deadline: 500ms
 
 runs:
   no-cut:
-    title: the link works, and there is nothing to choose
+    title: the link works
     topics:
       CA without P: "CA is what every system offers as long as its network works."
     parameters: {wait: all}
     timeline:
-      - {at: 0s, say: "A and B are a pair of databases. Each write is on both before it is acknowledged. One seat is left on a flight."}
-      - at: 7s
-        ask: "Anna at A and Ben at B are about to book the same seat. The link works. Who gets it?"
-        answer: "Anna, who came first. Ben is told at once that the seat is taken. The pair is consistent and available."
-      - {at: 16s, say: "Why: A and B could talk to each other. CA is what every system offers as long as nothing fails."}
+      - on: {return: anna, outcome: ok}
+        say: "anna books with a compare-and-set (cas): \"if the seat is free, make it mine\". The primary, A, confirms once B has stored the booking."
+        shows: [{receive: Ack, node: A}]
+        state: {A: {data: {seat: anna}}, B: {log: [anna]}}
+      - on: {return: ben}
+        say: "B forwards ben's request to A, and ben learns that the seat is taken. So far the pair is consistent and available."
+        shows: [{send: Forward, from: B}]
+        state: {A: {data: {seat: anna}}}
   stalls:
-    title: the link is cut, and both sides stop
+    title: the link is cut
     topics:
       CA without P: "The link is cut, and a pair that insists on both copies stops."
     parameters: {wait: all}
     timeline:
-      - {at: 5s, say: "The link between A and B is cut for seven seconds. A write must still be on both sides before it is acknowledged."}
-      - {at: 5s, partition: [[A], [B]], for: 7s}
-      - at: 7s
-        ask: "Anna and Ben book the seat, each on their own side. What are they told?"
-        answer: "Nothing. Neither side can reach the other, so both wait until Anna and Ben give up. Nobody is told anything false, but the pair is not available: this is CP."
-      - {at: 16s, say: "Why: the pair prefers no answer to a wrong one. Once the link is healed, both sides agree on who has the seat."}
+      - {at: 1s, partition: [[A], [B]]}
+      - ask: "Start again, with the link cut. Both databases are running. Who gets a confirmation?"
+        choices:
+          - text: "anna, who asks the primary"
+            why: "A must first store the booking on B."
+          - text: "Both"
+            why: "Neither database may confirm alone."
+          - text: "Nobody"
+            correct: true
+            why: "Every write needs both databases."
+      - on: {return: ben}
+        say: "Neither booking is confirmed. The pair has given up availability. A crash of either database would stop it, too."
+        shows: [{return: anna, outcome: info}]
+        never: [{return: any, outcome: ok}]
+      - {at: 5s, heal: all}
   diverges:
-    title: the link is cut, and both sides go on alone
+    title: the link is cut, and failover is automatic
     topics:
       CA without P: "Or each side assumes that the other is dead, and the seat is sold twice. The choice cannot be avoided."
     parameters: {wait: alive, takeover: timeout}
     check: {idle: 3}
     timeline:
-      - {at: 5s, say: "The link is cut again. But now each side declares the other dead after a second, and goes on alone."}
-      - {at: 5s, partition: [[A], [B]], for: 7s}
-      - at: 7s
-        ask: "Anna and Ben book the seat, each on their own side. What are they told?"
-        answer: "Both are told that they have it. Each side is available, and the seat is sold twice: this is AP."
-      - {at: 12s, say: "The link is healed. One side must discard what it did alone, and with it a booking that was confirmed."}
-      - {at: 16s, say: "Why: partitions are not optional. If you do not choose between C and A beforehand, your configuration has chosen for you."}
+      - {at: 1s, partition: [[A], [B]]}
+      - ask: "To survive a crash, each database now goes on alone if the other is silent for about a second. The link is cut again. Who gets a confirmation?"
+        choices:
+          - text: "Only anna, who is first"
+            why: "B never hears of her booking."
+          - text: "Both"
+            correct: true
+            why: "A cut link looks exactly like a crash of the other side."
+          - text: "Nobody"
+            why: "Neither database waits for the other any longer."
+      - on: {note: leading, node: B}
+        say: "B takes A for dead, and becomes primary. A is still primary, too. This is called split brain."
+        state: {A: {role: primary}, B: {role: primary}}
+      - on: {return: ben, outcome: ok}
+        say: "A confirms the seat to anna, and B to ben. The pair has given up consistency."
+        shows: [{return: anna, outcome: ok}]
+        state: {A: {data: {seat: anna}}, B: {data: {seat: ben}}}
+      - {at: 5s, heal: all}
+      - on: {return: anna, value: ben}
+        say: "The link is healed, and A has discarded anna's confirmed booking. Nobody can choose to have no partitions. \"CA\" only means that you have not looked at what happens in one."
+        shows: [{truncate: A}]
 
 expect:
   no-cut:
     linearizable: holds
     availability: {A: 100%, B: 100%}
-    happens:
-      - {operation: cas, outcome: ok, count: 2, phrase: both are answered}
+    happens: [{operation: cas, outcome: ok, count: 2}]
   stalls:
     linearizable: holds
     availability: {A: 0%, B: 0%}
-    happens:
-      - {operation: cas, outcome: info, count: 2, phrase: neither booking is answered}
   diverges:
     linearizable: violated
     availability: {A: 100%, B: 100%}
-    happens:
-      - {note: leading, node: B, during: partition, phrase: B declares A dead and takes over}
-      - {operation: cas, during: partition, outcome: ok, count: 2, phrase: both bookings are confirmed}
-      - {operation: read, side: A, during: after, value: Ben, phrase: "after the partition even A says that the seat is Ben's"}
+    happens: [{operation: cas, during: partition, outcome: ok, count: 2}]

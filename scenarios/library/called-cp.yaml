@@ -46,25 +46,15 @@ deadline: 1s
 runs:
   redis:
     title: the master acknowledges first and replicates afterwards
-    topics:
-      Redis, HBase and ZooKeeper are CP: "Redis acknowledges before its replicas know, and loses the write with the master: that is not C."
     protocol: primarybackup
     parameters: {replication: async, reads: confirmed, takeover: timeout, takeover_after: 5}
     workload: {random: []}
     check: {crashes: 0}
     timeline:
-      - {at: 0s, say: "n1 is the master. The others are its replicas, a few milliseconds behind."}
-      - {at: 5900ms, say: "n1 loses its network. A moment later the administrator, who is next to n1, turns the switch on."}
       - {at: 5990ms, partition: {isolate: n1}}
       - {at: 6100ms, crash: n1}
-      - at: 6100ms
-        ask: "n1 acknowledged the write: the switch is on. Now n1 crashes, and n2 will be the new master. What will the shop read?"
-        answer: "The old value, off. The write was acknowledged, and now it is gone. A system that may do this is not CP."
-      - {at: 14s, say: "Why: n1 answered before any replica had the write, so the only copy died with n1."}
   sentinel:
     title: the network splits, and Redis Sentinel promotes another master
-    topics:
-      Redis, HBase and ZooKeeper are CP: "In Kingsbury's test of Redis Sentinel a partition cost 56% of the acknowledged writes. The same partition costs as many here."
     protocol: primarybackup
     parameters: {replication: async, reads: confirmed, takeover: timeout, takeover_after: 25}
     cluster: {nodes: 5, tick: 100ms}
@@ -86,47 +76,22 @@ runs:
         - {from: 9700ms, until: 21s, rate: 2/s, keys: 10000, mix: {write: 1}, clients: [moved1, moved2, moved3]}
     check: {crashes: 0}
     timeline:
-      - {at: 1s, say: "n1 is the master of five servers. Five clients write to it, two hundred writes in all."}
-      - {at: 3s, say: "The network splits. n1 and n2 are on one side; on the other, Sentinel takes about six seconds to promote n3 to master."}
       - {at: 3s, partition: [[n1, n2], [n3, n4, n5]], for: 18s}
-      - at: 12s
-        ask: "Three clients have found the new master, but two still write to n1, which acknowledges their writes. What becomes of those?"
-        answer: "They are lost. When the partition is healed, n1 becomes a replica of n3 and takes over its data."
-      - {at: 24s, say: "56% of all acknowledged writes are gone: those of two clients since the partition began, and those of the other three until n3 took over."}
     until: 26s
   zookeeper:
     title: no write is lost, but an observer answers from its own copy
-    topics:
-      zookeeper: "An observer answers from its own copy: each client sees everything in order, but what it reads may be old."
-      Redis, HBase and ZooKeeper are CP: "ZooKeeper's writes are consistent. Its local reads may be stale; etcd's are not."
     parameters: {reads: local}
     cluster: {members: 3}
     check: {from: 5900ms, crashes: 0}
     timeline:
-      - {at: 0s, say: "n1, n2 and n3 vote. n4 is an observer in another country: it learns of each write 150 ms later."}
-      - at: 1s
-        ask: "The administrator will turn the switch on at n1. As soon as that is acknowledged and safe, the shop reads the switch at n4. What does it read?"
-        answer: "The old value, off: n4 answers from its own copy. So ZooKeeper's reads are not linearizable, though no write is ever lost."
-      - {at: 5900ms, say: "The administrator turns the switch on at n1. The write is acknowledged once two of the three voters have it on disk."}
-      - {at: 8s, say: "The leader crashes. Another one takes over, and it has every write."}
       - {at: 8s, crash: leader}
-      - {at: 14s, say: "Why: n4 lags behind, but applies all writes in order. So a client that stays with one server sees its own writes and never goes back in time."}
   zookeeper-sync:
     title: the observer asks the leader before it answers
-    topics:
-      zookeeper: "In our Zab, a read after a sync is up to date, because the leader asks a quorum. ZooKeeper's leader does not ask, so a deposed leader may still give a stale answer (ZOOKEEPER-1675)."
-      Redis, HBase and ZooKeeper are CP: "With a sync before each read, our Zab is linearizable. ZooKeeper is not quite: its sync asks no quorum (ZOOKEEPER-1675)."
     parameters: {reads: sync}
     cluster: {members: 3}
     check: {from: 5900ms, crashes: 0}
     timeline:
-      - {at: 0s, say: "The same servers, but now a client calls sync before it reads."}
-      - at: 6050ms
-        ask: "The switch has just been turned on. What does the shop read this time, and when?"
-        answer: "The new value, on, but after a wait: n4 asks the leader for its position, and answers once it has caught up. That takes a round trip to the other country."
-      - {at: 8s, say: "The leader crashes, as before."}
       - {at: 8s, crash: leader}
-      - {at: 14s, say: "Why: after a sync, n4 has every write that was complete when the read began. Consistency costs a round trip."}
 
 expect:
   redis:

@@ -1,11 +1,10 @@
 name: cap-partition
-title: The CAP proof, figure by figure
+title: The CAP theorem
 about: |
-  Two nodes, N1 and N2, each hold a copy of V, which is V0. A client of N1 writes V1,
-  and N1 tells N2 about it in a message M. Then a client of N2 reads V. If M arrives,
-  all is well. If the link is cut, M does not arrive, and N2 has only two choices: to
-  answer with the copy it has, or to wait until it knows.
-source: Gilbert and Lynch (2002), as retold by Browne (2009), figures 1 to 3
+  Two nodes each hold a copy of V. We want consistency (C): every read sees the last
+  completed write. We want availability (A): every running node answers every request. And
+  the network may suffer a partition (P): it stops carrying messages between the nodes.
+source: Gilbert and Lynch, Brewer's Conjecture and the Feasibility of Consistent, Available, Partition-Tolerant Web Services (2002)
 
 protocol: primarybackup
 parameters: {replication: async, takeover: off}
@@ -24,7 +23,7 @@ until: 20s
 deadline: 1s
 swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 500ms, until: 15s, down: 2}
 
-# Figure 3 is the top level; the runs differ in what N2 does about it.
+# The top level is the run in which N2 waits.
 workload:
   script:
     - {at: 1s, client: A, read: V}
@@ -34,22 +33,30 @@ workload:
     - {at: 7s, client: A, read: V}
     - {at: 15s, client: B, read: V}
 timeline:
-  - {at: 0s, say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."}
-  - {at: 900ms, say: "Watch V on both nodes, and what each client is told."}
-  - {at: 5s, say: "The link between N1 and N2 is cut, both ways. Neither node can tell."}
+  - at: 0s
+    say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."
   - {at: 5s, partition: [[N1], [N2]]}
-  - {at: 6s, say: "A writes V1 at N1. N1 answers at once; its message M to N2 is held up by the cut."}
-  - at: 6900ms
-    ask: "B now reads V at N2, which has not heard of V1. What can N2 do?"
-    answer: "Either answer the old V0, or wait until the link is healed; there is no third way. Here N2 waits."
-  - {at: 8s, say: "Why: to N2 a late M looks the same as a write that never happened. Answering may be wrong; waiting means being unavailable."}
-  - {at: 12s, say: "The link is healed. The delayed message reaches N2 at last."}
+  - at: 7s
+    on: {send: ReadIndexRequest, from: N2}
+    ask: "Again the link is cut, A has written V1, and B reads. This time N2 asks N1 before it answers. How long will B wait?"
+    shows: [{return: A, operation: write, outcome: ok}, {invoke: B}]
+    choices:
+      - text: "One round trip"
+        why: "The question cannot cross the cut either."
+      - text: "Until the link is healed"
+        correct: true
+        why: "That may take arbitrarily long."
   - {at: 12s, heal: all}
-  - {at: 16s, say: "Try in `step`: go back to 6 s and press X, which prevents the cut."}
+  - on: {return: B, value: V1}
+    say: "The link is healed, M arrives, and B gets V1 after five seconds. N2 was consistent, but not available during the partition."
+    shows: [{receive: Append, node: N2}]
+    never: [{return: B, value: V0}]
+  - say: "This is the CAP theorem: during a partition, a system must give up consistency or availability. A system that keeps C is called CP, and one that keeps A is called AP."
+    explains: true
 
 runs:
   figure-1-2:
-    title: "no fault: M arrives and both nodes agree"
+    title: no fault
     topics:
       CAP proof, no partition: "As long as the message M arrives, both nodes agree, and nothing has to be given up."
     parameters: {reads: confirmed}
@@ -61,13 +68,14 @@ runs:
         - {at: 3s, client: B, read: V}
         - {at: 3s, client: A, read: V}
     timeline:
-      - {at: 0s, say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."}
-      - {at: 2s, say: "A writes V1 at N1. N1 changes its copy and sends N2 the message M."}
-      - at: 2900ms
-        ask: "M has arrived. What will B read at N2?"
-        answer: "V1. The two copies are equal again; no client can tell that there are two."
-      - {at: 3500ms, say: "Why: M arrived before anybody asked N2. The proof asks what happens if it does not: see the next run (R)."}
-      - {at: 4500ms, say: "Try in `step`: go back to 1.9 s and cut N1 from N2 with P. What is B told now?"}
+      - at: 0s
+        say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."
+      - on: {send: Append, from: N1}
+        say: "A writes V1. N1 changes its copy, and sends V1 to N2 in an Append message. Call this message M."
+        state: {N1: {data: {V: V1}}, N2: {data: {V: V0}}}
+      - on: {return: B, value: V1}
+        say: "M has arrived, and B reads V1 at N2. While the network works, the system is both consistent and available."
+        shows: [{receive: Append, node: N2}]
 
   figure-3-answer:
     title: the link is cut, and N2 answers from its own copy
@@ -76,21 +84,40 @@ runs:
       at most two of three: "A node that answers without M may be wrong. `quorumlab check cap-strategies` tries every way to answer."
     parameters: {reads: local}
     timeline:
-      - {at: 0s, say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."}
-      - {at: 900ms, say: "Watch V on both nodes, and what each client is told."}
-      - {at: 5s, say: "The link between N1 and N2 is cut, both ways. Neither node can tell."}
+      - at: 0s
+        say: "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2."
+      - at: 900ms
+        say: "In this run both nodes stay available: they answer every request at once."
+        explains: true
       - {at: 5s, partition: [[N1], [N2]]}
-      - {at: 6s, say: "A writes V1 at N1. N1 answers at once; its message M to N2 is held up by the cut."}
+      - say: "The link between N1 and N2 is cut, both ways. Neither node can tell."
+      - on: {return: A, operation: write, outcome: ok}
+        say: "A writes V1, and N1 answers ok. Its Append message, M, is held up by the cut."
+        shows: [{send: Append, from: N1}]
+        state: {N1: {data: {V: V1}}, N2: {data: {V: V0}}}
       - at: 6900ms
-        ask: "B now reads V at N2, which has not heard of V1. What can N2 do?"
-        answer: "Either answer the old V0, or wait until the link is healed; there is no third way. Here N2 answers V0."
-      - {at: 8s, say: "Why: to N2 a late M looks the same as a write that never happened. Answering may be wrong; waiting means being unavailable."}
-      - {at: 12s, say: "The link is healed. The delayed message reaches N2 at last."}
+        ask: "B now reads V at N2. Which rule would let N2 answer during any partition, and always be right?"
+        never: [{receive: Append}]
+        choices:
+          - text: "Answer from its own copy"
+            why: "That copy is out of date."
+          - text: "Ask N1, and use its own copy after a timeout"
+            why: "That gives the same old value, only later."
+          - text: "There is none"
+            correct: true
+            why: "Nothing that N2 can see depends on A's write."
+      - on: {return: B, value: V0}
+        say: "N2 answers V0, although the write of V1 is complete. It is available, but not consistent."
+      - at: 8s
+        say: "Why: to N2 a late M looks the same as a write that never happened. Without the write, V0 would be the only right answer. So any answer is wrong in one of the two cases."
+        never: [{receive: Append}]
       - {at: 12s, heal: all}
-      - {at: 16s, say: "Try in `step`: go back to 6 s and press X, which prevents the cut."}
+      - on: {return: B, value: V1}
+        say: "The link is healed, M has arrived, and B reads V1. The copies agree again, but the stale answer cannot be taken back."
+        shows: [{receive: Append, node: N2}]
 
   figure-3-block:
-    title: the link is cut, and N2 waits until it is healed
+    title: the link is cut, and N2 asks N1 first
     topics:
       CAP proof, no answer: "N2 waits until the cut is healed: consistent, not available."
       at most two of three: "A node that waits for M is not available. There is no third way."

@@ -36,31 +36,10 @@ deadline: 1s
 liveness: {within: 8s}
 swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 9s, until: 24s}
 
-timeline:
-  - {at: 0s, say: "Three replicas. The clock of n2 is ten seconds slow, and nobody knows."}
-  - {at: 1s, say: "Watch the versions of the two writes: the replicas compare nothing else."}
-  - {at: 2s, say: "Ann writes through n1, whose clock is right."}
-  - {at: 5s, say: "Three seconds later Bob writes through n2. He is told that his write is stored."}
-  - at: 5900ms
-    ask: "Bob reads what he has just written. What does he get?"
-    answer: "His own write. Its version is newer than Ann's, whatever the clock of n2 says."
-  - {at: 7s, say: "Why: this version follows from what the replicas have seen, not from a clock."}
-  - {at: 10s, say: "Try in `step`: compare the runs (R); or cut n2 off (P) before Bob writes. What is he told now?"}
-
 runs:
   lww:
     title: the later clock wins
     parameters: {conflicts: lww, writeback: off}
-    timeline:
-      - {at: 0s, say: "Three replicas. The clock of n2 is ten seconds slow, and nobody knows."}
-      - {at: 1s, say: "Watch the timestamps of the two writes: the replicas compare nothing else."}
-      - {at: 2s, say: "Ann writes through n1, whose clock is right."}
-      - {at: 5s, say: "Three seconds later Bob writes through n2. He is told that his write is stored."}
-      - at: 5900ms
-        ask: "Bob reads what he has just written. What does he get?"
-        answer: "What Ann wrote. To the replicas, Bob's write looks seven seconds older than hers."
-      - {at: 7s, say: "Why: a later timestamp does not mean a later write. A timestamp is only as good as the clock behind it."}
-      - {at: 10s, say: "Try in `step`: compare the runs (R); or cut n2 off (P) before Bob writes. What is he told now?"}
   logical:
     title: the higher counter wins
     parameters: {conflicts: logical, writeback: on}

@@ -1,15 +1,10 @@
 name: mysql-ab
-title: "Write 2 on A, read on B: strong, weak and eventual consistency"
+title: Weak, eventual and strong consistency
 about: |
-  Database A replicates to database B. A client writes 2 on A and then reads on B. With
-  strong consistency it reads 2, if necessary after a wait. With weak consistency
-  nothing is promised. With eventual consistency it reads the old 1 for as long as the
-  replication lag lasts, and 2 from then on. A fast link alone does not make replication
-  strongly consistent: see the run `fast`.
-
-  Today A and B are a MySQL source and its replica, and `fast` is semi-synchronous
-  replication with reads on the replica.
-source: MySQL Reference Manual, Replication
+  Database A, the primary, takes all writes. Database B, its backup, serves reads, like a
+  MySQL replica. Both hold x=1. One client writes 2 on A, and another reads on B. A
+  consistency model says which answers are allowed.
+source: Vogels, Eventually Consistent (2008); Herlihy and Wing, Linearizability (1990); MySQL Reference Manual, Replication
 
 protocol: primarybackup
 parameters: {takeover: off}
@@ -37,23 +32,53 @@ workload:
     - {at: 25s, client: reader, read: x}
 
 runs:
-  strong:
-    title: A answers when B has the write, and B asks A before it answers
+  weak:
+    title: A does not replicate
     topics:
-      strong, weak and eventual consistency: "Strong: a client that reads from MySQL B waits until it can get what was written to A."
-    parameters: {replication: sync, reads: confirmed}
+      strong, weak and eventual consistency: "Weak: nothing is promised, and B may never learn of the write."
+    parameters: {replication: none, reads: local}
     timeline:
-      - {at: 0s, say: "x is 1 on A and on B. What A ships takes two seconds to reach B."}
-      - {at: 9s, say: "Watch when A answers the writer, and when B answers the reader."}
-      - {at: 10s, say: "The writer writes 2 on A. A answers only once B has it on disk, too."}
-      - at: 14900ms
-        ask: "The write is acknowledged, and the reader asks B. When is it answered, and with what?"
-        answer: "With 2, but after a wait: B must ask A for the latest position, a round trip of four seconds. Strong consistency costs time."
-      - {at: 20s, say: "Why: an answer has to wait until it cannot be wrong, and that takes messages both ways."}
-      - {at: 26s, say: "Try in `step`: go back to 9 s, cut A from B with P, and see who is still answered."}
+      - on: {return: writer, outcome: ok}
+        say: "A stores x=2 and answers ok. It sends nothing to B."
+        never: [{send: Append}]
+        state: {A: {data: {x: "2"}}, B: {data: {x: "1"}}}
+      - on: {return: reader, value: "1", count: 3}
+        say: "Fifteen seconds later B still answers 1. A read that misses a completed write is stale. Weak consistency allows that forever."
+
+  eventual:
+    title: asynchronous replication
+    topics:
+      strong, weak and eventual consistency: "Eventual: B answers with the old value while it lags behind, and with the new one from then on."
+      BASE, eventual consistency: "The window of inconsistency is as long as MySQL's replication lag."
+    parameters: {replication: async, reads: local}
+    workload:
+      script:
+        - {at: 10s, client: writer, write: x, value: 2}
+        - {at: 10500ms, client: reader, read: x}
+        - {at: 11900ms, client: reader, read: x}
+        - {at: 12100ms, client: reader, read: x}
+        - {at: 25s, client: reader, read: x}
+    timeline:
+      - on: {return: writer, outcome: ok}
+        ask: "A answers ok at once, and sends x=2 to B in an Append message, which takes two seconds. What does B answer half a second from now?"
+        shows: [{send: Append, from: A}]
+        choices:
+          - text: "2"
+            why: "The write is complete, but only A knows."
+          - text: "1"
+            correct: true
+            why: "B answers from its own copy."
+          - text: "Nothing until Append arrives"
+            why: "B does not know that one is coming."
+      - on: {return: reader, value: "1"}
+        say: "B answers 1, another stale read. Append is still on its way."
+        never: [{receive: Append}]
+      - on: {return: reader, value: "2"}
+        say: "Append has arrived, and B answers 2. This is eventual consistency: if writes stop, all copies become equal in the end."
+        shows: [{receive: Append, node: B}]
 
   fast:
-    title: A waits until B has it on disk, and B answers from its own state
+    title: synchronous replication
     topics:
       strong, weak and eventual consistency: "Fast synchronous replication is not strong consistency: B has the write, but does not show it yet."
     parameters: {replication: sync, reads: local}
@@ -67,52 +92,38 @@ runs:
         - {at: 10075ms, client: reader, read: x}
         - {at: 11s, client: reader, read: x}
     timeline:
-      - {at: 0s, say: "x is 1 on A and on B. The link is fast now: a message takes 20 ms."}
-      - {at: 9s, say: "Watch B: when is 2 in its log, and when does it answer 2?"}
-      - {at: 10s, say: "The writer writes 2 on A, and is answered after 40 ms, once B has it on disk."}
-      - at: 10043ms
-        ask: "2 is on both disks, and the writer has been told so. Is fast synchronous replication strong consistency?"
-        answer: "Not if B answers from its own state. B has 2 in its log, but applies it only when A says so, and that takes another 20 ms. Until then it answers 1."
-      - {at: 12s, say: "Why: a fast link shortens the window but does not close it. In the first run (strong) B asks A before it answers."}
-      - {at: 13s, say: "Try in `step`: go to 10.043 s and cut A from B with P. How long does B answer 1 now?"}
+      - on: {send: Ack, from: B, with: {Last.Index: "1"}}
+        say: "Now the link is fast, and A waits for B. B writes x=2 to its log and answers Ack. It will apply the write when A reports it committed, that is, final."
+        never: [{return: writer}]
+        state: {B: {log: [x=2], committed: 0}}
+      - on: {return: writer, outcome: ok}
+        ask: "A commits and answers ok. x=2 is on both disks. Can a read on B still be stale?"
+        state: {A: {committed: 1}, B: {log: [x=2]}}
+        choices:
+          - text: "Yes"
+            correct: true
+            why: "B has not yet heard of the commit."
+          - text: "No"
+            why: "B has logged the write, but not applied it."
+      - on: {return: reader, value: "1"}
+        say: "B answers 1. A fast link shortens the time in which reads are stale, but never to zero."
+        state: {B: {committed: 0}}
 
-  weak:
-    title: nothing is shipped, and B never hears of the write
+  strong:
+    title: B asks A before it answers
     topics:
-      strong, weak and eventual consistency: "Weak: nothing is promised, and B may never learn of the write."
-    parameters: {replication: none, reads: local}
+      strong, weak and eventual consistency: "Strong: a client that reads from MySQL B waits until it can get what was written to A."
+    parameters: {replication: sync, reads: confirmed}
     timeline:
-      - {at: 0s, say: "x is 1 on A and on B, but A does not replicate to B."}
-      - {at: 9s, say: "Watch x on A and on B: no message carries the write from one to the other."}
-      - {at: 10s, say: "The writer writes 2 on A and is answered at once."}
-      - at: 10400ms
-        ask: "The reader asks B now, and again fifteen seconds after the write. What does it read the second time?"
-        answer: "1, as before. Weak consistency promises nothing, not even that waiting helps."
-      - {at: 25500ms, say: "Why: nobody tells B. A quick answer from A says nothing about the other copy."}
-      - {at: 26s, say: "Try in `step`: the next run (R) ships the write afterwards. When does B answer 2 there?"}
-
-  eventual:
-    title: A answers at once and ships afterwards
-    topics:
-      strong, weak and eventual consistency: "Eventual: B answers with the old value while it lags behind, and with the new one from then on."
-      BASE, eventual consistency: "The window of inconsistency is as long as MySQL's replication lag."
-    parameters: {replication: async, reads: local}
-    workload:
-      script:
-        - {at: 10s, client: writer, write: x, value: 2}
-        - {at: 10500ms, client: reader, read: x}
-        - {at: 11900ms, client: reader, read: x}
-        - {at: 12100ms, client: reader, read: x}
-        - {at: 25s, client: reader, read: x}
-    timeline:
-      - {at: 0s, say: "x is 1 on A and on B. What A ships takes two seconds to reach B."}
-      - {at: 9s, say: "Watch the message from A to B: it takes two seconds."}
-      - {at: 10s, say: "The writer writes 2 on A and is answered at once; B will receive it two seconds later."}
-      - at: 10400ms
-        ask: "The reader asks B half a second after the write was acknowledged. What does it read?"
-        answer: "1: the window of inconsistency lasts as long as the replication lag. Later it reads 2."
-      - {at: 16s, say: "Why: A did not wait for B. Once the message has arrived the window is closed, and B answers 2 from then on."}
-      - {at: 26s, say: "Try in `step`: go back to 9 s, cut the link with P, and heal it with H later. How long is the window now?"}
+      - at: 15s
+        on: {send: ReadIndexRequest, from: B}
+        say: "The link is slow again, and the write is complete. B does not answer this read yet. It sends ReadIndexRequest, which asks A how far the log is committed."
+        shows: [{return: writer, outcome: ok}]
+      - on: {return: reader, value: "2"}
+        say: "A has replied, B has applied its log that far, and it answers 2. The read took a round trip: four seconds."
+        shows: [{receive: ReadIndexReply, node: B}]
+      - say: "This is strong consistency, or linearizability: the system behaves like a single copy. Each read sees every write that completed before the read began. The price is waiting for messages."
+        explains: true
 
 expect:
   fast:

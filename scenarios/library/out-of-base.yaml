@@ -27,34 +27,21 @@ workload:
     - {from: 2s, until: 18s, rate: 3/s, keys: [ann, zoe], mix: {transfer: 1}, clients: [zoe]}
 until: 25s
 timeline:
-  - {at: 1s, say: "Three nodes, and money that moves between accounts. Zoe, at n3, moves money between Ann's account and her own."}
   - {at: 6s, partition: {isolate: n3}, for: 6s}
-  - at: 6s
-    ask: "n3 is cut off from the others. If the protocol were basically available, what would Zoe be told?"
-    answer: "That it is done. The node would record it, and settle it with the others later. Here she gets no answer, or a refusal."
-  - {at: 20s, say: "All accounts are correct at all times: consistency was kept, and availability given up. That is the opposite of BASE."}
 
 runs:
   two-phase:
     title: two-phase commit
-    topics:
-      2PC, 3PC, Paxos and Zab come out of BASE: "2PC (1978) waits rather than give a wrong answer: it is older than BASE, and its opposite."
     parameters: {ranges: "h,p"}
   three-phase:
     title: three-phase commit, where a quorum decides for silent nodes
-    topics:
-      2PC, 3PC, Paxos and Zab come out of BASE: "3PC (1981) can decide without a crashed coordinator. It still waits if all nodes crash and, with quorums, in a partition."
     protocol: threepc
     parameters: {termination: quorum, ranges: "h,p"}
   paxos:
     title: every transfer in a slot of Multi-Paxos
-    topics:
-      2PC, 3PC, Paxos and Zab come out of BASE: "Paxos (1998) serves only the majority. Dynamo and Cassandra are the eventually consistent ones."
     protocol: paxos
   zab:
     title: every transfer broadcast by Zab
-    topics:
-      2PC, 3PC, Paxos and Zab come out of BASE: "Zab (2011) serves only the majority."
     protocol: zab
     parameters: {reads: sync}
 

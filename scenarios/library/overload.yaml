@@ -21,26 +21,10 @@ until: 15s
 runs:
   wait:
     title: everybody waits in one queue
-    topics:
-      BASE, basically available: "Ten times the load, and everybody in one queue: nobody is served in time."
-    timeline:
-      - {at: 1s, say: "Two hundred requests a second come to a shop that can serve twenty."}
-      - at: 3s
-        ask: "Nothing is broken. How many orders succeed?"
-        answer: "Hardly any. The queue is so long that users have given up by the time they are served, and the work is wasted."
-      - {at: 8s, say: "Everybody tries again, so the queue never gets shorter."}
   plain:
     title: users who only browse get a plain page
-    topics:
-      BASE, basically available: "Hystrix, today Sentinel or Resilience4j: orders go through, and users who only browse get a plain page."
     parameters: {overload: plain}
     check: {clients: 4}
-    timeline:
-      - {at: 1s, say: "The same load. When the queue is full, readers get a plain page, which costs nothing."}
-      - at: 1s
-        ask: "Which of the two hundred requests a second matter most?"
-        answer: "The ten orders. There is room for them, and for ten readers as well."
-      - {at: 8s, say: "Every order succeeds, and every reader gets an answer, though for most it is the plain page: wrong, but knowingly so."}
 
 expect:
   wait:

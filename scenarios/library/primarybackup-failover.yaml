@@ -1,11 +1,10 @@
 name: primarybackup-failover
-title: Acknowledged, then lost
+title: The primary crashes during a write
 about: |
-  The primary acknowledges a write and crashes before it has shipped it; a backup takes
-  over without the write. Asynchronous replication loses acknowledged writes this way,
-  and nothing tells the client. Synchronous replication pays for every write with a
-  round trip and loses none.
-source: Alsberg and Day (1976)
+  The primary, n1, takes all writes and sends them to two backups. If it stays silent for
+  too long, a backup takes over. An account holds 100, and a client writes 200 just as n1
+  fails.
+source: Alsberg and Day, A Principle for Resilient Sharing of Distributed Resources (1976)
 
 protocol: primarybackup
 parameters: {takeover: timeout, takeover_after: 5, reads: confirmed, snapshot_every: 2}
@@ -32,48 +31,72 @@ swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 500ms
 
 runs:
   async:
-    title: acknowledge first, ship afterwards
+    title: asynchronous replication
     topics:
       BASE, soft state: "MySQL's replica lags behind: writes acknowledged within the lag are lost with the source."
+      Redis, HBase and ZooKeeper are CP: "Redis acknowledges before its replicas know, and can lose the write with the master: that is not C. The scenario called-cp repeats Jepsen's test of it."
     parameters: {replication: async}
     timeline:
-      - {at: 0s, say: "n1 is the primary; n2 and n3 are its backups, 50 ms away."}
-      - {at: 5s, say: "The writer writes 200. n1 forces it to its own disk and answers: done."}
-      - {at: 5s, say: "n1 is cut off before its message to the backups has arrived, and then its machine burns down."}
-      # The cut begins while the write is on its way to the backups.
       - {at: 5s, partition: {isolate: n1}}
+      - on: {return: writer, outcome: ok, value: "200"}
+        say: "n1 has just lost its network. It stores 200, sends it to the backups in Append, and answers ok without waiting for them. Redis and MySQL do so by default."
+        shows: [{send: Append, from: n1, with: {Entries: "200"}}]
       - {at: 5100ms, crash: n1, keep: all}
-      - at: 7900ms
-        ask: "A backup has taken over. The writer was told that 200 is stored. What does the reader see?"
-        answer: "100. The new primary never heard of 200, and a reader cannot know that it is missing."
+      - on: {note: leading}
+        ask: "n1 has crashed for good, and a backup takes over. The writer was told ok. What will a reader get?"
+        state: {n1: {status: down}}
+        choices:
+          - text: "200"
+            why: "The only copy of 200 is on n1's disk."
+          - text: "An error"
+            why: "The new primary cannot know that something is missing."
+          - text: "100"
+            correct: true
+            why: "Append never arrived."
+      - on: {return: reader, value: "100"}
+        say: "The reader gets 100. An acknowledged write is lost, and nobody is told."
 
   sync:
-    title: ship first, acknowledge when all have the write
+    title: synchronous replication
     topics:
       BASE, soft state: "When the source waits for its replica, nothing is soft: what was acknowledged is on both."
     parameters: {replication: sync, wait: all}
     timeline:
-      - {at: 0s, say: "n1 is the primary; it acknowledges a write only once n2 and n3 have it on disk, too."}
-      - {at: 5s, say: "The writer writes 200. n1 ships it and waits."}
-      - {at: 5s, say: "n1 is cut off before its message to the backups has arrived, and then its machine burns down."}
       - {at: 5s, partition: {isolate: n1}}
+      - on: {send: Append, from: n1, with: {Entries: "200"}}
+        say: "The same failure, but now n1 answers only when both backups have the write on disk. It sends Append and waits."
       - {at: 5100ms, crash: n1, keep: all}
-      - at: 7900ms
-        ask: "The writer got no answer. What may the reader see?"
-        answer: "100. No acknowledged write is missing: the writer was never told that 200 is stored, and must treat the outcome as unknown."
+      - on: {return: writer, outcome: info}
+        ask: "n1 crashes, and the writer gets no answer. What can the writer conclude about its write?"
+        choices:
+          - text: "It failed"
+            why: "Had Append arrived just before the crash, the writer would have seen the same."
+          - text: "Nothing"
+            correct: true
+            why: "The write may or may not have reached the backups."
+      - on: {return: reader, value: "100"}
+        say: "The reader gets 100 again, but no promise is broken: the writer was never told ok. That safety costs a round trip for every write."
+        never: [{return: writer, outcome: ok}]
 
   cut-off:
-    title: the old primary is not dead, only cut off, and comes back
+    title: the old primary returns
     parameters: {replication: async, snapshot_every: 1000}
     timeline:
-      - {at: 0s, say: "n1 is the primary; n2 and n3 are its backups, 50 ms away."}
-      - {at: 5s, say: "n1 is cut off. It does not notice, goes on, and tells the writer that 200 is stored."}
       - {at: 5s, partition: {isolate: n1}}
-      - at: 7900ms
-        ask: "n2 has taken over. Now two nodes believe that they are the primary. What becomes of what n1 has done alone?"
-        answer: "n1 discards it when it hears of the later term: it truncates its log, and rolls its state back to the last entry that both have."
-      - {at: 14s, say: "The link is healed, and n1 learns that it is no longer the primary."}
+      - on: {note: leading}
+        ask: "Replication is asynchronous again. n1 has acknowledged 200, and is only cut off. A backup takes over in a new term, or period of office. What happens to 200 when n1 returns?"
+        shows: [{return: writer, outcome: ok, value: "200"}]
+        state: {n1: {role: primary, data: {account: "200"}}}
+        choices:
+          - text: "n1 deletes it"
+            correct: true
+            why: "The log of the later term wins."
+          - text: "The others adopt it"
+            why: "They may have accepted conflicting writes since."
       - {at: 14s, heal: all}
+      - on: {truncate: n1}
+        say: "n1 learns of the later term, becomes a backup, and removes 200 from its log. The write is lost although no node crashed."
+        state: {n1: {role: backup, log: ["100"]}}
 
 expect:
   async:

@@ -34,7 +34,7 @@ workload:
     - {at: 1100ms, client: first, read: V}
     - {at: 1150ms, client: second, read: V}
     - {at: 4s, client: second, read: V}
-  # Long after the lesson, for sweeps: the clients go on with other keys.
+  # Later, for sweeps: the clients go on with other keys.
   random:
     - {from: 6s, until: 24s, rate: 5/s, keys: 2}
     - {from: 24s, until: 34s, rate: 2/s, keys: 2, mix: {read: 1}}
@@ -45,36 +45,13 @@ liveness: {within: 10s}
 swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 7s, until: 24s, nodes: 5}
 
 timeline:
-  - {at: 0s, say: "V is old on n1, n2 and n3. A read needs two answers, a write two disks."}
-  - {at: 900ms, say: "Watch which replicas have \"new\", and which two answer a reader."}
-  - {at: 1s, say: "The writer writes \"new\" at n1. n1 asks for the version numbers, puts \"new\" on its own disk, and sends it to n2 and n3."}
   # The stores leave n1 at 1.04s: they alone are late.
   - {at: 1030ms, links: {delay: 2s}, between: [n1 -> n2, n1 -> n3], for: 40ms}
-  - {at: 1050ms, say: "n1's messages are held up in the network. One replica has \"new\", two have \"old\"; the write is not done."}
-  - at: 1090ms
-    ask: "One reader asks n1, and 50 ms later a second one asks n3. May the second read \"old\" after the first has read \"new\"?"
-    answer: "No: the first is answered only once n2 has \"new\", too. The second does get \"old\" here, but before the first has its answer."
-  - {at: 1300ms, say: "Why: the write is neither done nor undone. Only a reader that writes back makes sure that the next one sees it."}
-  - {at: 3500ms, say: "The write is done by now, and every reader gets \"new\"."}
-  - {at: 4500ms, say: "Try in `step`: go back to 1.04 s and press X, so that nothing is held up. Who reads \"old\" now?"}
 
 runs:
   without-write-back:
     title: a read returns what two replicas say, and the next read goes back in time
     parameters: {writeback: off}
-    timeline:
-      - {at: 0s, say: "V is old on n1, n2 and n3. A read needs two answers, a write two disks."}
-      - {at: 900ms, say: "Watch which replicas have \"new\", and which two answer a reader."}
-      - {at: 1s, say: "The writer writes \"new\" at n1. n1 asks for the version numbers, puts \"new\" on its own disk, and sends it to n2 and n3."}
-      # The stores leave n1 at 1.04s: they alone are late.
-      - {at: 1030ms, links: {delay: 2s}, between: [n1 -> n2, n1 -> n3], for: 40ms}
-      - {at: 1050ms, say: "n1's messages are held up in the network. One replica has \"new\", two have \"old\"; the write is not done."}
-      - at: 1090ms
-        ask: "One reader asks n1, and 50 ms later a second one asks n3. May the second read \"old\" after the first has read \"new\"?"
-        answer: "Yes. n1 has \"new\" and n2 has \"old\", so the first gets \"new\"; n3 and n2 both have \"old\", so the second gets that."
-      - {at: 1300ms, say: "Why: the write is neither done nor undone. Only a reader that writes back makes sure that the next one sees it."}
-      - {at: 3500ms, say: "The write is done by now, and every reader gets \"new\"."}
-      - {at: 4500ms, say: "Try in `step`: go back to 1.04 s and press X, so that nothing is held up. Who reads \"old\" now?"}
 
   with-write-back:
     title: a read first stores its result on two replicas, and no read goes back in time
@@ -86,16 +63,7 @@ runs:
     title: R = W = 1, and a read misses a completed write
     parameters: {r: 1, w: 1, writeback: off}
     timeline:
-      - {at: 0s, say: "V is old on n1, n2 and n3. A read needs one answer, a write one disk."}
-      - {at: 800ms, say: "Watch which replica has \"new\", and which one answers a reader."}
       - {at: 900ms, links: {delay: 2s}, between: [n1 -> n2, n1 -> n3], for: 140ms}
-      - {at: 1s, say: "The writer writes \"new\" at n1, and is told that it is done as soon as n1 has it on disk."}
-      - at: 1090ms
-        ask: "The write is done. What do the readers at n1 and at n3 read?"
-        answer: "\"new\" at n1, \"old\" at n3: the replica that answers need not be the one that was written. The store is fast and always available, and it promises no more than that."
-      - {at: 1300ms, say: "Why: R + W = 2 is not greater than N = 3, so the replicas written and the replicas read need not overlap."}
-      - {at: 3500ms, say: "The delayed messages have arrived, and the replicas agree."}
-      - {at: 4500ms, say: "Try in `step`: crash n1 (c) just after the write is done. Who has \"new\" then?"}
 
 expect:
   all:

@@ -39,33 +39,17 @@ swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 3s, u
 runs:
   sloppy:
     title: fallback nodes count, and both sides go on separately
-    topics:
-      AP without C: "Dynamo, today Cassandra: both sides accept writes, and once healed a reader is shown both."
-      BASE, eventual consistency: "When the partition is healed, the replicas compare their data and converge."
     parameters: {sloppy: on, conflicts: siblings, writeback: off}
     check: {operations: 2, idle: 0, cuts: 0}
     liveness: {within: 8s}
     timeline:
-      - {at: 0s, say: "Key x belongs to n1, n2 and n3. n4 and n5 are the fallback nodes. Two of three make a quorum."}
-      - {at: 5s, say: "A partition: n1 and n2 on the left, n3 with both fallback nodes on the right."}
       - {at: 5s, partition: [[n1, n2], [n3, n4, n5]]}
-      - at: 5500ms
-        ask: "A client writes on each side. Which side can accept the write?"
-        answer: "Both: the left has two owners; on the right the fallback nodes keep hints for n1 and n2, and a hint counts. The two sides know nothing of each other."
-      - {at: 12s, say: "The partition is healed. Hints are handed over to their owners, and the replicas compare and exchange what differs."}
       - {at: 12s, heal: all}
   strict:
     title: only owners count, and one side waits
     parameters: {sloppy: off, conflicts: logical, writeback: on}
     timeline:
-      - {at: 0s, say: "Key x belongs to n1, n2 and n3. n4 and n5 are the fallback nodes. Two owners of three make a quorum."}
-      - {at: 4975ms, say: "The client on the right writes \"eggs\". n4 has read the current version, and sends the value to the owners."}
-      - {at: 5s, say: "A partition begins before the value reaches n1 and n2: those two are on the left, n3 and both fallback nodes on the right."}
       - {at: 5s, partition: [[n1, n2], [n3, n4, n5]]}
-      - at: 5500ms
-        ask: "n3 has \"eggs\", and n5 keeps it as a hint for an owner that is cut off. Is that two of three? And which side can accept the next write?"
-        answer: "A hint is not an owner's copy: the two owners on the left do not know of the write and will go on without it. So the client gets no answer, which is honest. Only the left goes on: two nodes of five, but two owners of three."
-      - {at: 12s, say: "The partition is healed and the hints are handed over: \"eggs\" appears after all."}
       - {at: 12s, heal: all}
     workload:
       script:

@@ -19,35 +19,22 @@ workload:
 until: 27s
 deadline: 1s
 timeline:
-  - {at: 1s, say: "The users are next to n3, and ask another node if it does not answer."}
-  - {at: 4s, say: "From now on 3% of all messages are lost."}
   - {at: 4s, links: {loss: 3%}}
-  - {at: 6s, say: "n1 crashes for three seconds. Any cluster of three or more nodes can tolerate that."}
   - {at: 6s, crash: n1}
   - {at: 9s, restart: all}
-  - at: 11900ms
-    ask: "n1 and n2 are about to be cut off from all others, and later n1, n2 and n3 crash together. Which clusters keep serving the users: 3, 5 or 7 nodes?"
-    answer: "With 3 nodes, neither failure leaves a majority on the users' side. 5 nodes survive the partition, but not three crashes. 7 nodes survive both."
   - {at: 12s, partition: [[n1, n2], [rest]], for: 4s}
   - {at: 20s, crash: [n1, n2, n3]}
   - {at: 24s, restart: all}
-  - {at: 25s, say: "Why: a majority of 2f + 1 nodes is f + 1, so f nodes may be missing: 1 of 3, 2 of 5, 3 of 7."}
 
 runs:
   three:
     title: one of three nodes may fail
-    topics:
-      partition tolerance and scaling: "One of three nodes may fail."
     cluster: {nodes: 3}
   five:
     title: two of five nodes may fail
-    topics:
-      partition tolerance and scaling: "Two of five may fail."
     cluster: {nodes: 5}
   seven:
     title: three of seven nodes may fail
-    topics:
-      partition tolerance and scaling: "Three of seven may fail. Writes do not get faster; for that the data is divided, as in TiKV."
     cluster: {nodes: 7}
 
 expect:

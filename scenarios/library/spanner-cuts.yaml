@@ -28,47 +28,26 @@ deadline: 200ms
 runs:
   one-cut:
     title: one partition in a minute
-    topics:
-      Spanner: "A partition costs its length plus the failover."
     timeline:
       # A link that is a little slower all the time: so availability counts the whole minute.
       - {at: 2s, links: {delay: 21ms}, between: [asia -> europe], for: 60s}
-      - {at: 1s, say: "Three continents hold the same data, and any two of them are a majority."}
-      - at: 19s
-        ask: "All cables between the continents are about to be cut for three seconds. For how long is nobody served?"
-        answer: "A little more than three seconds: afterwards the continents must first elect a leader again."
       - {at: 20s, partition: [[america], [europe], [asia]], for: 3s}
-      - {at: 50s, say: "Why: a partition costs its length plus the failover. That was about 5% of this minute."}
   two-cuts:
     title: twice as many partitions
-    topics:
-      Spanner: "Twice as many partitions cost twice as much."
     timeline:
       # A link that is a little slower all the time: so availability counts the whole minute.
       - {at: 2s, links: {delay: 21ms}, between: [asia -> europe], for: 60s}
-      - {at: 1s, say: "The same system, on a network that is partitioned twice as often."}
       - {at: 20s, partition: [[america], [europe], [asia]], for: 3s}
-      - at: 39s
-        ask: "The second partition is as long as the first. How much of the minute is lost in the end?"
-        answer: "Twice as much as with one partition. Each costs the same, so what counts is how many there are."
       - {at: 40s, partition: [[america], [europe], [asia]], for: 3s}
-      - {at: 50s, say: "Why: the protocol decides what happens during a partition, and the network decides how many there are."}
   four-cuts:
     title: four times as many partitions
-    topics:
-      Spanner: "Spanner is CP, and highly available because Google owns the cables."
     timeline:
       # A link that is a little slower all the time: so availability counts the whole minute.
       - {at: 2s, links: {delay: 21ms}, between: [asia -> europe], for: 60s}
-      - {at: 1s, say: "And now four partitions in a minute."}
       - {at: 10s, partition: [[america], [europe], [asia]], for: 3s}
       - {at: 20s, partition: [[america], [europe], [asia]], for: 3s}
       - {at: 30s, partition: [[america], [europe], [asia]], for: 3s}
-      - at: 39s
-        ask: "The software has not changed. Is the system still available?"
-        answer: "For less than four fifths of the minute. Nothing was lost or wrong, but CP software is only as available as its network. That is why Google pays for its own cables."
       - {at: 40s, partition: [[america], [europe], [asia]], for: 3s}
-      - {at: 50s, say: "Why: nobody can buy a network without partitions, only one in which they are rare and short."}
 
 expect:
   all:

@@ -164,7 +164,7 @@ const OneMillion = 1_000_000
 type Topics map[string]string
 
 // TopicNames returns the topics of the built-in course on distributed systems, in the order in
-// which the course presents them.
+// which `quorumlab list rows` prints them.
 func TopicNames() []string {
 	return []string{
 		"from one application to distributed services",

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -42,7 +43,10 @@ func TestPropertiesAreTheCheckersVerdicts(t *testing.T) {
 	for _, name := range []stepper.CommandName{stepper.NextViolation, stepper.PreventFault} {
 		stepper.RunTasks(c.Do(stepper.Command{Name: name}))
 		isSame := func(p stepper.PropertyProgress, v verdict.Verdict) bool { return reflect.DeepEqual(p.Verdict, v) }
-		if !slices.EqualFunc(c.Tree.Properties(), c.Tree.Branch().Result().Verdicts, isSame) {
+		// The verdict on the narration is shown only if it is violated.
+		isHidden := func(v verdict.Verdict) bool { return v.Property == property.Timeline && v.Status != verdict.Violated }
+		want := slices.DeleteFunc(slices.Clone(c.Tree.Branch().Result().Verdicts), isHidden)
+		if !slices.EqualFunc(c.Tree.Properties(), want, isSame) {
 			t.Errorf("after %s, the properties differ from the verdicts", name)
 		}
 	}

@@ -391,7 +391,18 @@ func TestPresets(t *testing.T) {
 // TestQuestionEndsAtNextKeyStep checks that a question is shown until the next key step, and no
 // longer.
 func TestQuestionEndsAtNextKeyStep(t *testing.T) {
-	branch := open(t, "one-application", 0).Branch()
+	const text = `{name: question, protocol: zab, until: 3s, timeline: [{at: 1s, ask: "Which?", ` +
+		`choices: [{text: A, correct: true, why: a}, {text: B, why: b}]}, {at: 2s, crash: n1}]}`
+	lab := open(t, "cap-partition", 0).Lab
+	scenario, err := lab.Parse("question.yaml", strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	tree, err := stepper.NewTree(t.Context(), &stepper.Source{Lab: lab, Scenario: scenario, Seed: 1}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	branch := tree.Branch()
 	stops := branch.Stops()
 	question := stops[slices.IndexFunc(stops, stepper.Stop.IsQuestion)]
 	crash := branch.KeySteps()[slices.Index(branch.KeySteps(), question.Step)+1]

@@ -184,7 +184,7 @@ func TestStepOnATerminal(t *testing.T) {
 		term.shows(step.want)
 	}
 	term.keys("q")
-	term.shows(`<terminal.contents.title>`, `▸ +<terminal.contents.minutes Minutes=4>  The CAP proof`) // The lesson has no tick, because the end of its last run was not seen.
+	term.shows(`<terminal.contents.title>`, `▸ +<terminal.contents.minutes Minutes=4>  The CAP theorem`) // The lesson has no tick, because the end of its last run was not seen.
 	term.keys("q")
 	term.shows("ended", "quorumlab step cap-partition --seed 1 --run figure-3-block --branch ")
 	pressed["q"], pressed["ctrl+c"] = true, true // ctrl+c is pressed below
@@ -244,19 +244,19 @@ func TestFirstLesson(t *testing.T) {
 	for _, step := range []struct{ hint, key, then string }{
 		{`<terminal.hint.menu>`, "enter", `═ \[2\] <terminal.panel.first-page>`},
 		{`n <keys.footer.next>`, "n", "n1 runs the whole application"},
-		{`n <keys.footer.next>`, "n", "For how long do the"},
+		{`n <keys.footer.next>`, "n", "n1 is about to crash"},
 		{`n <keys.footer.reveal>`, "n", `<timeline.answer.revealed>`},
-		{`n <keys.footer.next>`, "n", `<narrate.fault.crash Node=n1>`},
 		{`n <keys.footer.next>`, "n", `<terminal.verdicts.violated Properties=✗ availability.*>`},
-		{`n <keys.footer.next>`, "n", ` 14\.000s `},
-		{`n <keys.footer.next>`, "n", "Why: with one server"},
+		{`n <keys.footer.next>`, "n", "n1 has restarted"},
 		{`n <keys.footer.next>`, "n", `<stepper.ending.given-up>`},
 		{`X  <stepper.ending.prevent>`, "X", `<stepper.notice.no-longer-violated>`},
-		{"", "n", `<stepper.ending.given-up>`},
-		{`n  <stepper.ending.next-run>`, "n", "2/2: three servers run"},
+		{"", "n", "read x → A"},
+		{`n <keys.footer.next>`, "n", ` 16\.002s `},
+		{`n <keys.footer.next>`, "n", `<stepper.ending.given-up>`},
+		{`n  <stepper.ending.next-run>`, "n", "2/2: three servers"},
 		{"", "G", `<stepper.ending.next-lesson>`},
 		{`q <keys.footer.leave>`, "q", `<terminal.contents.next>`},
-		{`<terminal.hint.menu>`, "enter", "tiers/"},
+		{`<terminal.hint.menu>`, "enter", "mysql-ab/"},
 	} {
 		term.shows(step.hint)
 		term.keys(step.key)

@@ -160,7 +160,10 @@ func removableItems(run spec.Run) []item {
 	var items []item
 	for i := range run.Timeline {
 		// Narration stays only if a later fault may depend on the event or the time that it waits for.
-		isAwaited := i+1 < len(run.Timeline) && run.Timeline[i+1].FollowsPrevious
+		isAwaited := false
+		for next := i + 1; !isAwaited && next < len(run.Timeline) && run.Timeline[next].FollowsPrevious; next++ {
+			isAwaited = !run.Timeline[next].IsNarration()
+		}
 		if entry := run.Timeline[i]; !entry.IsNarration() || isAwaited {
 			entry.Claims = spec.Claims{}
 			items = append(items, item{at: entry.At, fault: &entry})

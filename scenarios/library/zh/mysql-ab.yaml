@@ -1,61 +1,45 @@
 # The narration of mysql-ab in Chinese, by the English line.
-title: "在 A 写 2，到 B 去读：强一致、弱一致和最终一致"
-about: "数据库 A 向数据库 B 复制。客户端在 A 写入 2，然后在 B 读取。强一致性下它读到 2，必要时要等待。弱一致性不作任何承诺。最终一致性下，复制延迟期间读到旧值 1，之后读到 2。链路快并不能让复制变成强一致：见 `fast` 这次运行。今天 A 和 B 就是 MySQL 的主库和从库，`fast` 就是半同步复制加从库读。"
-run strong: "B 收到写入后 A 才应答，B 回答前先问 A"
-run fast: "A 等 B 写入磁盘，B 按自己的状态回答"
-run weak: "什么都不传送，B 永远不知道这次写入"
-run eventual: "A 立即应答，之后再传送"
-"x is 1 on A and on B. What A ships takes two seconds to reach B.":
-  "x 在 A 和 B 上都是 1。A 发出的数据要两秒才到 B。"
-"Watch when A answers the writer, and when B answers the reader.":
-  "注意 A 何时应答写入者，B 何时应答读取者。"
-"The writer writes 2 on A. A answers only once B has it on disk, too.":
-  "写入者在 A 写入 2。B 也把它写到磁盘之后，A 才应答。"
-"The write is acknowledged, and the reader asks B. When is it answered, and with what?":
-  "写入已经确认，读取者来问 B。它何时得到回答？读到什么？"
-"With 2, but after a wait: B must ask A for the latest position, a round trip of four seconds. Strong consistency costs time.":
-  "读到 2，但要等：B 必须先问 A 进展到哪里，一来一回四秒。强一致性要用时间来换。"
-"Why: an answer has to wait until it cannot be wrong, and that takes messages both ways.":
-  "原因：回答必须等到不可能出错为止，这需要一来一回的消息。"
-"Try in `step`: go back to 9 s, cut A from B with P, and see who is still answered.":
-  "在 `step` 里试试：退回 9 秒，用 P 切断 A 和 B，看看谁还能得到回答。"
-"x is 1 on A and on B, but A does not replicate to B.":
-  "x 在 A 和 B 上都是 1，但 A 不向 B 复制。"
-"Watch x on A and on B: no message carries the write from one to the other.":
-  "注意 A 和 B 上的 x：没有任何消息把这次写入带到另一边。"
-"The writer writes 2 on A and is answered at once.":
-  "写入者在 A 写入 2，立刻得到应答。"
-"The reader asks B now, and again fifteen seconds after the write. What does it read the second time?":
-  "读者现在问 B，写入十五秒后再问一次。第二次读到什么？"
-"1, as before. Weak consistency promises nothing, not even that waiting helps.":
-  "还是 1。弱一致性什么都不保证，等多久也不保证。"
-"Why: nobody tells B. A quick answer from A says nothing about the other copy.":
-  "原因：没有人通知 B。A 应答得快，并不说明另一份副本的情况。"
-"Try in `step`: the next run (R) ships the write afterwards. When does B answer 2 there?":
-  "在 `step` 里试试：下一个运行（R）会在应答之后再复制。那里 B 何时回答 2？"
-"Watch the message from A to B: it takes two seconds.":
-  "注意从 A 到 B 的消息：它在路上要走两秒。"
-"The writer writes 2 on A and is answered at once; B will receive it two seconds later.":
-  "写入者在 A 写入 2，立刻得到应答；B 两秒后才知道。"
-"The reader asks B half a second after the write was acknowledged. What does it read?":
-  "写入确认半秒之后，读取者来问 B。读到什么？"
-"1: the window of inconsistency lasts as long as the replication lag. Later it reads 2.":
-  "1：不一致窗口与复制延迟一样长。过后就读到 2。"
-"Why: A did not wait for B. Once the message has arrived the window is closed, and B answers 2 from then on.":
-  "原因：A 没有等 B。消息到达后窗口关闭，此后 B 一直回答 2。"
-"Try in `step`: go back to 9 s, cut the link with P, and heal it with H later. How long is the window now?":
-  "在 `step` 里试试：退回 9 秒，用 P 切断链路，过一会儿再用 H 恢复。现在窗口有多长？"
-"x is 1 on A and on B. The link is fast now: a message takes 20 ms.":
-  "x 在 A 和 B 上都是 1。这次链路很快：一条消息只要 20 毫秒。"
-"Watch B: when is 2 in its log, and when does it answer 2?":
-  "注意 B：2 何时进入它的日志？它又何时回答 2？"
-"The writer writes 2 on A, and is answered after 40 ms, once B has it on disk.":
-  "写入者在 A 写入 2。40 毫秒后 B 已写到磁盘，A 才应答。"
-"2 is on both disks, and the writer has been told so. Is fast synchronous replication strong consistency?":
-  "2 已经在两边的磁盘上，写入者也得到了确认。快速的同步复制就是强一致性吗？"
-"Not if B answers from its own state. B has 2 in its log, but applies it only when A says so, and that takes another 20 ms. Until then it answers 1.":
-  "如果 B 用自己的状态来回答，就不是。2 虽然已在 B 的日志里，但要等 A 通知才生效，这又要 20 毫秒。在此之前 B 仍回答 1。"
-"Why: a fast link shortens the window but does not close it. In the first run (strong) B asks A before it answers.":
-  "原因：链路快只能缩短窗口，不能消除它。在第一个运行（strong）里，B 先问 A 再回答。"
-"Try in `step`: go to 10.043 s and cut A from B with P. How long does B answer 1 now?":
-  "在 `step` 里试试：到 10.043 秒，用 P 切断 A 和 B。现在 B 回答 1 多久？"
+title: "弱一致性、最终一致性和强一致性"
+about: "数据库 A 是主节点，接受所有写入。数据库 B 是它的备份，像 MySQL 从库一样提供读取。两边都存着 x=1。一个客户端在 A 上写入 2，另一个在 B 上读。一致性模型规定哪些回答是允许的。"
+run weak: "A 不做复制"
+run eventual: "异步复制"
+run fast: "同步复制"
+run strong: "B 先问 A 再回答"
+"A stores x=2 and answers ok. It sends nothing to B.":
+  "A 存下 x=2，回答 ok。它什么也没有发给 B。"
+"Fifteen seconds later B still answers 1. A read that misses a completed write is stale. Weak consistency allows that forever.":
+  "十五秒后，B 仍然回答 1。没有看到已完成写入的读取叫过时读。弱一致性允许一直这样下去。"
+"A answers ok at once, and sends x=2 to B in an Append message, which takes two seconds. What does B answer half a second from now?":
+  "A 立刻回答 ok，并用 Append 消息把 x=2 发给 B，消息要走两秒。半秒之后 B 会回答什么？"
+"The write is complete, but only A knows.":
+  "写入确实完成了，但只有 A 知道。"
+"B answers from its own copy.":
+  "B 用自己的副本回答。"
+"Nothing until Append arrives":
+  "Append 到达之前不回答"
+"B does not know that one is coming.":
+  "B 并不知道有消息正在路上。"
+"B answers 1, another stale read. Append is still on its way.":
+  "B 回答 1，又是一次过时读。Append 还在路上。"
+"Append has arrived, and B answers 2. This is eventual consistency: if writes stop, all copies become equal in the end.":
+  "Append 到了，B 回答 2。这就是最终一致性：只要不再写入，所有副本终将相同。"
+"Now the link is fast, and A waits for B. B writes x=2 to its log and answers Ack. It will apply the write when A reports it committed, that is, final.":
+  "现在链路很快，而且 A 会等 B。B 把 x=2 写入日志，回答 Ack。等 A 通知这次写入已提交（即成为定局），B 才会执行它。"
+"A commits and answers ok. x=2 is on both disks. Can a read on B still be stale?":
+  "A 提交并回答 ok。x=2 已在两块磁盘上。在 B 上还会读到过时的值吗？"
+"Yes":
+  "会"
+"B has not yet heard of the commit.":
+  "B 还没有得知提交的消息。"
+"No":
+  "不会"
+"B has logged the write, but not applied it.":
+  "B 记下了这次写入，但还没有执行。"
+"B answers 1. A fast link shortens the time in which reads are stale, but never to zero.":
+  "B 回答 1。快速的链路能缩短出现过时读的时间，却永远不能把它缩短到零。"
+"The link is slow again, and the write is complete. B does not answer this read yet. It sends ReadIndexRequest, which asks A how far the log is committed.":
+  "链路又变慢了，写入已经完成。B 先不回答这次读取，而是发送 ReadIndexRequest，问 A 日志已提交到哪里。"
+"A has replied, B has applied its log that far, and it answers 2. The read took a round trip: four seconds.":
+  "A 作了答复，B 把日志执行到那个位置，然后回答 2。这次读取花了一个来回：四秒。"
+"This is strong consistency, or linearizability: the system behaves like a single copy. Each read sees every write that completed before the read began. The price is waiting for messages.":
+  "这就是强一致性，也叫线性一致性：系统表现得就像只有一份数据。每次读取都能看到在它开始之前完成的所有写入。代价是要等消息。"

@@ -1,32 +1,46 @@
 # The narration of primarybackup-failover in Chinese, by the English line.
-title: "已经确认，却丢了"
-about: "主节点确认了一次写入，还没传送出去就崩溃了；备节点在没有这次写入的情况下接管。异步复制就是这样丢失已确认的写入的，而且客户端毫不知情。同步复制为每次写入付出一次往返，但一次也不丢。"
-run async: "先确认，后传送"
-run sync: "先传送，全部收到后再确认"
-run cut-off: "旧的主节点没有死，只是被隔离，后来又回来了"
-"n1 is the primary; n2 and n3 are its backups, 50 ms away.":
-  "n1 是主节点；n2 和 n3 是它的备份，相距 50 毫秒。"
-"The writer writes 200. n1 forces it to its own disk and answers: done.":
-  "写入者写入 200。n1 写入自己的磁盘后答复：完成。"
-"n1 is cut off before its message to the backups has arrived, and then its machine burns down.":
-  "n1 发出的数据还没送达，它就被隔离，随后整台机器烧毁。"
-"A backup has taken over. The writer was told that 200 is stored. What does the reader see?":
-  "一个备份已经接管。写入者得到的答复是 200 已保存。读取者会看到什么？"
-"100. The new primary never heard of 200, and a reader cannot know that it is missing.":
-  "100。新的主节点从未收到 200，读取者也无从知道它丢了。"
-"n1 is the primary; it acknowledges a write only once n2 and n3 have it on disk, too.":
-  "n1 是主节点；只有 n2 和 n3 也已落盘，它才答复。"
-"The writer writes 200. n1 ships it and waits.":
-  "写入者写入 200。n1 把它发出去，然后等待。"
-"The writer got no answer. What may the reader see?":
-  "写入者没有得到答复。读取者可能看到什么？"
-"100. No acknowledged write is missing: the writer was never told that 200 is stored, and must treat the outcome as unknown.":
-  "100。已确认的写入一个都没丢：没有人告诉写入者 200 已保存，它只能当作结果未知。"
-"n1 is cut off. It does not notice, goes on, and tells the writer that 200 is stored.":
-  "n1 被隔离。它并不知情，继续工作，并答复写入者：200 已保存。"
-"n2 has taken over. Now two nodes believe that they are the primary. What becomes of what n1 has done alone?":
-  "n2 已经接管。两个节点都以为自己是主节点。n1 独自完成的写入会怎样？"
-"n1 discards it when it hears of the later term: it truncates its log, and rolls its state back to the last entry that both have.":
-  "它得知有更新的任期后就放弃这些写入：截断日志，把状态回滚到双方都有的最后一条。"
-"The link is healed, and n1 learns that it is no longer the primary.":
-  "链路恢复，n1 得知自己已不是主节点。"
+title: "主节点在写入时崩溃"
+about: "主节点 n1 接受所有写入，并把它们发给两个备份节点。如果它沉默太久，就由一个备份节点接管。账户里有 100，客户端写入 200 时，n1 恰好出了故障。"
+run async: "异步复制"
+run sync: "同步复制"
+run cut-off: "旧的主节点回来了"
+"n1 has just lost its network. It stores 200, sends it to the backups in Append, and answers ok without waiting for them. Redis and MySQL do so by default.":
+  "n1 的网络刚刚断了。它存下 200，用 Append 发给备份节点，不等它们答复就回答 ok。Redis 和 MySQL 默认就是这样做的。"
+"n1 has crashed for good, and a backup takes over. The writer was told ok. What will a reader get?":
+  "n1 彻底崩溃了，一个备份节点接管。写入方已经得到了 ok。读取方会读到什么？"
+"The only copy of 200 is on n1's disk.":
+  "200 仅有的一份在 n1 的磁盘上。"
+"An error":
+  "一个错误"
+"The new primary cannot know that something is missing.":
+  "新的主节点无从知道少了东西。"
+"Append never arrived.":
+  "Append 根本没有送到。"
+"The reader gets 100. An acknowledged write is lost, and nobody is told.":
+  "读取方得到 100。一次已确认的写入丢失了，而且没有人得到通知。"
+"The same failure, but now n1 answers only when both backups have the write on disk. It sends Append and waits.":
+  "同样的故障，但现在 n1 要等两个备份节点都把写入存盘才回答。它发出 Append，然后等待。"
+"n1 crashes, and the writer gets no answer. What can the writer conclude about its write?":
+  "n1 崩溃了，写入方没有得到答复。关于这次写入，它能得出什么结论？"
+"It failed":
+  "写入失败了"
+"Had Append arrived just before the crash, the writer would have seen the same.":
+  "假如 Append 恰在崩溃前送到，写入方看到的也完全一样。"
+"Nothing":
+  "得不出结论"
+"The write may or may not have reached the backups.":
+  "写入可能到达了备份节点，也可能没有。"
+"The reader gets 100 again, but no promise is broken: the writer was never told ok. That safety costs a round trip for every write.":
+  "读取方得到的还是 100，但没有违背任何承诺：写入方从未得到 ok。这份安全的代价是每次写入都要多一个来回。"
+"Replication is asynchronous again. n1 has acknowledged 200, and is only cut off. A backup takes over in a new term, or period of office. What happens to 200 when n1 returns?":
+  "又回到异步复制。n1 已经确认了 200，这次它只是被隔开了。一个备份节点在新的任期接管。n1 回来以后，200 会怎样？"
+"n1 deletes it":
+  "n1 把它删掉"
+"The log of the later term wins.":
+  "以较新任期的日志为准。"
+"The others adopt it":
+  "其他节点采纳它"
+"They may have accepted conflicting writes since.":
+  "它们此后可能已经接受了与之冲突的写入。"
+"n1 learns of the later term, becomes a backup, and removes 200 from its log. The write is lost although no node crashed.":
+  "n1 得知有了更新的任期，变成备份节点，并从日志中删掉 200。没有任何节点崩溃，写入却丢了。"

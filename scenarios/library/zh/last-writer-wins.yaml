@@ -1,0 +1,31 @@
+# The narration of last-writer-wins in Chinese, by the English line.
+title: "哪次写入才是最后一次？"
+about: "各个副本收到两次写入的顺序可能不同，却必须留下同一个。所以每次写入都带一个时间戳，最大的胜出。这里 n2 的时钟慢了十秒。读写的法定人数都是两个。"
+run clock: "时间戳来自时钟"
+run counter: "时间戳来自计数器"
+"ann writes x=A through n1, which stamps it with the time on its clock: 12 s. All three replicas store A.":
+  "ann 通过 n1 写入 x=A，n1 用自己时钟上的时间给它打上时间戳：12 秒。三个副本都存下了 A。"
+"Three seconds later bob writes x=B through n2, whose clock says 5 s. n2 sends Store with B and that timestamp. What happens to the write?":
+  "三秒后 bob 通过 n2 写入 x=B，n2 的时钟显示 5 秒。n2 发出带有 B 和这个时间戳的 Store。这次写入会怎样？"
+"It replaces A":
+  "它取代 A"
+"Replicas compare timestamps, not the order of arrival.":
+  "副本比较的是时间戳，不是到达的先后。"
+"bob gets an error":
+  "bob 得到一个错误"
+"To a replica it is just a delayed old write, which is no error.":
+  "在副本看来，这只是一次迟到的旧写入，算不上错误。"
+"It is confirmed, but discarded":
+  "得到确认，却被丢弃"
+"It looks as if A had already overwritten it.":
+  "看起来就像它早已被 A 覆盖了。"
+"The replicas acknowledge the write, but keep A, since 12 is more than 5. bob is told ok.":
+  "副本确认了这次写入，却保留 A，因为 12 大于 5。bob 得到了 ok。"
+"bob reads A. His write is lost without any crash or partition. This rule, \"last writer wins\", is only as good as the clocks.":
+  "bob 读到 A。没有崩溃，也没有分区，他的写入却丢了。这条“最后写入者胜”的规则是否可靠，全看时钟准不准。"
+"Now the timestamp is a counter, and A has number 1. Before it writes B, n2 sends Fetch to learn the highest number in a quorum.":
+  "现在时间戳是一个计数器，A 的编号是 1。写入 B 之前，n2 先发送 Fetch，了解一个法定人数中最大的编号。"
+"n2 adds one, and sends Store with B and number 2. Quorums overlap, so this is higher than the number of every completed write.":
+  "n2 把它加一，发出带有 B 和编号 2 的 Store。法定人数彼此相交，所以这个编号大于每一次已完成写入的编号。"
+"bob reads B. Such a counter is called a logical clock. It costs a round trip for each write, and needs no real clock.":
+  "bob 读到 B。这样的计数器叫逻辑时钟。它让每次写入多花一个来回，但不需要真实的时钟。"
