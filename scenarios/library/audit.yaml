@@ -25,14 +25,14 @@ workload:
 timeline:
   - on: {send: PostingResponse, from: stock}
     say: "The first transfer begins. stock has subtracted a box, and shipping has not yet added it. For a moment, the total is wrong."
-    never: [{receive: PostingRequest, node: shipping}]
+    state: {stock: {facts: {shelf: 99}}, shipping: {facts: {truck: 0}}}
   - on: {return: clerk, outcome: ok}
-    say: "The first box has moved. The shop sent each database a PostingRequest, and each has booked its half under the transfer's ID, 1.1."
+    say: "The first box has moved. Each database has booked its half under the transfer's ID, 1.1."
     shows: [{receive: PostingResponse, from: stock}, {receive: PostingResponse, from: shipping}]
   - {at: 3150ms, crash: shop}
   - say: "The shop crashes in the middle of transfer 1.2, and forgets it. Two boxes have left the shelf, and are not on the truck."
     shows: [{receive: PostingRequest, node: stock, with: {Posting.Transfer: "1.2"}}]
-    never: [{receive: PostingRequest, node: shipping}]
+    state: {stock: {facts: {shelf: 97}}, shipping: {facts: {truck: 1}}}
   - {at: 4s, restart: shop}
   - on: {receive: Statement, node: job, count: 2}
     ask: "The job has sent Audit, and each database has returned a Statement of its bookings. Only stock lists 1.2. What should the job do?"
@@ -56,6 +56,7 @@ timeline:
   - on: {receive: PostingResponse, node: job, with: {Transfer: "1.5"}}
     say: "The job has repaired 1.3 and a third interrupted transfer, 1.5, in the same way. This is reconciliation: the books are wrong for a while, but right in the end."
     shows: [{receive: PostingResponse, node: job, with: {Transfer: "1.3"}}]
+    state: {stock: {facts: {shelf: 85}}, shipping: {facts: {truck: 15}}}
 until: 25s
 check: {from: 8900ms}
 swarm: {faults: [crash], from: 1s, until: 12s, down: 1, every: [50ms, 500ms], last: [100ms, 1s]}

@@ -3,8 +3,8 @@ title: "对账"
 about: "商店分两个独立的步骤把箱子从货架（shelf）搬上卡车（truck）：数据库 stock 减去箱子，数据库 shipping 加上箱子。没有事务把这两步连在一起，而是由一个任务定期比对两个数据库。"
 "The first transfer begins. stock has subtracted a box, and shipping has not yet added it. For a moment, the total is wrong.":
   "第一次转移开始了。stock 已减去一个箱子，shipping 还没有加上。此刻总数是不对的。"
-"The first box has moved. The shop sent each database a PostingRequest, and each has booked its half under the transfer's ID, 1.1.":
-  "第一个箱子搬好了。shop 向两个数据库各发了一条 PostingRequest，它们各自以这次转移的编号 1.1 记下了自己的那一半。"
+"The first box has moved. Each database has booked its half under the transfer's ID, 1.1.":
+  "第一个箱子搬好了。两个数据库各自以这次转移的编号 1.1 记下了自己的那一半。"
 "The shop crashes in the middle of transfer 1.2, and forgets it. Two boxes have left the shelf, and are not on the truck.":
   "shop 在转移 1.2 的中途崩溃，把它忘了。两个箱子离开了货架，却不在卡车上。"
 "The job has sent Audit, and each database has returned a Statement of its bookings. Only stock lists 1.2. What should the job do?":
