@@ -31,11 +31,14 @@ type Term struct {
 	Meaning string `json:"meaning"`
 }
 
+// labelPrefix begins the ID of every translatable text that the web page's scripts and HTML use.
+const labelPrefix = "page."
+
 // quotedLabelID matches the ID of one of the web page's translatable texts, in quotes.
-var quotedLabelID = regexp.MustCompile(`"page\.[a-z.-]+"`)
+var quotedLabelID = regexp.MustCompile(`"` + regexp.QuoteMeta(labelPrefix) + `[a-z.-]+"`)
 
 // labelIDs returns the IDs of the translatable texts that the web page's scripts and HTML use. It finds
-// them as the string literals and attribute values that begin with "page.".
+// them as the string literals and attribute values that begin with labelPrefix.
 func labelIDs() (ids []string) {
 	for _, match := range quotedLabelID.FindAllString(joinAssets(".js")+joinAssets(".html"), -1) {
 		ids = append(ids, strings.Trim(match, `"`))

@@ -209,7 +209,7 @@ func worksAsPlayground(b *browser) {
 	b.waitForRest()
 	b.clickAndWait(".node.leads")
 	b.click(`#menu [data-does="crash"]`)
-	b.waitFor(`document.querySelector(".node.down") && document.querySelector(".node.leads:not(.down)")`)
+	b.waitFor(`document.querySelector(".node.down") && document.querySelector(".node.leads:not(.down)") && view.IsIdle`) // Until then, reads are refused.
 	b.click("#read")
 	b.waitFor(`view.Picture.Clients.some((c) => c.State.endsWith("A") && !c.Waiting)`)
 	b.keep("playground")
