@@ -298,6 +298,7 @@ func configRecipes() (dump, publisher, subscriber Recipe) {
 			d := &ConfigCache{Client: ConfigClient{Source: p.newConfigSource(), Interval: p.Ticks("dump", 1)}, LongPollTimeout: p.Ticks("long_poll", 0)}
 			return &Gateway{Service: d, Servers: slices.Max(p.Servers)}
 		},
+		SummaryFields: []string{"cached version=Client.Version"},
 	}
 	publisher = Recipe{
 		Name: "publisher", Summary: "changes the configuration a few times", Parameters: []protocols.Parameter{every, changes, versions}, Types: types,

@@ -505,7 +505,7 @@ func jobRecipe() Recipe {
 	}...)
 	return Recipe{
 		Name: "job", Summary: "runs a job whenever it is due, alone or in turn with others", Parameters: parameters,
-		SummaryFields: []string{"running for=Running"},
+		SummaryFields: []string{"runs the job of=Running"},
 		Types: protocols.Types{
 			"recipes.Worker":        (*Worker)(nil),
 			"recipes.FixedInterval": FixedInterval(0),

@@ -14,12 +14,12 @@
 - title: {en: Raft, zh: Raft}
   lessons: [raft-election, raft-log-repair, raft-old-term, raft-one-way-link]
 - title: {en: Keeping a service available, zh: 保持服务可用}
-  lessons: [tier-failure, load-shedding, service-registry, web-sessions]
+  lessons: [tier-failure, load-shedding, service-discovery, session-storage]
 - title: {en: Configuration, zh: 配置}
-  lessons: [configuration, "two-thousand-machines applications.subscriber=100 runs.told.timeline.1.crash=subscriber1 expect.all.happens=[]", doozer]
+  lessons: [config-watch, config-polling, "two-thousand-machines applications.subscriber=100 runs.told.timeline.1.crash=subscriber1 expect.all.happens=[]", doozer]
 - title: {en: Locks and leader election, zh: 锁与领导者选举}
   lessons: [lock-lease, lock-failover, lock-queue, leader-election, lock-fencing]
 - title: {en: Transactions across services, zh: 跨服务的事务}
   lessons: [transfer, tcc, outbox, audit]
 - title: {en: Scheduled jobs, zh: 定时任务}
-  lessons: [scheduled-jobs, operated-jobs, sharded-jobs]
+  lessons: [job-scheduler, job-takeover]

@@ -51,7 +51,7 @@ tick: "A timer that fires at regular intervals. Nodes count ticks to send heartb
 time-out, timeout: "Somebody stopped waiting. It is unknown whether the request was carried out."
 transaction: "Several changes that take effect together or not at all."
 undecided: "The transactions whose outcome this node does not know yet."
-version: "The number of the configuration that this node has. It grows with every change."
+version, cached version: "The number of the configuration that this node has. It grows with every change."
 vote, votes, voted: "A node's YES or NO: to a transaction, or to a candidate."
 waits for: "What a node expects besides messages: its disk, a restart, or its next timer (◷)."
 watch: "A client's wish to be told when something changes."

@@ -21,12 +21,6 @@ const (
 	maxChoices      = 4
 )
 
-// timedLessons lists the lessons whose narration is still tied to times. TestLessons skips such a
-// lesson until one of its runs is anchored to events. No lesson may be added.
-var timedLessons = strings.Fields(`
-	service-registry web-sessions configuration two-thousand-machines doozer
-	scheduled-jobs operated-jobs sharded-jobs`)
-
 // outsideReference matches a reference to something that a student may not have: lecture notes and
 // their figures, or a key or command of the terminal.
 var outsideReference = regexp.MustCompile(`(?i)lecture|\bthe (notes|text|slides)\b|\bfig(ure|\.) ?\d|\bpress\b|quorumlab|` +
@@ -47,9 +41,6 @@ func TestLessons(t *testing.T) {
 		for _, lesson := range chapter.Lessons {
 			t.Run(lesson.Name, func(t *testing.T) {
 				runs := lesson.Scenario.Runs
-				if slices.Contains(timedLessons, lesson.Name) && !slices.ContainsFunc(runs, func(r spec.Run) bool { return r.IsAnchored() }) {
-					t.Skip("its narration is still tied to times")
-				}
 				checkSize(t, lesson)
 				checkReferences(t, lesson.Scenario)
 				for _, run := range runs {

@@ -1,17 +1,11 @@
 name: doozer
-title: Consensus in memory only, and then the power fails
+title: "Is replication in memory enough?"
 about: |
-  Doozer was an early configuration store. Its servers agreed on every write, but kept
-  everything in memory. That is enough as long as most of them stay up: a server that
-  restarts gets its data back from the others. If all restart at once, nobody has any
-  data left. The cluster starts afresh, and acknowledged writes are gone.
-
-  Doozer is no longer developed. Its successors etcd and Consul write to disk before
-  they answer, as in the last run.
+  Doozer, an early configuration store, copied every write to several servers, but kept it
+  only in memory. Here three servers hold a switch that is off at first. A primary with
+  two backups stands in for Doozer's Paxos, and a wiped disk for lost memory.
 source: ha/doozerd, issue 45
 
-# What matters here is where the copies are, not how the servers agree: a primary and its
-# backups stand for Doozer's Paxos, and `disk: …, lost: true` for a memory that is gone.
 protocol: primarybackup
 parameters: {replication: sync, wait: all}
 cluster: {nodes: 3}
@@ -27,47 +21,55 @@ deadline: 1s
 
 runs:
   one-restarts:
-    title: one server loses its memory, but the others still know
+    title: "one server restarts"
     topics:
       doozer: "doozer, today etcd or Consul: memory is enough as long as the other servers remember."
     timeline:
-      - {at: 1s, say: "Three servers agree on every write, but keep it only in memory."}
-      - {at: 3s, say: "The administrator turns a switch on. All three servers have it, and the administrator is told so."}
+      - on: {return: admin, outcome: ok}
+        say: "admin has turned the switch on. The write was confirmed only after all three servers had it."
+        state: {n1: {log: ["on"]}, n2: {log: ["on"]}, n3: {log: ["on"]}}
       - {at: 6s, disk: n3, lost: true}
-      - at: 7s
-        ask: "n3 has crashed, and its memory is empty when it restarts. Is the switch still on?"
-        answer: "Yes. n1 and n2 remember it, and n3 gets everything back from them."
+      - say: "n3 crashes, and loses all that it had in memory."
       - {at: 8s, restart: n3}
-      - {at: 13s, say: "Why: only one server failed at a time. As long as the others remember, memory is enough."}
+      - on: {return: admin, operation: read, value: "on"}
+        say: "n3 has restarted and copied the write from the primary. admin reads that the switch is on."
+        shows: {note: synchronized, node: n3}
+        state: {n3: {log: ["on"]}}
   all-restart:
-    title: the power fails, and nobody remembers
+    title: "the power fails"
     topics:
       doozer: "doozer kept everything in memory: when the power fails, acknowledged writes are gone."
     # A server that finds nothing assumes that the cluster is new.
     parameters: {empty_disk: new}
     check: {crashes: 1, losses: 1}
     timeline:
-      - {at: 1s, say: "The same three servers, in one building."}
-      - {at: 6s, say: "The power fails. All three servers go down at once."}
       - {at: 6s, disk: all, lost: true}
-      - at: 7s
-        ask: "Two seconds later the power is back, and all three restart. The write had been on three servers. Is the switch still on?"
-        answer: "No. It was only in the memory of three servers, and all three are empty. The cluster starts afresh, with the switch off, and does not know that anything is missing."
+      - ask: "The same write has been confirmed. Then the power fails in the building, and all three servers go down. What will admin read after they restart?"
+        shows: {return: admin, outcome: ok}
+        choices:
+          - text: "The switch is on"
+            why: "There were three copies, but all of them were in memory."
+          - text: "An error about lost data"
+            why: "No server remembers that there ever was a write."
+          - text: "The switch is off"
+            correct: true
+            why: "Three empty servers look exactly like a new cluster."
       - {at: 8s, restart: all}
-      - {at: 13s, say: "Why: replication protects against failures that hit one server at a time. A power failure hits them all."}
+      - on: {return: admin, operation: read, value: "off"}
+        say: "The switch is off: a confirmed write is lost. Replication protects against independent failures, but a power failure hits all copies at once."
   on-disk:
-    title: the power fails, but every write is on disk
+    title: "the power fails, with writes on disk"
     topics:
       doozer: "Its successors etcd and Consul write to disk before they answer, and survive the same power failure."
     timeline:
-      - {at: 1s, say: "Now a server writes to its disk before it confirms a write, as etcd and Consul do."}
-      - {at: 6s, say: "The power fails, as before."}
+      - on: {return: admin, outcome: ok}
+        say: "This time each server has forced the write to its disk before acknowledging it, as etcd and Consul do."
+        shows: [{fsync: n1}, {fsync: n2}, {fsync: n3}]
       - {at: 6s, crash: all, power: true}
-      - at: 7s
-        ask: "What is different when the power is back?"
-        answer: "The switch is on: each server reads from its disk what it had acknowledged."
+      - say: "The power fails as before."
       - {at: 8s, restart: all}
-      - {at: 13s, say: "Why: what is on disk survives a power failure. The price is that every write waits for the disk."}
+      - on: {return: admin, operation: read, value: "on"}
+        say: "The servers have recovered the write from their disks, and the switch is on. The price of this durability is that every write waits for the disk."
 
 expect:
   all:

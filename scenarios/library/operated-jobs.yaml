@@ -18,33 +18,20 @@ until: 30s
 runs:
   crontab:
     title: a job fails, and nobody hears of it
-    topics:
-      crontab: "A job fails, and crontab neither tells anybody nor tries again."
+    # A job fails, and crontab neither tells anybody nor tries again.
     parameters: {schedule: alone, fails: 5}
     applications: {job: ann}
     until: 20s
-    timeline:
-      - {at: 0s, say: "Ann's crontab runs a job once a second. At 5 s it fails, perhaps because the disk is full."}
-      - at: 6s
-        ask: "Who knows that the job has failed?"
-        answer: "Nobody. Crontab mails a user of the same machine, if it can send mail at all, and does not try again."
-      - {at: 12s, say: "To pause the job, somebody has to log in to the right machine, and must remember to change the file back."}
   scheduler:
     title: a job fails, and its operator runs it again
-    topics:
-      distributed scheduler: "XXL-JOB and ElasticJob 3 keep a history, raise alerts, and let an operator pause a job or trigger it again."
+    # XXL-JOB and ElasticJob 3 keep a history, raise alerts, and let an operator pause a job or
+    # trigger it again.
     parameters: {fails: 20}
     clients: [{name: olga, at: bob}]
     check: {from: 90ms, clients: 0, crashes: 0} # her trigger repairs the failed run only if neither comes at another time
     timeline:
-      - {at: 0s, say: "Now Ann and Bob take turns running the job. Olga operates it: she tells Bob what she wants, and he writes it into the row."}
       - {at: 5100ms, crash: ann}
-      - {at: 5100ms, say: "Ann crashes. If she was running the job, Bob runs it two seconds later, and raises an alert because it is late."}
       - {at: 10s, restart: ann}
-      - {at: 12500ms, say: "Olga pauses the job for three seconds, on all machines at once. Then they catch up on what was due."}
-      - at: 20500ms
-        ask: "The run due at 20 s fails. What is different from crontab?"
-        answer: "The machine that records the failure in the row raises an alert. Olga sees which run failed, and triggers it again."
     workload:
       script:
         - {at: 12500ms, client: olga, write: job 1, value: pause}

@@ -21,52 +21,31 @@ until: 20s
 runs:
   discovery:
     title: instances come and go, and nobody edits a list
-    topics:
-      from one application to distributed services: "Dubbo's registry in ZooKeeper, today Nacos, Consul or Kubernetes: clients find all instances of a service, including new ones."
+    # Dubbo's registry in ZooKeeper, today Nacos, Consul or Kubernetes: clients find all instances
+    # of a service, including new ones.
     timeline:
       - {at: 0s, crash: [web3, web4]}
-      - {at: 2s, say: "Two instances are registered, and the balancer has found them."}
       - {at: 6s, restart: [web3, web4]}
       - {at: 10s, crash: web1}
-      - at: 10s
-        ask: "Two more have been started, and now one crashes. Who has to tell the balancer?"
-        answer: "Nobody. The new ones have registered themselves, and the dead one's node is deleted when its session expires."
-      - {at: 15s, say: "Three instances are on the list."}
   emptied:
     title: the registry hears from no instance, and the balancer believes it
-    topics:
-      from one application to distributed services: "A registry that hears from nobody makes a healthy service unavailable, if its clients believe it."
+    # A registry that hears from nobody makes a healthy service unavailable, if its clients believe
+    # it.
     parameters: {registry: on}
     timeline:
-      - {at: 2s, say: "Four instances serve the users."}
       - {at: 6s, partition: {cut: [web1 <-> z1, web1 <-> z2, web1 <-> z3, web2 <-> z1, web2 <-> z2, web2 <-> z3, web3 <-> z1, web3 <-> z2, web3 <-> z3, web4 <-> z1, web4 <-> z2, web4 <-> z3]}, for: 8s}
-      - at: 6s
-        ask: "The instances can no longer reach the registry, but the balancer still reaches all of them. Are the users served?"
-        answer: "For two seconds. Then the sessions expire, the list is empty, and the balancer has nowhere to send requests."
-      - {at: 16s, say: "Nothing was wrong with the service."}
   kept:
     title: the same, but the balancer keeps the last list
-    topics:
-      from one application to distributed services: "Eureka and Nacos keep the list when too many instances vanish at once: an old list is better than none."
+    # Eureka and Nacos keep the list when too many instances vanish at once: an old list is better
+    # than none.
     timeline:
-      - {at: 2s, say: "The same four instances. But now the balancer does not believe that all of them disappeared at once."}
       - {at: 6s, partition: {cut: [web1 <-> z1, web1 <-> z2, web1 <-> z3, web2 <-> z1, web2 <-> z2, web2 <-> z3, web3 <-> z1, web3 <-> z2, web3 <-> z3, web4 <-> z1, web4 <-> z2, web4 <-> z3]}, for: 8s}
-      - at: 6s
-        ask: "The registry will report that there are no instances. What does the balancer do?"
-        answer: "It keeps using the last list. If an instance on it is really dead, the balancer finds out when it tries it."
-      - {at: 16s, say: "All users were served. To find a service, an old list is good enough."}
   no-quorum:
     title: the registry itself is down
-    topics:
-      from one application to distributed services: "Even without its registry a service keeps working, as long as nothing new has to be found."
+    # Even without its registry a service keeps working, as long as nothing new has to be found.
     timeline:
-      - {at: 2s, say: "Four instances are known."}
       - {at: 6s, crash: [z1, z2]}
-      - at: 6s
-        ask: "The registry has lost its quorum. What can the users still do?"
-        answer: "Everything. The registry only says where the service is; it does not provide it."
       - {at: 14s, restart: all}
-      - {at: 18s, say: "Only new instances had to wait."}
 
 expect:
   all: {linearizable: any} # each web server has its own memory

@@ -14,27 +14,22 @@ applications: {job: [ann, bob, kim], outside: database}
 cluster: {nodes: [z1, z2, z3], tick: 100ms}
 links: {delay: {uniform: [1ms, 5ms]}}
 timeline:
-  - {at: 0s, say: "Every two seconds four shards are due. Each free worker takes the next one."}
-  - at: 4s
-    ask: "One worker after another loses ZooKeeper, but not the database. What becomes of the shard it is working on?"
-    answer: "It is processed twice: by that worker, because nobody can tell it to stop, and by the one that takes over after two seconds."
   - {at: 4400ms, partition: {cut: [ann <-> z1, ann <-> z2, ann <-> z3]}, for: 5s}
   - {at: 12400ms, partition: {cut: [bob <-> z1, bob <-> z2, bob <-> z3]}, for: 5s}
   - {at: 20400ms, partition: {cut: [kim <-> z1, kim <-> z2, kim <-> z3]}, for: 5s}
-  - {at: 26s, say: "What ZooKeeper stores is always consistent. It has no control over what the workers do elsewhere."}
 until: 40s
 check: {from: 90ms, every: 1, shards: 1, ticks: 1, cuts: 0, fires: "poll,run,stale", hints: all, idle: 6, endings: 0} # one shard, due once; no worker would keep up with one every tick
 
 runs:
   repeated:
     title: the database accepts every write
-    topics:
-      Elastic-Job: "Elastic-Job, today ElasticJob 3: a worker that is cut off from ZooKeeper goes on, and its shard is processed twice."
+    # Elastic-Job, today ElasticJob 3: a worker that is cut off from ZooKeeper goes on, and its
+    # shard is processed twice.
   fenced:
     title: the database accepts each shard of a run only once
-    topics:
-      Elastic-Job: "It is enough if the database accepts each shard of a run only once."
-      ZooKeeper solves data consistency: "ZooKeeper knows who has which shard, but the database must still make sure that it takes effect only once."
+    # It is enough if the database accepts each shard of a run only once.
+    # ZooKeeper knows who has which shard, but the database must still make sure that it takes
+    # effect only once.
     parameters: {once: on}
 
 expect:

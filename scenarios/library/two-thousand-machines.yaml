@@ -1,11 +1,9 @@
 name: two-thousand-machines
-title: Two thousand machines must learn of one change
+title: "One change for many machines: push or poll"
 about: |
-  A shop runs on two thousand machines, and a switch must be changed on all of them
-  without a restart. That is what a configuration centre is for. Apollo, the successor
-  of disconf, notifies its clients of a change within about a second, and a client that
-  misses the message polls every five minutes. So there are two figures: how long it
-  takes until 99% of the machines know, with and without the message.
+  A setting must change on every machine of a large site. The configuration service can
+  notify the machines (push), or each can ask at intervals (poll). Apollo does both. The
+  full scenario has two thousand machines; the lesson shows a hundred.
 source: Apollo, design of its Java client
 
 protocol: zookeeper
@@ -16,32 +14,53 @@ parameters: {publish: 10}
 
 runs:
   told:
-    title: the service notifies every machine
+    title: "the service notifies every machine"
     topics:
       configuration centre: "Apollo's clients wait for a message, and 99% of them know within about a second, even if a server crashes just then."
     parameters: {changes: 2}
     timeline:
-      - {at: 5s, say: "Each machine is connected to one of three servers, and watches the switch."}
+      - at: 5s
+        say: "Each machine is connected to one of three servers, and has asked to be notified when the setting changes."
+        shows: {note: connected, count: 100}
       - {at: 9s, crash: [subscriber1, subscriber2, subscriber3, subscriber4, subscriber5]}
       - {at: 9990ms, crash: a-follower}
-      - at: 10s
-        ask: "The switch is changed, and at the same moment one of the servers crashes. When do its 667 machines learn of the change?"
-        answer: "A second later: each notices that its server is gone, connects to the next one, and is told what it has missed."
+      - ask: "A server crashes just before the setting changes. About a third of the machines were connected to it. When will they learn of the change?"
+        choices:
+          - text: "When that server is back"
+            why: "They need not wait, because every server has the setting."
+          - text: "Within seconds"
+            correct: true
+            why: "They connect to another server, which tells them what they have missed."
+          - text: "At the next change"
+            why: "A machine that reconnects says what it saw last, so the change is not lost."
+      - on: {note: learned, slot: 1}
+        say: "admin has changed the setting. The first machine has been notified and has read it, within a fraction of a second."
+      - at: 12s
+        say: "Two seconds later, the machines of the crashed server have reconnected and read the change, too. Pushing is fast, but needs an open connection to every machine."
+        shows: [{note: connected, count: 10}, {note: learned, slot: 1, count: 90}]
       - {at: 15s, restart: all}
-      - {at: 22s, say: "With all servers up, the second change has reached everybody within a few hundredths of a second."}
     until: 24s
   asks:
-    title: every machine polls every five minutes
+    title: "every machine polls"
     topics:
       configuration centre: "Without the message it takes almost five minutes, the polling interval."
     protocol: primarybackup
     parameters: {changes: 1, poll: 300}
     timeline:
-      - {at: 5s, say: "Now nobody notifies the machines. Each polls on its own, at least every five minutes."}
-      - at: 10s
-        ask: "The switch is changed. When do 99% of the machines know?"
-        answer: "After more than four minutes. Some poll right away, but the last percent had polled just before the change."
-      - {at: 10m, say: "Polling every second would be faster, but would mean two thousand requests a second, nearly all in vain."}
+      - on: {note: published}
+        ask: "Now nobody is notified. Each machine polls at random intervals of two and a half to five minutes. admin has just changed the setting. When will 99% of the machines know?"
+        choices:
+          - text: "After nearly five minutes"
+            correct: true
+            why: "The slowest machines decide, and they wait almost a whole interval."
+          - text: "After two and a half minutes"
+            why: "By then, the machines with long intervals have not polled yet."
+      - at: 4m
+        say: "Almost four minutes have passed. Many machines use the new version, while others still use the old one."
+        shows: {note: learned, slot: 1, count: 30}
+      - at: 5m10s
+        say: "Only now have the remaining machines polled. Polling every second would be faster, but two thousand machines would then send two thousand requests a second, nearly all in vain."
+        shows: {note: learned, slot: 1, count: 20}
     until: 11m
 
 expect:

@@ -45,36 +45,25 @@ until: 12s
 runs:
   sticky:
     title: in the memory of one web server
-    topics:
-      sticky sessions: "nginx's ip_hash, today a cookie of the load balancer: a server that crashes takes its users' sessions with it."
+    # nginx's ip_hash, today a cookie of the load balancer: a server that crashes takes its users'
+    # sessions with it.
     parameters: {sessions: sticky}
     timeline:
-      - {at: 1s, say: "Ann and Lea log in at web1, and two users at each of the other three. Each server knows only its own users."}
       - {at: 5s, crash: web1}
-      - at: 5s
-        ask: "web1 crashes, and its users are sent to web2. Who has to log in again?"
-        answer: "Ann and Lea. What was in web1's memory is gone, and nobody else had it."
-      - {at: 8500ms, say: "The other six have noticed nothing."}
   thousand:
     title: the same with a thousand sessions
-    topics:
-      sticky sessions: "With four servers, one crash costs a quarter of all sessions."
+    # With four servers, one crash costs a quarter of all sessions.
     parameters: {sessions: sticky}
     check: {from: 999ms}
     workload:
       script: []
       random: {from: 1s, until: 6s, rate: 25/s, keys: 10000, mix: {write: 1}}
     timeline:
-      - {at: 1s, say: "About a thousand users log in within five seconds, evenly spread over the four servers."}
       - {at: 7s, crash: web1}
-      - at: 7s
-        ask: "web1 crashes. How many sessions are lost?"
-        answer: "About 250: all that were in its memory, and no others."
-      - {at: 8500ms, say: "Those users have to log in again."}
   rehashed:
     title: in the memory of one web server, and a balancer that redistributes the users
-    topics:
-      sticky sessions: "If a server is removed from nginx's list, users of other servers move, too. Consistent hashing, or a server that stays listed as down, prevents it."
+    # If a server is removed from nginx's list, users of other servers move, too. Consistent
+    # hashing, or a server that stays listed as down, prevents it.
     parameters: {sessions: sticky, list: removed}
     applications: {balancer: lb}
     clients:
@@ -87,57 +76,37 @@ runs:
       - {name: ned, at: lb, side: users}
       - {name: pia, at: lb, side: users}
     timeline:
-      - {at: 1s, say: "A balancer takes each user's number modulo four, the number of servers, and so always picks the same server."}
       - {at: 5s, crash: web1}
-      - at: 5s
-        ask: "web1 crashes, and is removed from the balancer's list: from now on it is the number modulo three. Who has to log in again?"
-        answer: "Most users, not only those of web1: they are sent to servers that do not know them, although their own still runs."
-      - {at: 8500ms, say: "So nginx wants a failed server to stay on the list, marked as down. Consistent hashing has the same effect."}
   replicated:
     title: each web server copies its sessions to all others
-    topics:
-      session replication: "Tomcat's DeltaManager copies sessions to all other servers: only changes made within the lag are lost, at a cost of n - 1 messages per change."
+    # Tomcat's DeltaManager copies sessions to all other servers: only changes made within the lag
+    # are lost, at a cost of n - 1 messages per change.
     parameters: {sessions: replicated}
     timeline:
-      - {at: 1s, say: "Each login is copied to the other three servers: three messages for every change. Tomcat advises against it in large clusters."}
-      - {at: 4850ms, say: "The replication lag: what web1 sends from now on does not arrive in time."}
       - {at: 4850ms, partition: {isolate: web1}, for: 200ms}
       - {at: 5s, crash: web1}
-      - at: 5s
-        ask: "Ann was told that she has paid a tenth of a second before web1 crashed. web2 has a copy of her session, too. What does it say?"
-        answer: "That she is logged in, but not that she has paid. What was acknowledged within the lag is lost, but nothing else."
   asynchronous:
     title: in a central cache that answers before its replica knows
-    topics:
-      central session cache: "tomcat-redis-session-manager, today Spring Session or Redisson: the web servers may crash, but the cache may not, if its replica lags behind."
+    # tomcat-redis-session-manager, today Spring Session or Redisson: the web servers may crash, but
+    # the cache may not, if its replica lags behind.
     protocol: primarybackup
     cluster: {nodes: [cache1, cache2]}
     parameters: {sessions: central, replication: async, takeover: timeout}
     check: {from: 4800ms, idle: 4, clients: 1, operations: 2, crashes: 1, cuts: 0}
     timeline:
-      - {at: 1s, say: "The web servers store nothing. Any of them can serve any user, and may crash."}
       - {at: 3s, crash: web1}
       - {at: 4850ms, partition: {cut: [cache1 <-> cache2]}}
       - {at: 5s, crash: cache1}
-      - at: 5s
-        ask: "Nobody misses web1. Now the cache crashes, too, and its replica takes over. What does Ann lose?"
-        answer: "The record that she has paid: the replica lagged behind. All others keep their sessions."
-      - {at: 8500ms, say: "The sessions have moved, and so has the question of what a crash costs."}
   synchronous:
     title: in a central cache that answers only once its replica knows
-    topics:
-      central session cache: "Spring Session on a cache that waits for its replica: no session is lost, but without the cache nobody is served."
+    # Spring Session on a cache that waits for its replica: no session is lost, but without the
+    # cache nobody is served.
     protocol: primarybackup
     cluster: {nodes: [cache1, cache2]}
     parameters: {sessions: central, replication: sync}
     timeline:
-      - {at: 1s, say: "Now the cache answers only once its replica has the session, too."}
       - {at: 5s, crash: cache1}
-      - at: 5s
-        ask: "The cache crashes. Its replica has everything. What do the users get?"
-        answer: "Nothing. No session is lost, but nobody is served until the cache is back: four healthy web servers are useless without it."
       - {at: 10s, restart: cache1}
-      - {at: 10s, say: "The cache is back, and has forgotten nothing."}
 
 expect:
   sticky:

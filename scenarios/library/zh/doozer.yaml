@@ -1,36 +1,34 @@
 # The narration of doozer in Chinese, by the English line.
-title: "共识只在内存里，然后断电了"
-about: "Doozer 是早期的配置存储。它的服务器对每次写入达成一致，但一切都只放在内存里。只要多数服务器不宕机，这就够了：重启的服务器从其他服务器取回数据。如果全部同时重启，就谁都没有数据了。集群从头开始，已确认的写入全部丢失。Doozer 已不再开发。它的后继者 etcd 和 Consul 先写磁盘再应答，就像最后一次运行那样。"
-run one-restarts: "一台服务器丢了内存，但其他服务器还记得"
-run all-restart: "断电，谁都不记得了"
-run on-disk: "断电，但每次写入都在磁盘上"
-"Three servers agree on every write, but keep it only in memory.":
-  "三台服务器对每次写入达成一致，但只存在内存里。"
-"The administrator turns a switch on. All three servers have it, and the administrator is told so.":
-  "管理员打开一个开关。三台服务器都记下了，管理员也得到了确认。"
-"n3 has crashed, and its memory is empty when it restarts. Is the switch still on?":
-  "n3 崩溃了，重启时内存是空的。开关还开着吗？"
-"Yes. n1 and n2 remember it, and n3 gets everything back from them.":
-  "还开着。n1 和 n2 都记得，n3 从它们那里取回全部数据。"
-"Why: only one server failed at a time. As long as the others remember, memory is enough.":
-  "原因：每次只有一台出故障。只要其他服务器还记得，放在内存里就够了。"
-"The same three servers, in one building.":
-  "还是那三台服务器，放在同一栋楼里。"
-"The power fails. All three servers go down at once.":
-  "停电了，三台服务器同时停机。"
-"Two seconds later the power is back, and all three restart. The write had been on three servers. Is the switch still on?":
-  "两秒后来电，三台都重启。那次写入曾在三台服务器上。开关还开着吗？"
-"No. It was only in the memory of three servers, and all three are empty. The cluster starts afresh, with the switch off, and does not know that anything is missing.":
-  "关着。它只在三份内存里，而三份都空了。集群从头开始，开关是关的，而且没有谁知道少了东西。"
-"Why: replication protects against failures that hit one server at a time. A power failure hits them all.":
-  "原因：复制能防住一次只打中一台服务器的故障。停电则打中所有服务器。"
-"Now a server writes to its disk before it confirms a write, as etcd and Consul do.":
-  "现在服务器先写磁盘，再说自己收到了写入，就像 etcd 和 Consul 那样。"
-"The power fails, as before.":
+title: "只在内存里复制够不够？"
+about: "Doozer 是早期的配置存储，它把每次写入复制到多台服务器，但只放在内存里。这里三台服务器保存着一个起初关闭的开关。我们用一主两备代替 Doozer 的 Paxos，用清空磁盘表示内存丢失。"
+run one-restarts: "一台服务器重启"
+"admin has turned the switch on. The write was confirmed only after all three servers had it.":
+  "admin 打开了开关。三台服务器都收到之后，这次写入才得到确认。"
+"n3 crashes, and loses all that it had in memory.":
+  "n3 崩溃，内存里的一切都丢了。"
+"n3 has restarted and copied the write from the primary. admin reads that the switch is on.":
+  "n3 已重启，并从主节点复制回了这次写入。admin 读到开关是开着的。"
+run all-restart: "停电"
+"The same write has been confirmed. Then the power fails in the building, and all three servers go down. What will admin read after they restart?":
+  "同样的写入已得到确认。随后整栋楼停电，三台服务器全部停机。它们重启后，admin 会读到什么？"
+"The switch is on":
+  "开关开着"
+"There were three copies, but all of them were in memory.":
+  "副本有三份，但全都在内存里。"
+"An error about lost data":
+  "数据丢失的错误"
+"No server remembers that there ever was a write.":
+  "没有哪台服务器记得曾有过写入。"
+"The switch is off":
+  "开关关着"
+"Three empty servers look exactly like a new cluster.":
+  "三台空的服务器看起来和新集群一模一样。"
+"The switch is off: a confirmed write is lost. Replication protects against independent failures, but a power failure hits all copies at once.":
+  "开关是关着的：已确认的写入丢失了。复制能防范相互独立的故障，而停电会同时毁掉所有副本。"
+run on-disk: "停电，但写入已在磁盘上"
+"This time each server has forced the write to its disk before acknowledging it, as etcd and Consul do.":
+  "这一次，每台服务器都像 etcd 和 Consul 那样，先把写入强制写盘，再确认。"
+"The power fails as before.":
   "和刚才一样，停电了。"
-"What is different when the power is back?":
-  "来电之后有什么不同？"
-"The switch is on: each server reads from its disk what it had acknowledged.":
-  "开关是开着的：每台服务器都从磁盘读回它确认过的内容。"
-"Why: what is on disk survives a power failure. The price is that every write waits for the disk.":
-  "原因：磁盘上的数据不怕停电。代价是每次写入都要等磁盘。"
+"The servers have recovered the write from their disks, and the switch is on. The price of this durability is that every write waits for the disk.":
+  "服务器从磁盘恢复了这次写入，开关是开着的。这种持久性的代价是每次写入都要等待磁盘。"

@@ -1,21 +1,39 @@
 # The narration of two-thousand-machines in Chinese, by the English line.
-title: "两千台机器都要知道一处修改"
-about: "一家商店运行在两千台机器上，要在不重启的前提下修改所有机器上的一个开关。这就是配置中心的用途。disconf 的后继者 Apollo 在大约一秒内把变更通知给客户端，漏掉通知的客户端每五分钟轮询一次。所以有两个数字：有通知和没有通知时，99% 的机器得知变更各需要多久。"
+title: "把一处修改送到许多机器：推送还是轮询"
+about: "一个大型网站要在所有机器上修改一项配置。可以由配置服务通知机器（推送），也可以由每台机器定期询问（轮询）。Apollo 两者兼用。完整的场景有两千台机器，本课只演示一百台。"
 run told: "服务通知每台机器"
-run asks: "每台机器每五分钟轮询一次"
-"Each machine is connected to one of three servers, and watches the switch.":
-  "每台机器连着三台服务器中的一台，盯着那个开关。"
-"The switch is changed, and at the same moment one of the servers crashes. When do its 667 machines learn of the change?":
-  "开关变了，就在这一刻一台服务器崩溃。连着它的 667 台机器什么时候知道这次变化？"
-"A second later: each notices that its server is gone, connects to the next one, and is told what it has missed.":
-  "一秒之后：每台机器发现自己的服务器没了，就去找下一台，并得知错过了什么。"
-"With all servers up, the second change has reached everybody within a few hundredths of a second.":
-  "第二次变化时服务器都在，百分之几秒之内人人都知道了。"
-"Now nobody notifies the machines. Each polls on its own, at least every five minutes.":
-  "现在没有人通知这些机器。每台自己去看，最多隔五分钟看一次。"
-"The switch is changed. When do 99% of the machines know?":
-  "开关变了。99% 的机器什么时候知道？"
-"After more than four minutes. Some poll right away, but the last percent had polled just before the change.":
-  "四分多钟以后。有的马上就去看，但最后的百分之一刚刚看过。"
-"Polling every second would be faster, but would mean two thousand requests a second, nearly all in vain.":
-  "每秒看一次会更快，可那意味着每秒两千次请求都白白浪费。"
+"Each machine is connected to one of three servers, and has asked to be notified when the setting changes.":
+  "每台机器连着三台服务器中的一台，并已请求在配置变化时得到通知。"
+"A server crashes just before the setting changes. About a third of the machines were connected to it. When will they learn of the change?":
+  "就在配置变化之前，一台服务器崩溃了。约三分之一的机器连着它。它们何时得知这次变化？"
+"When that server is back":
+  "等那台服务器恢复后"
+"They need not wait, because every server has the setting.":
+  "不必等，每台服务器都有这项配置。"
+"Within seconds":
+  "几秒之内"
+"They connect to another server, which tells them what they have missed.":
+  "它们会连到另一台服务器，得知自己错过了什么。"
+"At the next change":
+  "等到下一次变化"
+"A machine that reconnects says what it saw last, so the change is not lost.":
+  "机器重连时会说明自己最后看到了什么，所以这次变化不会漏掉。"
+"admin has changed the setting. The first machine has been notified and has read it, within a fraction of a second.":
+  "admin 修改了配置。不到一秒，第一台机器就收到通知并读到了它。"
+"Two seconds later, the machines of the crashed server have reconnected and read the change, too. Pushing is fast, but needs an open connection to every machine.":
+  "两秒之后，原先连着崩溃服务器的机器也已重连，并读到了这次修改。推送很快，但需要与每台机器保持连接。"
+run asks: "每台机器各自轮询"
+"Now nobody is notified. Each machine polls at random intervals of two and a half to five minutes. admin has just changed the setting. When will 99% of the machines know?":
+  "现在没有通知。每台机器以两分半到五分钟的随机间隔轮询。admin 刚刚修改了配置。99% 的机器何时才能得知？"
+"After nearly five minutes":
+  "将近五分钟后"
+"The slowest machines decide, and they wait almost a whole interval.":
+  "这取决于最慢的机器，而它们几乎要等满一个间隔。"
+"After two and a half minutes":
+  "两分半钟后"
+"By then, the machines with long intervals have not polled yet.":
+  "到那时，间隔较长的机器还没有轮询。"
+"Almost four minutes have passed. Many machines use the new version, while others still use the old one.":
+  "将近四分钟过去了。许多机器已在使用新版本，另一些仍在使用旧版本。"
+"Only now have the remaining machines polled. Polling every second would be faster, but two thousand machines would then send two thousand requests a second, nearly all in vain.":
+  "直到现在，其余的机器才轮询到。每秒轮询一次会更快，但两千台机器每秒就要发出两千个请求，而且几乎都是白问。"
