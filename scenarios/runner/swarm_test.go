@@ -83,7 +83,7 @@ func TestSwarmsRender(t *testing.T) {
 // normalizeRun removes the differences between empty and absent fields of a run, so that runs can
 // be compared.
 func normalizeRun(run spec.Run) spec.Run {
-	run.Sometimes, run.Unchecked = nil, nil // These fields are not written to YAML.
+	run.Sometimes, run.Unchecked, run.IsTimelineWaived = nil, nil, false // These fields are not written to YAML.
 	if len(run.Script) == 0 {
 		run.Script = nil
 	}
