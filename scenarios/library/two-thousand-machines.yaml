@@ -23,7 +23,7 @@ runs:
         say: "Each machine is connected to one of three servers, and has asked to be notified when the setting changes."
         shows: {note: connected, count: 100}
       - {at: 9s, crash: [subscriber1, subscriber2, subscriber3, subscriber4, subscriber5]}
-      - {at: 9990ms, crash: a-follower}
+      - {at: 9990ms, crash: n1} # It is a follower, and not the server of admin.
       - ask: "A server crashes just before the setting changes. About a third of the machines were connected to it. When will they learn of the change?"
         choices:
           - text: "When that server is back"
