@@ -157,8 +157,9 @@ func (m *Model) visibleSteps(height int) []int {
 		last = current
 	}
 	if shown, isSubset := m.shownSteps(); isSubset {
-		i, found := slices.BinarySearch(shown, current)
+		i, _ := slices.BinarySearch(shown, current)
 		if !m.isFiltered() { // A routine step gets a row only while it is the current one.
+			var found bool
 			shown = slices.DeleteFunc(slices.Clone(shown[max(0, i-2*height):min(len(shown), i+2*height)]), m.tree().Branch().IsRoutine)
 			if i, found = slices.BinarySearch(shown, current); !found && current > 0 {
 				shown = slices.Insert(shown, i, current)
