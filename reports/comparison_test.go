@@ -296,7 +296,7 @@ func TestFilesAreWellFormed(t *testing.T) {
 			t.Errorf("report.html loads something: %s", loads)
 		}
 	}
-	if strings.Count(page, `>Go to this moment<`) < 3 || !strings.Contains(page, "prefers-color-scheme: dark") {
+	if strings.Count(page, ">"+render.English(i18n.New("report.violation.replay"))+"<") < 3 || !strings.Contains(page, "prefers-color-scheme: dark") {
 		t.Error("report.html lacks the buttons that lead to violations, or a dark theme")
 	}
 	for _, bad := range []string{"NaN", "+Inf", "%!"} {
@@ -334,8 +334,8 @@ func TestAllProtocolsGetEquivalentFaults(t *testing.T) {
 			}
 			fault, leader := result.Faults[0], "n1"
 			for _, line := range result.Events {
-				if name, leads := strings.CutSuffix(strings.Split(render.English(line.Text), ",")[0], " leads"); leads && line.At < fault.From {
-					leader = name
+				if line.Text.Has("narrate.note.leading") && line.At < fault.From {
+					leader = regexp.MustCompile(`\bn\d\b`).FindString(render.English(line.Text))
 				}
 			}
 			holders := map[string]bool{}

@@ -71,7 +71,7 @@ func TestReportNamesWhatARunGaveUp(t *testing.T) {
 			phrase := i18n.New("report.place-with-service", "Place", i18n.New("report.place."+side), "Service", i18n.New("report.service.none"))
 			isNamed = isNamed && strings.Contains(render.English(row.Tradeoff), render.English(phrase))
 		}
-		if !isNamed || slices.Equal(givenUp[i], []string{"nothing"}) != (len(want) == 0) {
+		if !isNamed || slices.Equal(givenUp[i], []string{render.English(i18n.New("check.tradeoff.nothing"))}) != (len(want) == 0) {
 			t.Errorf("%s: the report says %q, the run %q; want no availability on the sides %q", row.ID, row.Tradeoff, givenUp[i], want)
 		}
 		if cut := strings.HasPrefix(row.ID, "cut"); cut != (row.PACELC.Partition == "C") {

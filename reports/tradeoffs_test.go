@@ -133,7 +133,7 @@ func TestFormatting(t *testing.T) {
 		{formatWholePercent(0.004), "<1%"},
 		{formatPercent(2.0 / 3), "66.7%"},
 		{render.English((*Figure)(nil).describe()), "–"},
-		{render.English((&Figure{Spread: measure.Spread{Median: 1.5, Low: 1, High: 2, N: 3}, Unit: "ms", Missing: 1}).describe()), "1.5 [1–2] (never in 1 of 4 runs)"},
+		{render.English((&Figure{Spread: measure.Spread{Median: 1.5, Low: 1, High: 2, N: 3}, Unit: "ms", Missing: 1}).describe()), render.English(i18n.New("report.figure.sometimes-missing", "Figure", "1.5 [1–2]", "Missing", 1, "Runs", 4))},
 		{render.English((&Figure{Spread: measure.Spread{Median: 250, Low: 250, High: 250, N: 1}}).describe()), "250"},
 		{render.English(Availability{}.describe()), "–"},
 		{render.English(Latency{}.describe()), "–"},
@@ -214,7 +214,7 @@ func TestRecordedTransactions(t *testing.T) {
 			t.Errorf("%s has the counterexample %+v", v.Model, v.Counterexample)
 		}
 	}
-	if len(want) > 0 || !rendertest.Says(row.Tradeoff, "^<report.tradeoff.gave-up Losses=<report.loss.isolation Level=consistent-view>>$") {
+	if len(want) > 0 || !rendertest.Says(row.Tradeoff, "^<report.tradeoff.gave-up Losses=<report.loss.isolation Level=<report.model.consistent-view>>>$") {
 		t.Errorf("no verdict on: %v; given up: %q", want, row.Tradeoff)
 	}
 }

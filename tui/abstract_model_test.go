@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/checker/explore/reference"
 	"quorumlab/checker/explore/tracefile"
+	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -56,24 +57,24 @@ func showModel(t *testing.T, width, height int) *screen {
 func TestModelWithoutNodes(t *testing.T) {
 	s := showModel(t, 80, 24)
 	s.press("v")
-	s.shows("violated: ✗ linearizable")
+	s.says(`<terminal.verdicts.violated Properties=✗ .+>`)
 	s.shows("4/4")
-	s.shows("[2] diagram") // and not the last page of a lesson
+	s.says(`\[2\] <terminal.panel.diagram>`) // and not the last page of a lesson
 	for key, want := range map[string]string{
-		"3": "server 0 → client 3", "4": "~ client 3: \"waits for 6\" → done", "6": "linearizable",
+		"3": "server 0 → client 3", "4": "~ client 3: \"waits for 6\" → done", "6": s.render(verdict.PropertyName("linearizable")),
 	} {
 		s.press(key).shows(want)
 	}
 	s.press("h", "h", "1", "enter") // the first is another than what was taken
-	s.shows("branch 1")
+	s.says(`<stepper.branch.default-name Number=1>`)
 	s.shows("client 2 → server 0: Put(2, A)")
 	s.press("z").shows("2/4")
 	s.press("ctrl+r").shows("3/3")
-	s.press("b").shows("check  4 steps, ✗ linearizable")
-	s.press("esc", "/", "PutOk", "enter").shows("/PutOk: 1 step")
+	s.press("b").says(`check  <stepper.branch.steps Count=4>, <stepper.branch.violates>`)
+	s.press("esc", "/", "PutOk", "enter").says(`<terminal.panel.filtered-diagram Query=PutOk Count=1>`)
 	file := filepath.Join(t.TempDir(), "branch.json")
 	s.press("esc", "e", "1").overlay.(*prompt).input.SetValue(file)
-	s.press("enter").shows("Wrote ")
+	s.press("enter").says(`<terminal.export.written>`)
 	data, err := os.ReadFile(file)
 	if err != nil || !tracefile.HasHeader(string(data)) {
 		t.Errorf("saved: %v", err)

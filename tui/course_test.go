@@ -53,7 +53,7 @@ func TestLessons(t *testing.T) {
 				}
 				for _, size := range [][2]int{{80, 24}, {120, 40}} {
 					s.send(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
-					s.shows("[7] nodes")
+					s.says(`\[7\] <terminal.panel.nodes>`)
 					if slices.Contains(goldenLessons, lesson.Name) {
 						s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
 					}
@@ -100,13 +100,13 @@ func TestCourse(t *testing.T) {
 	})}
 	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})
 	s.Init()
-	s.shows("start here: " + first.Title)
+	s.says("<terminal.contents.start-here Title=" + first.Title + ">")
 	s.press("enter")
-	s.shows("═ [2] introduction")
+	s.says(`═ \[2\] <terminal.panel.first-page>`)
 	s.press("G", "n", "n", "q") // the second run is left unfinished
-	s.shows("▸    " + fmt.Sprint(first.Minutes) + " min  start here")
+	s.says(fmt.Sprintf("▸ +<terminal.contents.minutes Minutes=%d>  <terminal.contents.start-here>", first.Minutes))
 	s.press("j", "j", "enter", "q")
-	s.shows(fmt.Sprintf("▸   %2d min  %s", course[0].Lessons[2].Minutes, course[0].Lessons[2].Title))
+	s.says(fmt.Sprintf("▸ +<terminal.contents.minutes Minutes=%d>  %s", course[0].Lessons[2].Minutes, course[0].Lessons[2].Title))
 	s.press("/", "two-thousand", "enter")
 	s.shows("too many for the stepper") // and the course goes on
 	s.press("g", "enter")
@@ -121,13 +121,13 @@ func TestCourse(t *testing.T) {
 		t.Errorf("done are %q", kept)
 	}
 	s.press("q")
-	s.shows("next: " + second.Title)
+	s.says("<terminal.contents.next Title=" + second.Title + ">")
 	s.press("/", "crash zab")
 	s.shows("▸ zab-leader-crash")
 	s.press("enter")
 	s.shows("zab-leader-crash")
 	s.press("i")
-	s.shows("type to filter")
+	s.says(`<terminal.hint.search>`)
 	s.press("zxid")
 	s.shows("The number of a Zab transaction")
 }
@@ -169,7 +169,7 @@ func TestChinese(t *testing.T) {
 func TestRestartInTheFirstLesson(t *testing.T) {
 	s := show(t, "one-application", 0, 80, 24)
 	s.to(s.tree().Branch().StepAt(3*time.Second)).press("c", "1", "r", "1")
-	s.shows("n1 restarts from its disk. It has lost everything")
+	s.says(`<stepper.step.restart Event=<narrate.label.restarts Node=n1>>`)
 	for _, fact := range s.tree().Summary() {
 		if fact.Changed[0] {
 			t.Errorf("%s is marked: %q", fact.Name, fact.Values[0])
@@ -181,12 +181,12 @@ func TestRestartInTheFirstLesson(t *testing.T) {
 // the next first page.
 func TestStrayEnter(t *testing.T) {
 	s := show(t, "one-application", 0, 80, 24)
-	s.press("7").shows("waits for  its start")
-	s.press("2", "enter").shows("═ [2] diagram")
-	s.press("enter").shows("2 diagram  ? keys")
-	s.press("enter").shows("═ [2] diagram")
-	s.to(s.tree().StepCount()-1).press("enter", "n").shows("═ [2] the end")
-	s.press("enter", "n").shows("═ [2] introduction")
+	s.press("7").says(`<stepper.waiting.title> +<stepper.waiting.start>`)
+	s.press("2", "enter").says(`═ \[2\] <terminal.panel.diagram>`)
+	s.press("enter").says(`2 <terminal.panel.diagram>  \? `)
+	s.press("enter").says(`═ \[2\] <terminal.panel.diagram>`)
+	s.to(s.tree().StepCount()-1).press("enter", "n").says(`═ \[2\] <terminal.panel.last-page>`)
+	s.press("enter", "n").says(`═ \[2\] <terminal.panel.first-page>`)
 }
 
 // TestTerms checks that the key i explains the terms on the screen, and that the glossary has every
@@ -195,7 +195,7 @@ func TestTerms(t *testing.T) {
 	s := show(t, "2pc-coordinator-crash", 1, 80, 24).to(40)
 	var here string
 	for _, c := range newTermsMenu(s.Model).items {
-		if c.heading == "on the screen" {
+		if c.heading == s.render(i18n.New("terminal.terms.on-screen")) {
 			here += "\n" + plainLowerCase(c.text)
 		}
 	}

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,10 +11,12 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // at fails the test unless the position is after the given step.
@@ -57,16 +60,16 @@ func TestKeysWalk(t *testing.T) {
 // the next key.
 func TestDigitChoosesAPanel(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("l")
-	for i, name := range []string{"[1] inbox", "[2] diagram", "[3] inspector", "[4] changes", "[5] history", "[6] verdicts", "[7] nodes"} {
+	for i, name := range []string{"inbox", "diagram", "inspector", "changes", "history", "verdicts", "nodes"} {
 		s.press(string(rune('1' + i)))
-		s.shows("═ " + name)
+		s.says(fmt.Sprintf(`═ \[%d\] <terminal.panel.%s>`, i+1, name))
 	}
 	s.press("6", "l")
 	if s.at(2); s.focus != panelVerdicts {
 		t.Errorf("a step gave panel %d the focus", s.focus)
 	}
 	s.press("tab", "tab")
-	s.shows("═ [1] inbox")
+	s.says(`═ \[1\] <terminal.panel.inbox>`)
 	s.press("+")
 	if len(s.layout.fullWidth) != 1 {
 		t.Errorf("zoomed, there are panels %v", s.layout.fullWidth)
@@ -83,12 +86,12 @@ func TestLesson(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("v")
 	reason := s.render(s.tree().Violations()[0].Line())
 	s.showsText(reason)
-	s.shows("violated: ✗ linearizable")
+	s.says(`<terminal.verdicts.violated Properties=✗ .+>`)
 	s.press("t")
 	s.showsText(reason)
 	s.press("esc", "X")
-	s.shows("✓ Nothing is violated any more; before, linearizable was")
-	s.shows("You prevented the fault that was planned for 5.0 s (partition: N1 | N2)")
+	s.says(`<stepper.notice.no-longer-violated>`)
+	s.says(`<stepper.step.prevented Time=5\.0 s Fault=<stepper.action.partition>: N1 \| N2>`)
 	s.press("G")
 	if v := s.tree().Violations(); len(v) > 0 {
 		t.Errorf("found %+v", v)
@@ -99,9 +102,9 @@ func TestLesson(t *testing.T) {
 	s.press("v")
 	s.at(23) // v wraps around to the first violation.
 	s.press("ctrl+r")
-	s.shows("↳ branch 1")
+	s.says(`↳ <stepper.branch.default-name Number=1>`)
 	s.press("b")
-	s.shows("from figure-3-answer after step 12")
+	s.says(`<stepper.branch.fork Parent=figure-3-answer Step=12>`)
 	s.press("k", "k", "enter")
 	s.shows("cap-partition/figure-3-answer  ")
 }
@@ -109,11 +112,11 @@ func TestLesson(t *testing.T) {
 // TestPlan prevents a planned fault from the inbox.
 func TestPlan(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("1", "j", "j")
-	s.shows("▸ ! partition: N1 | N2")
+	s.says(`▸ ! <stepper.action.partition>: N1 \| N2`)
 	s.press("enter")
-	s.shows("Not possible: a planned fault happens at its time")
+	s.showsText(s.render(i18n.New("stepper.notice.refused", "Reason", i18n.New("stepper.refusal.planned"))))
 	s.press("x")
-	s.shows("Nothing is violated any more")
+	s.says(`<stepper.notice.no-longer-violated>`)
 	s.press("R")
 	s.shows("cap-partition/figure-3-block  ")
 	s.press("R")
@@ -123,14 +126,14 @@ func TestPlan(t *testing.T) {
 func TestKeysAct(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
 	s.to(4).press("c")
-	s.shows("crash which node?")
+	s.says(`<terminal.menu.crash>`)
 	s.press("j", "enter")
 	s.at(5)
 	if s.tree().World().Nodes[1].Up {
 		t.Error("N2 is up")
 	}
 	s.press("c", "2")
-	s.shows("N2 is down")
+	s.says(`<stepper.refusal.node-down Node=N2>`)
 	s.press("esc", "r", "2")
 	s.at(6)
 	if !s.tree().World().Nodes[1].Up {
@@ -144,11 +147,11 @@ func TestKeysAct(t *testing.T) {
 	s.press("z")
 	s.at(6)
 	s.press("H")
-	s.shows("Not possible: no link is cut")
+	s.says(`<stepper.notice.refused Reason=<stepper.refusal.nothing-cut>>`)
 	s.press("P")
-	s.shows("N1 (leader) is in group A")
+	s.says(`<terminal.menu.node-in-group Node=N1 \(.+\) Group=A>`)
 	s.press("j", "enter")
-	s.shows("N2 is in group B")
+	s.says(`<terminal.menu.node-in-group Node=N2 Group=B>`)
 	s.press("j", "enter")
 	s.shows("╳")
 	if s.tree().World().Network.Reachable(1, 2) {
@@ -184,7 +187,7 @@ func TestInboxOfDatagrams(t *testing.T) {
 	if s.tree().Branch() == at.Branch || interventions[len(interventions)-1].Delay == nil {
 		t.Errorf("delayed is %+v", interventions)
 	}
-	if s.press("2", "x"); !strings.Contains(s.notice(), "Choose an item in the inbox first") {
+	if s.press("2", "x"); !s.controller.Notice.Has("terminal.inbox.select-first") {
 		t.Errorf("elsewhere x says %q", s.notice())
 	}
 }
@@ -213,9 +216,9 @@ func TestKeysLook(t *testing.T) {
 	s.to(5).press("m", "a", "G", "'", "a")
 	s.at(5)
 	s.to(s.tree().Step() + 12).press("d")
-	s.shows("[4] changes since mark a")
+	s.says(`\[4\] <stepper.baseline.mark Mark=a>`)
 	s.press("/", "node:n2 type:receive", "enter")
-	s.shows("[2] diagram /node:n2 type:receive: ")
+	s.says(`\[2\] <terminal.panel.filtered-diagram Query=node:n2 type:receive>`)
 	found := len(s.matches())
 	if found == 0 || found == s.tree().Branch().Len() {
 		t.Errorf("found %d steps", found)
@@ -234,11 +237,11 @@ func TestKeysLook(t *testing.T) {
 		t.Error("esc did not clear the filter")
 	}
 	s.press("o")
-	s.shows("[1] inbox of N1")
+	s.says(`\[1\] <terminal.panel.node-inbox Node=N1>`)
 	s.press("2", "enter")
-	s.shows("═ [3] inspector")
+	s.says(`═ \[3\] <terminal.panel.inspector>`)
 	s.press("?", "partition")
-	s.shows("heal all partitions")
+	s.says(`<keys.help.heal>`)
 	s.press("esc", "]", "]", "[")
 	if playbackSpeeds[s.speedIndex] != 10 {
 		t.Errorf("the speed is %d", playbackSpeeds[s.speedIndex])
@@ -278,19 +281,19 @@ func TestCommandLine(t *testing.T) {
 	for _, test := range []struct{ line, want string }{
 		{"go 100", "100/"},
 		{"120", "120/"},
-		{"time 3s", "2.9"},
-		{"break n1 n2", "leaves"},
-		{"pause n9", `no node "n9"`},
-		{"pause n2", "branch 1"},
-		{"pause n2", "Not possible: n2 is already paused"},
-		{"resume n2", "branch 1"},
-		{"go", "Usage: go STEP"},
-		{"nonsense", `no command "nonsense"`},
-		{"theme light", "branch"},
+		{"time 3s", `2\.9`},
+		{"break n1 n2", "<stepper.notice.branched>"},
+		{"pause n9", "<terminal.unknown-node Name=n9>"},
+		{"pause n2", "<stepper.branch.default-name Number=1>"},
+		{"pause n2", "<stepper.notice.refused Reason=<stepper.refusal.already-paused Node=n2>>"},
+		{"resume n2", "<stepper.branch.default-name Number=1>"},
+		{"go", "<terminal.usage Usage=go STEP>"},
+		{"nonsense", "<terminal.unknown-command Name=nonsense>"},
+		{"theme light", "<stepper.branch.default-name>"},
 		{"help", ":pause NODE"},
 	} {
 		s.press("esc", ":", test.line, "enter")
-		if got := s.text(); !strings.Contains(got, test.want) {
+		if got := s.text(); !rendertest.Says(got, test.want) {
 			t.Errorf(":%s does not show %q:\n%s", test.line, test.want, got)
 		}
 	}
@@ -301,11 +304,11 @@ func TestSave(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "branch.trace.jsonl")
 	s := show(t, "cap-partition", 1, 80, 24).to(8).press("c", "1")
 	s.press("e")
-	s.shows("trace, which replay and step accept")
+	s.says(`<terminal.export.trace>`)
 	s.press("enter")
 	s.overlay.(*prompt).input.SetValue("")
 	s.press(file, "enter")
-	s.shows("Wrote ")
+	s.says(`<terminal.export.written>`)
 	made, err := lab()
 	if err != nil {
 		t.Fatal(err)
@@ -340,7 +343,7 @@ func TestCancelledTaskIsDiscarded(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).to(5)
 	late := s.do(stepper.Command{Name: stepper.Crash, Node: 1})
 	s.press("esc")
-	s.shows("Cancelled")
+	s.says(`<stepper.notice.cancelled>`)
 	s.run(late)
 	if s.tree().Branch().Parent != nil {
 		t.Error("what was stopped made a branch")
@@ -374,6 +377,6 @@ func TestEveryKeyIsUsedOnce(t *testing.T) {
 func TestNextLessonStartsAfresh(t *testing.T) {
 	s := show(t, "zab-partition", 0, 80, 24).press("l", "m", "a", "d", "o", "o", "o")
 	s.run(runTasks(s.controller.OpenScenario(show(t, "cap-partition", 0, 80, 24).tree().Scenario)))
-	s.press("l", "1").shows("[1] inbox ═")
-	s.press("4").shows("[4] changes since the previous step")
+	s.press("l", "1").says(`\[1\] <terminal.panel.inbox> ═`)
+	s.press("4").says(`\[4\] <stepper.baseline.previous-step>`)
 }

@@ -1,15 +1,18 @@
 package tui
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 )
 
 // student carries out the experiment that the last line of a lesson proposes, with the keys that it
@@ -49,15 +52,31 @@ func (s student) violated() string {
 	return strings.Join(names, " ")
 }
 
-// saw lists the responses to those of a client's requests that contain the given text.
-func (s student) saw(client, text string) string {
+// isRequest reports whether a request has the given kind and key, written as in "read V". The key
+// or both may be left out.
+func isRequest(request i18n.Message, kindAndKey string) bool {
+	kind, key, _ := strings.Cut(kindAndKey, " ")
+	return kind == "" || rendertest.Says(request, "^<history.request."+kind+" Key="+cmp.Or(key, ".+")+">$")
+}
+
+// summarizeResponse returns the value that a request has read, or else the last part of the ID of its
+// response, such as "ok" or "fail".
+func summarizeResponse(response i18n.Message) string {
+	if outcome, ok := strings.CutPrefix(response.ID, "history.response."); ok {
+		return outcome
+	}
+	return render.English(response)
+}
+
+// saw lists the responses to those of a client's requests that have the given kind and key.
+func (s student) saw(client, kindAndKey string) string {
 	var all []string
 	line := s.tree().Branch()
 	for _, o := range line.Operations(line.Len(), 1<<20) {
-		if o.Client != client || !strings.Contains(render.English(o.Request), text) {
+		if o.Client != client || !isRequest(o.Request, kindAndKey) {
 			continue
 		}
-		outcome := render.English(o.Response)
+		outcome := summarizeResponse(o.Response)
 		if o.Return == 0 {
 			outcome = "waits"
 		} else if line.Time(o.Return)-line.Time(o.Invoke) > time.Second {
@@ -133,7 +152,7 @@ func capForks() []fork {
 		{
 			"mysql-ab", "strong",
 			func(s student) student { return s.after("9s").cut("1") },
-			saw("writer", "reader"), `writer: unknown: timeout late; reader: waits; violated: `,
+			saw("writer", "reader"), `writer: info late; reader: waits; violated: `,
 		},
 		{
 			"mysql-ab", "fast",
@@ -166,7 +185,7 @@ func capForks() []fork {
 		},
 		{
 			"lww-clock-skew", "lww",
-			func(s student) student { return s.after("4s").cut("2") }, saw("bob read cart"), `bob: unknown: timeout late; violated: `,
+			func(s student) student { return s.after("4s").cut("2") }, saw("bob read cart"), `bob: info late; violated: `,
 		},
 	}
 }
@@ -181,7 +200,7 @@ func commitForks() []fork {
 	return []fork{
 		{
 			lesson, "no-crash", func(s student) student { return s.after("6010602us").press("c", "3") },
-			saw("ann read"), `ann: 90, unknown: timeout late, waits; violated: availability in-doubt`,
+			saw("ann read"), `ann: 90, info late, waits; violated: availability in-doubt`,
 		},
 		{
 			lesson, "undecided", func(s student) student { return s.after("6500ms").press("r", "3") },
@@ -201,7 +220,7 @@ func commitForks() []fork {
 		},
 		{
 			lesson, "takes-part", func(s student) student { return s.after("15900ms").press("c", "1") },
-			saw("ann read", "clerk read"), `ann: refused: crashed; clerk: 90; violated: in-doubt`,
+			saw("ann read", "clerk read"), `ann: fail; clerk: 90; violated: in-doubt`,
 		},
 		{
 			lesson, "bank", func(s student) student { return s.after("5s").press("c", "2") },
@@ -209,7 +228,7 @@ func commitForks() []fork {
 		},
 		{
 			"2pc-readers", "reader", func(s student) student { return s.after("6500ms").press("c", "3") },
-			saw("ann read", "walt read"), `ann: 85 late, 85; walt: refused: crashed, refused: crashed; violated: availability waits in-doubt`,
+			saw("ann read", "walt read"), `ann: 85 late, 85; walt: fail, fail; violated: availability waits in-doubt`,
 		},
 		{"2pc-readers", "bank", crashWest, goesOn, "served true, violated: "},
 		{"commit-readers", "three-phase", crashWest, goesOn, "served true, violated: "},

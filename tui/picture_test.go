@@ -147,11 +147,5 @@ func TestSimpleScreenFitsEverySize(t *testing.T) {
 // they were sent. In Zab's synchronization that order carries the meaning.
 func TestMessagesInFlightAreInOrder(t *testing.T) {
 	s := showLesson(t, "zab-trunc", 80, 24).toQuestion().press("1", "n")
-	rest := s.text()
-	for _, name := range []string{"TRUNC", "PROPOSAL", "NEWLEADER"} {
-		var found bool
-		if _, rest, found = strings.Cut(rest, name); !found {
-			t.Fatalf("%s is missing or out of order:\n%s", name, s.text())
-		}
-	}
+	s.says(`<display.zab.trunc>(?s:.*)PROPOSAL(?s:.*)<display.zab.new-leader>`)
 }

@@ -66,6 +66,9 @@ type Node struct {
 	// Role is the node's role as the protocol's paper calls it, such as "leader" or "acceptor", or "".
 	// Function Word translates it.
 	Role string
+	// ContactRole, if it is set, replaces Role once a client has sent a request to the node. It is
+	// for a node whose own state does not show its role, such as a coordinator after a crash.
+	ContactRole string
 	// Leads is true if the node believes that it is the leader, primary or coordinator.
 	Leads bool
 	// Term is the node's term, epoch or view, or the ballot that it has promised. Function Term

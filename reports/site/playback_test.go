@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/reports/site"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render/rendertest"
 )
 
 // TestPlaybackIsShort plays a stress test of thousands of steps. Playback must visit every stop, and need
@@ -29,16 +30,16 @@ func TestPlaybackIsShort(t *testing.T) {
 // and then their replies, with no picture in between.
 func TestPlaybackShowsRounds(t *testing.T) {
 	s := newSession(t)
-	count := func(v *site.View, name string) (n int) {
+	count := func(v *site.View, pattern string) (n int) {
 		for _, m := range v.Picture.Messages {
-			if m.Name == name {
+			if rendertest.Says(m.Label, pattern) {
 				n++
 			}
 		}
 		return n
 	}
-	playUntil(t, s, mustSend(t, s, openRequest(playground("raft", 5))), func(v *site.View) bool { return count(v, "RequestVote") == 4 })
-	if v := mustSend(t, s, request(stepper.Command{Name: site.Advance})); count(v, "Vote") != 4 || len(v.Picture.Messages) != 4 {
+	playUntil(t, s, mustSend(t, s, openRequest(playground("raft", 5))), func(v *site.View) bool { return count(v, "^<display.raft.request-vote>$") == 4 })
+	if v := mustSend(t, s, request(stepper.Command{Name: site.Advance})); count(v, "^<display.raft.vote>$") != 4 || len(v.Picture.Messages) != 4 {
 		t.Errorf("the round after the requests for votes shows %+v", v.Picture.Messages)
 	}
 }

@@ -33,6 +33,9 @@ type Event struct {
 	// IsDetail is true if the event is a routine step of the protocol that the run is not about: the
 	// scenario does not expect it, and no verdict cites it. Commands show it only with --verbose.
 	IsDetail bool `json:"-"`
+	// isElection is true if this line reports that a node has become the leader. In a lesson that
+	// goes as narrated, every election is routine.
+	isElection bool
 	// routineNote is the kind of protocol event that this line reports, if every healthy run has
 	// one, such as the first election. It is empty for all other lines.
 	routineNote protocols.NoteKind
@@ -98,7 +101,7 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	case notes.LockAcquired, notes.LockReleased:
 		l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(0), isLockHandoff: true})
 	case protocols.Leading:
-		event := Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(note.Term)}
+		event := Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(note.Term), isElection: true}
 		if !slices.ContainsFunc(l.events, func(e Event) bool { return e.Kind == FaultEvent || e.routineNote == note.Kind }) {
 			event.routineNote = note.Kind
 		}
@@ -172,7 +175,11 @@ func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Ev
 			events = append(events, event)
 		}
 	}
+	isNarrated := len(events) > 0 && x.run.IsAnchored() && !x.run.IsTimelineWaived && playback.Failure.IsZero()
 	for _, event := range x.log.condensed(citedSteps) {
+		if isNarrated && event.isElection {
+			event.routineNote = protocols.Leading
+		}
 		event.IsDetail = event.routineNote != "" && !slices.Contains(citedSteps, event.Step) && !x.expectsNote(event.routineNote)
 		events = append(events, event)
 	}

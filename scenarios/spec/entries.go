@@ -62,6 +62,12 @@ func (f *askForm) validate(d *decoder, t *tree) {
 	case correct != 1:
 		d.fail(t.at("choices"), plural(correct, "correct choice"), "exactly one with `correct: true`", "")
 	}
+	for i, choice := range f.Choices[:min(len(f.Choices), maxChoices)] {
+		if slices.ContainsFunc(f.Choices[:i], func(c Choice) bool { return c.Text == choice.Text }) {
+			d.report(t.at("choices"), "two choices have the text "+quote(choice.Text), "")
+			return
+		}
+	}
 }
 
 // action returns the flapping partition that the decoded YAML keys describe.

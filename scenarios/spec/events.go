@@ -2,6 +2,7 @@ package spec
 
 import (
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -144,7 +145,9 @@ func (e *Event) decode(d *decoder, t *tree) {
 		d.fail(where, "an empty text", "a name", "")
 	case EventSend, EventReceive, EventLose:
 		d.validateMessage(where, name, child(t, "with"))
+		e.validateEnds(d, t)
 	case EventNote:
+		e.validateNumbers(d, t)
 		d.validateNoteKind(t, f.key, protocols.NoteKind(name))
 	case EventTruncate, EventFsync, EventCrash, EventRestart:
 		d.validateNameOrAny(where, "node", name, d.run.Cluster.Names())
@@ -152,6 +155,36 @@ func (e *Event) decode(d *decoder, t *tree) {
 		d.validateNameOrAny(where, "client", name, namesOf(d.run.Clients, func(c Client) string { return c.Name }))
 	case EventViolation:
 		d.validateNameOrAny(where, "property", name, d.propertyNames())
+	}
+}
+
+// validateEnds reports an error if the event, which is about a message, names two different nodes
+// for the same end of the link. No message could match it. t is the event's YAML mapping.
+func (e *Event) validateEnds(d *decoder, t *tree) {
+	key, end := "to", e.To
+	if e.Send != "" {
+		key, end = "from", e.From
+	}
+	if e.Node != 0 && end != 0 && e.Node != end {
+		d.report(t.at("node"), "`node` means the same as `"+key+"` here, but names another node", "leave out `node`")
+	}
+}
+
+var (
+	// termSyntax matches a term, an epoch or a ballot as display.Term formats it.
+	termSyntax = regexp.MustCompile(`^\d+(\.\d+)?$`)
+	// slotSyntax matches a log index, a zxid or a transaction as display.Slot formats it.
+	slotSyntax = regexp.MustCompile(`^\d+(:\d+|\.\d+( of n\d+)?)?$`)
+)
+
+// validateNumbers reports an error if the event gives a term or a slot that no note can have. In
+// `never`, such an event would make a claim that cannot fail. t is the event's YAML mapping.
+func (e *Event) validateNumbers(d *decoder, t *tree) {
+	if e.Term != "" && !termSyntax.MatchString(e.Term) {
+		d.fail(child(t, "term").position, quote(e.Term), "a term such as 2, or a ballot such as 1.1", "")
+	}
+	if e.Slot != "" && !slotSyntax.MatchString(e.Slot) {
+		d.fail(child(t, "slot").position, quote(e.Slot), `a log index such as 3, a zxid such as "1:2", or a transaction such as 1.4`, "")
 	}
 }
 
@@ -267,6 +300,11 @@ type NodeState struct {
 func (c *Claims) validate(d *decoder, t *tree) {
 	if state := child(t, "state"); state != nil {
 		d.validateKeys(state, "node", d.run.Cluster.Names())
+		for _, name := range d.run.Cluster.Names() {
+			if claim, isClaimed := c.State[name]; isClaimed && reflect.ValueOf(claim).IsZero() {
+				d.report(state.at(name), "the state of "+name+" claims nothing", "give a key such as `role` or `log`")
+			}
+		}
 	}
 	if slices.ContainsFunc(c.Never, func(e Event) bool { return e.Count != 0 }) {
 		d.report(t.at("never"), "an event in `never` cannot have a `count`", "")

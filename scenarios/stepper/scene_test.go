@@ -141,6 +141,16 @@ func TestScenesOfCommitProtocols(t *testing.T) {
 	}
 }
 
+// TestRestartedCoordinatorKeepsItsRole checks the roles at the end of a run in which the coordinator
+// crashes before it has logged anything.
+func TestRestartedCoordinatorKeepsItsRole(t *testing.T) {
+	tree := openUnchecked(t, "2pc-blocking", 0)
+	tree.GoToStep(tree.Branch().Len())
+	if nodes := tree.Scene().Nodes; len(nodes[0].Log) > 0 || nodes[0].Role != "coordinator" || nodes[1].Role != "participant" {
+		t.Errorf("at the end: %+v", nodes)
+	}
+}
+
 // TestSceneOfAModelRun checks that the messages of a run of the model checker are shown, and lead to
 // the pending events that deliver them.
 func TestSceneOfAModelRun(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
+	"quorumlab/sim/render/rendertest"
 	"quorumlab/sim/trace"
 )
 
@@ -118,7 +119,7 @@ func TestLesson(t *testing.T) {
 	}
 	tree.GoTo(p)
 	planned := slices.IndexFunc(tree.Inbox(), func(i stepper.InboxItem) bool { return i.Kind == stepper.ItemPlanned })
-	if item := tree.Inbox()[planned]; render.English(item.Label) != "partition: N1 | N2" || item.NextStep != cut {
+	if item := tree.Inbox()[planned]; !rendertest.Says(item.Label, `^<stepper.inbox.planned Target=N1 \| N2>$`) || item.NextStep != cut {
 		t.Errorf("planned is %+v", item)
 	}
 	mustIntervene(t, tree, intervention)
@@ -329,7 +330,7 @@ func TestSearch(t *testing.T) {
 		}
 		return found
 	}
-	cuts := find("type:fault cut")
+	cuts := find("type:fault N1↔N2")
 	if len(cuts) != 1 || !tree.Row(cuts[0]).Text.Has("narrate.fault.cut") {
 		t.Errorf("cuts are steps %v", cuts)
 	}
@@ -433,7 +434,7 @@ func TestHealListsItsLinks(t *testing.T) {
 			heals = append(heals, render.English(row.Text))
 		}
 	}
-	if !slices.Equal(heals, []string{"healed: n1↔n2 n1↔n3", "healed: n1↔n2 n2↔n3"}) {
+	if !rendertest.Says(strings.Join(heals, "\n"), `\A<narrate.fault.heal Links=n1↔n2 n1↔n3>\n<narrate.fault.heal Links=n1↔n2 n2↔n3>\z`) {
 		t.Errorf("found %q", heals)
 	}
 }

@@ -59,6 +59,10 @@ func (n *Narrator) DescribeNode(w *sim.World, id protocols.NodeID) display.Node 
 	if !machine.Up {
 		return display.Node{Term: d.Term, HasLog: d.HasLog, Log: slices.DeleteFunc(d.Log, func(c display.Cell) bool { return c.Unsynced })}
 	}
+	hasSentRequest := func(c sim.Client) bool { return c.Next > 0 && len(c.Contacts) > 0 && c.Contacts[0] == id }
+	if d.ContactRole != "" && slices.ContainsFunc(w.Clients, hasSentRequest) {
+		d.Role = d.ContactRole
+	}
 	return d
 }
 

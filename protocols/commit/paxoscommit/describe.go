@@ -17,7 +17,7 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 	if len(n.Acceptors) > 0 {
 		d.Term = uint64(n.Acceptors[len(n.Acceptors)-1].Promised)
 		if len(n.Processes) == 0 && d.State.IsZero() {
-			d.Role = "acceptor"
+			d.Role, d.ContactRole = "acceptor", ""
 		}
 	}
 	for i := range n.Processes {

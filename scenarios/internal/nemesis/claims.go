@@ -120,6 +120,10 @@ func (s *sequence) checkClaims(i int, steps stepRange, isChecked bool) i18n.Mess
 		if found := s.find(&claims.Never[k], steps); found != nil {
 			return i18n.New("timeline.happened", "Event", claims.Never[k].Notation(run), "Found", found[0].describe())
 		}
+		// Protocols do not declare their timers, so only the whole run can show that a name is mistyped.
+		if name := claims.Never[k].Timer; isChecked && name != "" && name != spec.AnyName && !slices.Contains(s.timerNames, name) {
+			return i18n.New("timeline.unknown-timer", "Timer", name, "Names", i18n.List(s.timerNames...))
+		}
 	}
 	var failure i18n.Message
 	for _, check := range s.stateChecks[i] {

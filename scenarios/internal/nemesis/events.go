@@ -62,6 +62,8 @@ type eventRecorder struct {
 	// stepTimes[i] is the time of step i. Step 0 is the start of the run.
 	stepTimes []time.Duration
 	inFlight  []sentMessage
+	// timerNames holds the names of the timers that nodes have set so far.
+	timerNames []string
 }
 
 // newEventRecorder returns a recorder for the events that a run's timeline mentions.
@@ -163,6 +165,10 @@ func (r *eventRecorder) recordEffects(step *sim.Step) {
 			packets = slices.Delete(packets, i, i+1)
 			if r.isMentioned(spec.EventLose, name) {
 				r.inFlight = append(r.inFlight, sent)
+			}
+		case protocols.SetTimer:
+			if !slices.Contains(r.timerNames, e.Timer.Name) {
+				r.timerNames = append(r.timerNames, e.Timer.Name)
 			}
 		case protocols.Note:
 			r.add(spec.EventNote, string(e.Kind), eventFields{node: step.Node, note: &e})

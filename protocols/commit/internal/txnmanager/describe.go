@@ -66,8 +66,12 @@ func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.
 		}
 	}
 	// A coordinator without keys of its own remembers nothing of a transaction that it has aborted.
-	if s.Coordinates(last) || last == 0 && s.IDs.HasAllocated() && len(s.Store.Committed.Values) == 0 {
+	// After a crash it does not even know that it has begun one.
+	isEmpty := last == 0 && len(s.Store.Committed.Values) == 0
+	if s.Coordinates(last) || isEmpty && s.IDs.HasAllocated() {
 		d.Role = "coordinator"
+	} else if isEmpty {
+		d.ContactRole = "coordinator"
 	}
 	if decision != resource.Undecided {
 		d.State = display.Word(string(FinalState(decision)))

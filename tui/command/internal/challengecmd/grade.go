@@ -38,7 +38,7 @@ func newGrade(e *cli.Env) *cobra.Command {
 		Args: cli.MinArgs(1, "a folder, a file or a link"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asCSV {
-				if err := cli.RejectTogether(cmd, "csv", "both choose the format", "json"); err != nil {
+				if err := cli.RejectTogether(cmd, "csv", ": both choose the format", "json"); err != nil {
 					return err
 				}
 			}

@@ -105,8 +105,12 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 
 // printHiddenCount prints one line that counts, by status, the verdicts that only --verbose would
 // show. total is the number of all checks, whether shown or not. With --verbose it prints nothing.
-func (l *lab) printHiddenCount(verdicts []verdict.Verdict, total int) {
-	counts, hidden := map[verdict.Status]int{}, 0
+// omitted holds the featured verdicts that the caller has left out as well.
+func (l *lab) printHiddenCount(verdicts []verdict.Verdict, total int, omitted ...verdict.Verdict) {
+	counts, hidden := map[verdict.Status]int{}, len(omitted)
+	for _, v := range omitted {
+		counts[v.Status]++
+	}
 	for _, v := range verdicts {
 		if !v.IsFeatured() {
 			counts[v.Status]++

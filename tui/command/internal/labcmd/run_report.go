@@ -10,6 +10,8 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -34,7 +36,7 @@ const minListedWait = 100 * time.Millisecond
 // scenario's runs.
 func (l *lab) addRunOutputFlags(cmd *cobra.Command) {
 	l.AddLanguageFlag(cmd)
-	l.AddVerboseFlag(cmd, "every check, the protocol's routine events, the answers to a lesson's questions, and the measurements")
+	l.AddVerboseFlag(cmd, "every check, the protocol's routine events, the choices and answers of a lesson's questions, and the measurements")
 }
 
 // printReport prints the title of a scenario, followed by the events and verdicts of each of its
@@ -44,7 +46,52 @@ func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 	if scenario.Source != "" && l.Verbose {
 		fmt.Fprintln(l.Out, l.Paint.Faint(scenario.Source))
 	}
+	l.printLessonIntroduction(scenario, report)
 	l.printRuns(report, maxListedOperations)
+}
+
+// printLessonIntroduction prints what a reader must know before the narration of a lesson: the
+// introduction on which it builds, that it may not fit a changed run, and that it answers the
+// questions. It prints nothing for other scenarios.
+func (l *lab) printLessonIntroduction(scenario *spec.Scenario, report *runner.Report) {
+	var isLesson, isChanged, hasQuestion bool
+	for i := range report.Runs {
+		if result := &report.Runs[i]; result.Run.IsAnchored() {
+			isLesson = isLesson || slices.ContainsFunc(result.Events, func(e runner.Event) bool { return e.IsNarration() })
+			isChanged = isChanged || result.Run.IsTimelineWaived
+			hasQuestion = hasQuestion || slices.ContainsFunc(result.Events, func(e runner.Event) bool { return len(e.Choices) > 1 })
+		}
+	}
+	if isLesson && scenario.About != "" {
+		cli.PrintParagraph(l.Out, "", "", strings.Join(strings.Fields(scenario.About), " "))
+	}
+	if isLesson && isChanged {
+		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.run.lesson-changed")))
+	}
+	if hasQuestion {
+		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.run.lesson-answers")))
+	}
+}
+
+// followsNarration reports whether a run is a lesson that went as its narration says. The narration
+// then tells what matters.
+func followsNarration(result *runner.Result) bool {
+	return slices.ContainsFunc(result.Events, func(e runner.Event) bool { return e.IsNarration() }) &&
+		slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Timeline && v.Status == verdict.Holds })
+}
+
+// isOmittedFromLesson reports whether the verdict v on a run is left out although it is featured: the
+// run is a lesson that neither exercises the property nor is meant to.
+func (l *lab) isOmittedFromLesson(result *runner.Result, v verdict.Verdict) bool {
+	return !l.Verbose && v.IsFeatured() && v.Status == verdict.Vacuous && v.AsExpected && followsNarration(result)
+}
+
+// isAboutTradeoffs reports whether a run violates a property or has a target for availability. In
+// other lessons, a request that is refused by design must not be reported as lost availability.
+func isAboutTradeoffs(result *runner.Result) bool {
+	return slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Status == verdict.Violated || v.Property == property.Availability
+	})
 }
 
 // title returns a name in bold, followed by its description if there is one.
@@ -69,7 +116,7 @@ func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 		}
 		fmt.Fprintf(l.Out, "\n%s\n", l.title(result.Run.Name, result.Run.Title))
 		l.printEvents(events, result.CitedSteps())
-		l.printVerdicts(result.Verdicts)
+		l.printVerdicts(slices.DeleteFunc(slices.Clone(result.Verdicts), func(v verdict.Verdict) bool { return l.isOmittedFromLesson(result, v) }))
 		if result.Failure != nil {
 			cli.PrintStack(l.Out, result.Failure.Stack)
 		}
@@ -140,7 +187,7 @@ func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 		}
 		printRow(event.At, kind, event.Text)
 		for i, choice := range event.Choices {
-			if choice.Text != "" {
+			if choice.Text != "" && l.Verbose {
 				cli.PrintParagraph(l.Out, eventIndent, eventIndent+"   ", l.Text(i18n.New("timeline.choice", "Number", i+1, "Text", choice.Text)))
 			}
 		}
@@ -195,6 +242,9 @@ func (l *lab) printRemarks(result *runner.Result) {
 	if len(result.Unplayed) > 0 {
 		l.printParagraph(i18n.New("command.run.unplayed", "Entries", i18n.Clauses(result.Unplayed...)))
 	}
+	if !l.Verbose && followsNarration(result) && !isAboutTradeoffs(result) {
+		return
+	}
 	if tradeoffs := i18n.Clauses(result.Tradeoffs(0)...); l.Verbose || !tradeoffs.Has("check.tradeoff.nothing") {
 		l.printParagraph(i18n.New("command.run.gave-up", "Tradeoffs", tradeoffs))
 	}
@@ -219,6 +269,14 @@ func (l *lab) printSummary(report *runner.Report) {
 		return slices.ContainsFunc(report.Runs, func(r runner.Result) bool { return r.Run.Name == u.Run })
 	}
 	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), wasExecuted), true)
-	l.printHiddenCount(report.Verdicts, len(report.Verdicts))
+	var omitted []verdict.Verdict
+	for i := range report.Runs {
+		for _, v := range report.Runs[i].Verdicts {
+			if l.isOmittedFromLesson(&report.Runs[i], v) {
+				omitted = append(omitted, v)
+			}
+		}
+	}
+	l.printHiddenCount(report.Verdicts, len(report.Verdicts), omitted...)
 	l.printOutcome(report.Verdicts)
 }
