@@ -19,6 +19,8 @@ type home struct {
 	Protocols []string
 	// Sizes lists the numbers of nodes that the playground offers.
 	Sizes []int
+	// SimulatorBytes is the size of the file simulator.js, by which the page measures its download.
+	SimulatorBytes int
 	// Content maps the code of each language to the texts in that language.
 	Content map[string]*homeContent
 }
@@ -52,11 +54,13 @@ func Files(lab *scenarios.Lab, program, runtime []byte) (map[string][]byte, erro
 		}
 		h.Content[lang] = content
 	}
+	simulator := simulatorScript(program, runtime)
+	h.SimulatorBytes = len(simulator)
 	var index bytes.Buffer
 	if err := stagePage(pageData{Home: h}).Write(&index); err != nil {
 		return nil, err
 	}
-	return map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulatorScript(program, runtime)}, nil
+	return map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator}, nil
 }
 
 // newHomeContent returns the texts and the run of the home page in the language with the given code.

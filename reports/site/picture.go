@@ -17,6 +17,8 @@ import (
 type Picture struct {
 	// Step is the step that the picture shows.
 	Step int
+	// Time is the virtual time of the step in milliseconds. It is set only in the playground.
+	Time int64 `json:",omitempty"`
 	// Nodes lists the nodes in the order of their IDs. It is empty for a model without nodes.
 	Nodes []Node
 	// Clients lists the clients.
@@ -69,6 +71,8 @@ type Node struct {
 	Removed []Cell
 	// Facts holds a few further values of the node, such as "x = A".
 	Facts []string
+	// Countdown says when the node's election timer expires. It is nil if the picture shows no such timer.
+	Countdown *Countdown `json:",omitempty"`
 }
 
 // Cell is one entry of a node's log in the web page's picture.
@@ -119,6 +123,8 @@ type Message struct {
 	IsRoutine bool
 	// Progress is the share of its time in flight that the message has behind it, from 0 to 1.
 	Progress float64
+	// EndStep is the step in which the message arrives or is lost, or 0 if that is not known.
+	EndStep int
 	// WillBeLost is true if the message never arrives.
 	WillBeLost bool
 	// Outcome is "arrived" or "lost" if that has happened in this step, and otherwise "".
@@ -191,8 +197,9 @@ func (b *viewBuilder) startedNodes(scene *stepper.Scene) []stepper.SceneNode {
 // logLegend returns the legend for the logs of the current protocol. The catalogue has Raft's words, and
 // other words for the protocols that need them.
 func (b *viewBuilder) logLegend() LogLegend {
+	protocol, _, _ := strings.Cut(b.controller.Tree.World().Setup().Protocol.Name, " ") // The name may go on "with applications".
 	word := func(id string) string {
-		return b.render(i18n.Lookup(id+"."+b.controller.Tree.World().Setup().Protocol.Name, b.render(i18n.New(id))))
+		return b.render(i18n.Lookup(id+"."+protocol, b.render(i18n.New(id))))
 	}
 	return LogLegend{word("page.log.committed"), word("page.log.uncommitted"), word("page.log.term")}
 }
@@ -234,7 +241,10 @@ const nameEndings = " :,：，"
 // message converts a message of a scene to the web page's form.
 func (b *viewBuilder) message(m *stepper.SceneMessage, scene *stepper.Scene, isRoutine bool) Message {
 	label := b.render(m.Label)
-	message := Message{ID: m.ID, From: endpointKey(m.From), To: endpointKey(m.To), Label: label, Name: label, IsRoutine: isRoutine, WillBeLost: m.Lost}
+	message := Message{
+		ID: m.ID, From: endpointKey(m.From), To: endpointKey(m.To), Label: label, Name: label,
+		IsRoutine: isRoutine, EndStep: m.EndStep, WillBeLost: m.Lost,
+	}
 	if end := strings.IndexAny(label, nameEndings); end > 0 {
 		message.Name, message.Detail = label[:end], strings.TrimLeft(label[end:], nameEndings)
 	}

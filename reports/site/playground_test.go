@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios/stepper"
@@ -97,5 +98,33 @@ func TestActions(t *testing.T) {
 	down := actions(stepper.Command{Node: 1})
 	if down[stepper.Crash].Name != "" || down[stepper.HealLinks].Name != "" || down[stepper.Restart].Node != 1 {
 		t.Errorf("a node that is down offers %+v", down)
+	}
+}
+
+// TestCountdown crashes Raft's leader, and checks that the next election starts when a countdown has
+// said that it would.
+func TestCountdown(t *testing.T) {
+	s := newSession(t)
+	v := playUntil(t, s, mustSend(t, s, openRequest(playground("raft", 3))), isIdle)
+	leader := slices.IndexFunc(v.Picture.Nodes, func(n site.Node) bool { return n.Leads })
+	v = mustSend(t, s, request(stepper.Command{Name: stepper.Crash, Node: protocols.NodeID(leader + 1)}))
+	var before site.Picture
+	v = playUntil(t, s, v, func(next *site.View) bool {
+		if next.Picture.Time > v.Picture.Time+200 { // No message is in flight for so long.
+			return true
+		}
+		before = next.Picture
+		return false
+	})
+	wasAnnounced := false
+	for i, node := range before.Nodes {
+		c := node.Countdown
+		if (c == nil) != (i == leader) {
+			t.Fatalf("%s has the countdown %+v", node.Name, c)
+		}
+		wasAnnounced = wasAnnounced || c != nil && c.Earliest == v.Picture.Time && c.Latest == v.Picture.Time
+	}
+	if !wasAnnounced {
+		t.Errorf("no countdown has announced the timeout at %s: %s", v.Time, v.Event)
 	}
 }

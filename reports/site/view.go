@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -137,7 +138,7 @@ func (b *viewBuilder) view() *View {
 		Branches: b.menu(c.BranchMenu()), Notice: b.render(c.Notice),
 		StepCount: t.StepCount(), Time: stepper.FormatTime(branch.Time(step)), Stops: branch.KeySteps(),
 		ShowsRoutine: b.playback.showsRoutine, CanPreventFault: c.CanPreventFault(),
-		Event: b.render(c.Scene().Event), LastStep: b.render(t.DescribeLastStep()),
+		Event: b.render(b.event()), LastStep: b.render(t.DescribeLastStep()),
 		Violations: b.renderAll(c.NewViolations()), Narration: b.narration(),
 		GivenUp: b.render(givenUp), Suggestions: b.menu(suggestions), IsFinished: t.IsFinished(),
 	}
@@ -151,6 +152,9 @@ func (b *viewBuilder) view() *View {
 		v.StopsPlayback = v.StopsPlayback || v.IsIdle
 	}
 	v.Picture = b.picture(c.Scene(), v.Narration.IsAtStop || v.Violations != nil)
+	if b.playground.Protocol != "" {
+		b.addCountdowns(&v.Picture)
+	}
 	if b.detail != noDetails {
 		v.Details = b.details()
 	}
@@ -166,6 +170,33 @@ func (b *viewBuilder) view() *View {
 	}
 	return v
 }
+
+// event says what happened in the step being viewed. For an fsync or a timer, which the picture does not
+// show, it says what the event means, and names the message that the node sends as a result.
+func (b *viewBuilder) event() i18n.Message {
+	t, scene := b.controller.Tree, b.controller.Scene()
+	if scene.Step == 0 || len(scene.Nodes) == 0 {
+		return scene.Event
+	}
+	step, event := t.LastStep(), scene.Event
+	switch e := step.Event.(type) {
+	case protocols.Persisted:
+		event = i18n.New("page.event.saved", "Node", scene.Nodes[step.Node-1].Name)
+	case protocols.TimerFired:
+		if slices.Contains(explainedTimers, e.Timer.Name) {
+			event = i18n.New("page.event.timer."+e.Timer.Name, "Node", scene.Nodes[step.Node-1].Name)
+		}
+	default:
+		return event
+	}
+	if at := slices.IndexFunc(scene.Messages, func(m stepper.SceneMessage) bool { return m.SentStep == scene.Step }); at >= 0 {
+		return i18n.New("page.event.sends", "Event", event, "Label", scene.Messages[at].Label)
+	}
+	return event
+}
+
+// explainedTimers lists the timers whose expiry has a sentence of its own in the web page's caption.
+var explainedTimers = []string{electionTimer, "heartbeat", "tick", "notification", "finalize", "sessions"}
 
 // link returns the Link to the run and step being viewed.
 func (b *viewBuilder) link() Link {

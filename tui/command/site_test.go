@@ -30,6 +30,7 @@ func TestSiteInABrowser(t *testing.T) {
 	b.part("playground", func() { worksAsPlayground(b) })
 	b.part("frame rate", func() { holdsFrameRate(b) })
 	b.part("sizes", func() { fitsAllScreens(b) })
+	b.part("order of messages", func() { drawsMessagesInOrder(b) })
 	b.part("reduced motion", func() { honoursReducedMotion(b) })
 	b.part("same as native", func() { agreesWithNativeCode(b) })
 	b.part("links", func() { followsLinks(b, page) })
@@ -110,6 +111,7 @@ func showsPictureBeforeSimulator(b *browser, folder string) {
 	b.keep("home")
 	b.click("#start")
 	b.shows("#notice", `<page.loading>`)
+	b.shows("#notice", `<page.loading.download>`)
 	close(released)
 	b.waitFor(`document.body.dataset.page === "stage"`)
 }
@@ -283,6 +285,25 @@ func fitsAllScreens(b *browser) {
 		b.goTo("protocol=raft&seed=1&step=200&nodes=" + nodes)
 		await[any](b, `for (const command of ["write", "advance"]) await send({ do: command });`)
 		check("playground-" + nodes)
+	}
+}
+
+// drawsMessagesInOrder checks that the messages with which Zab's leader synchronizes a follower are named
+// and numbered, and that none is drawn ahead of one that arrives earlier.
+func drawsMessagesInOrder(b *browser) {
+	b.goTo("scenario=zab-trunc&seed=1")
+	await[any](b, `while (!view.Picture.Messages.some((m) => m.Name === "TRUNC") && !view.IsFinished) await send({ do: "next" });`)
+	for _, size := range [][2]int{{390, 844}, {1366, 768}} {
+		b.screen(size[0], size[1], false, "screen")
+		got := await[string](b, `
+			await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+			const chips = [...document.querySelectorAll(".message:has(b)")], receiver = layout.boxes.get(chips[0].message.To);
+			const centre = (e) => { const box = e.getBoundingClientRect(); return { x: Math.round(box.x + box.width / 2), y: Math.round(box.y + box.height / 2) }; };
+			chips.sort((a, b) => Math.abs(centre(a).x - receiver.x) - Math.abs(centre(b).x - receiver.x) || centre(a).y - centre(b).y);
+			return chips.map((e) => e.querySelector("b").textContent + " " + e.message.Name).join(", ");`)
+		if got != "1 TRUNC, 2 PROPOSAL, 3 NEWLEADER" {
+			b.t.Errorf("on a screen of %v, the messages are %q", size, got)
+		}
 	}
 }
 

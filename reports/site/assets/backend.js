@@ -27,13 +27,38 @@ function serveRequests() {
 // simulatorStarted is the result of startSimulator, once that has been called.
 let simulatorStarted;
 
+// loadingProgress shows how far the simulator has started. It is part of the notice while a run opens.
+const loadingProgress = element("div", { id: "loading" }, element("progress", { max: 1, "aria-labelledby": "loading-text" }), element("p", { id: "loading-text" }));
+
+// showProgress shows what is being done to open a run, and the share of all the work that is done.
+function showProgress(text, share) {
+  loadingProgress.firstChild.value = share;
+  loadingProgress.lastChild.textContent = text;
+}
+
+// downloadSimulator downloads the file simulator.js, shows the progress, and returns a URL of the copy.
+async function downloadSimulator() {
+  const response = await fetch("simulator.js").catch(() => {}), total = pageData.Home.SimulatorBytes;
+  if (!response?.ok) throw new Error(label("page.no-simulator"));
+  const chunks = [], reader = response.body.getReader(), megabytes = (bytes) => (bytes / 1e6).toFixed(1);
+  for (let chunk, bytes = 0; !(chunk = await reader.read()).done;) {
+    chunks.push(chunk.value);
+    bytes += chunk.value.length;
+    showProgress(`${label("page.loading.download")} (${megabytes(bytes)} / ${megabytes(total)} MB)`, 0.05 + 0.55 * bytes / total);
+  }
+  return URL.createObjectURL(new Blob(chunks, { type: "text/javascript" }));
+}
+
 // startSimulator loads and starts the simulator. It returns a function that sends it a request in
 // JSON and returns the response. A page that is opened from disk may load nothing but scripts, so the
 // program arrives as a script, which defines the constant `simulator`.
 async function startSimulator() {
+  showProgress(label("page.loading.download"), 0.05);
+  const src = location.protocol === "file:" ? "simulator.js" : await downloadSimulator();
   await new Promise((resolve, reject) => document.head.append(element("script", {
-    src: "simulator.js", onload: resolve, onerror: () => reject(new Error(label("page.no-simulator"))),
+    src, onload: resolve, onerror: () => reject(new Error(label("page.no-simulator"))),
   })));
+  showProgress(label("page.loading.compile"), 0.6);
   const worker = new Worker(URL.createObjectURL(new Blob([simulator.runtime, `;(${serveRequests})()`], { type: "text/javascript" })));
   const waiting = [];
   worker.onmessage = (e) => waiting.shift()(parseJSON(e.data));
@@ -43,6 +68,7 @@ async function startSimulator() {
     return response;
   };
   await call(simulator.program);
+  showProgress(label("page.loading.run"), 0.85);
   await call(JSON.stringify({ do: "language", link: { lang } }));
   document.body.dataset.simulator = "ready";
   return call;

@@ -50,11 +50,17 @@ measuringContext.font = "600 100px system-ui, sans-serif";
 // textWidth returns the width of a line of bold text, in multiples of the font size.
 const textWidth = (text) => measuringContext.measureText(text).width / 100;
 
+// shortened returns text, with an ellipsis for its end if it is wider than width times the font size.
+function shortened(text, width) {
+  while (text.length > 2 && textWidth(text) > width) text = text.slice(0, -2) + "…";
+  return text;
+}
+
 // fittedLine returns a line of text with the given font size, or with a smaller one if the line would be
 // wider than width. Both are in multiples of the parent's font size. A text that would become too small to
 // read is shortened instead.
 function fittedLine(kind, text, size, width) {
-  while (text.length > 2 && 0.68 * size * textWidth(text) > width) text = text.slice(0, -2) + "…";
+  text = shortened(text, width / (0.68 * size));
   return text && element("span", { class: kind, style: `font-size:${Math.min(size, width / textWidth(text))}em` }, text);
 }
 

@@ -49,16 +49,16 @@ function layOut(picture, width, height, facts) {
 
   const isNarrow = width < 520;
   const card = { w: clamp(0.8 * facts.width + 1, isNarrow ? 6.2 : 7.4, 11), h: (isNarrow ? 4.15 : 4.5) + 1.15 * facts.count };
-  const client = { w: isNarrow ? 6 : 7.4, h: 2.7 };
+  const client = { w: isNarrow ? 7 : 7.4, h: isNarrow ? 3.5 : 2.7 };
   const area = ring.length * card.w * card.h + clients.length * client.w * client.h;
-  const fontSize = clamp(Math.sqrt(0.18 * width * ringHeight / area), minFontSize, Math.max(minFontSize, Math.min(ringHeight / 19, width / (isNarrow ? 28 : 38))));
+  const fontSize = clamp(Math.sqrt((isNarrow ? 0.22 : 0.18) * width * ringHeight / area), minFontSize, Math.max(minFontSize, Math.min(ringHeight / 19, width / (isNarrow ? 28 : 38))));
   const scaled = (size) => ({ w: size.w * fontSize, h: size.h * fontSize });
 
   // Clients fit into the corners around three nodes. They need room beside a larger ring, or below a pair.
   const sideMargin = ring.length > 3 && !isNarrow ? 2.5 * fontSize : 0;
   placeRing(boxes, ring, scaled(card), width, clients.length && ring.length <= 2 ? 0.62 * ringHeight : ringHeight, sideMargin);
   for (const c of clients) placeClient(boxes, c, scaled(client), ring, width, ringHeight);
-  return { width, height, fontSize, factLines: facts.count, boxes, ring: ring.map((n) => n.Key) };
+  return { width, height, isNarrow, fontSize, factLines: facts.count, boxes, ring: ring.map((n) => n.Key) };
 }
 
 // placeTiles puts small boxes in rows at the bottom of the area, and returns the height that they take.
@@ -111,23 +111,23 @@ function placeClient(boxes, client, size, ring, width, height) {
   }));
 }
 
-// placeMessage returns the box for a message of the given size. It lies as near as possible to the
-// given fraction of the way between the boxes from and to, and avoids the boxes in taken. It is never
-// further along than maxFraction.
-function placeMessage(layout, from, to, fraction, maxFraction, size, taken) {
+// placeOnLink returns a box of the given size for the messages of a link. It lies as near as possible to
+// the given fraction of the way between the boxes from and to, and avoids the boxes in taken. It is never
+// further along than maxFraction. If isTwoWay is true, it keeps right, to leave room for oncoming messages.
+function placeOnLink(layout, { from, to, fraction, maxFraction, isTwoWay }, size, taken) {
   const start = edgeOf(from, to, 0), end = edgeOf(to, from, 0), length = distance(from, to) || 1;
   const right = { x: (from.y - to.y) / length, y: (to.x - from.x) / length }, candidates = [];
   const lane = (Math.abs(right.x) * size.w + Math.abs(right.y) * size.h) / 2 + 2;
-  for (const side of [0, 1, -1, 2, -2, 3]) for (const shift of [0, 0.1, -0.1, 0.2, -0.2, 0.3, -0.3, 0.45]) {
+  for (const side of [0, 1, -1, 1.5, -1.5, 2, -2, 3, -3]) for (const shift of [0, 0.1, -0.1, 0.2, -0.2, 0.3, -0.3, 0.45, -0.45]) {
     const point = pointBetween(start, end, clamp(fraction + shift, 0.05, maxFraction));
     candidates.push({
       x: clamp(point.x + right.x * side * lane, size.w / 2, layout.width - size.w / 2),
       y: clamp(point.y + right.y * side * lane, size.h / 2, layout.height - size.h / 2),
-      ...size, detour: Math.abs(shift) + 0.3 * Math.abs(side),
+      ...size, detour: Math.abs(shift) + 0.3 * Math.abs(side - (isTwoWay ? 1 : 0)),
     });
   }
   const covered = (box, gap) => sum(taken, (other) => overlap(box, other, gap)) / (size.w * size.h);
-  const best = cheapest(candidates, (box) => 12 * covered(box, 3) + box.detour);
+  const best = cheapest(candidates, (box) => 6 * covered(box, 3) + (covered(box, 0) > 0 ? 1 : 0) + box.detour);
   return { ...best, covered: covered(best, 0) };
 }
 

@@ -32,7 +32,7 @@ function drawLogs(before) {
   // These widths are in multiples of the font size, which shrinks a little to make room for long logs.
   const nameWidth = Math.max(0, ...nodes.map((n) => textWidth(n.Name))) + 0.7;
   const cellWidth = clamp(Math.max(0, ...cells.map((c) => textWidth(c.Text))) * 0.8 + (isCompact ? 1.8 : 1), 3.4, 6.4);
-  const factsWidth = hasFacts ? Math.min(10, 0.85 * Math.max(0, ...logs.map((n) => textWidth(n.Facts.join(" · "))))) : 0;
+  const factsWidth = hasFacts ? Math.min(12, 0.95 * Math.max(0, ...logs.map((n) => textWidth(n.Facts.join(" · "))))) : 0;
   const wanted = nameWidth + factsWidth + 1.5 + cellWidth * new Set(cells.map((c) => c.Index)).size;
   const fontSize = Math.max(minFontSize, clamp(width / wanted, rowHeight / 3.7, rowHeight / 2.7)), rowWidth = width / fontSize - nameWidth - 1.2;
   const columns = visibleColumns(nodes, Math.max(2, Math.floor((rowWidth - factsWidth) / cellWidth)));
@@ -76,11 +76,11 @@ function groupLegend(width) {
 function rowFacts(facts, width, lineCount) {
   const lines = [];
   for (const fact of facts) {
-    if (lines.length && 0.8 * textWidth(`${lines.at(-1)} · ${fact}`) <= width) lines[lines.length - 1] += " · " + fact;
+    if (lines.length && 0.95 * textWidth(`${lines.at(-1)} · ${fact}`) <= width) lines[lines.length - 1] += " · " + fact;
     else lines.push(fact);
   }
   const shown = lines.slice(0, lineCount).map((line, i) => i === lineCount - 1 && lines.length > lineCount ? line + " …" : line);
-  return element("div", { class: "facts", title: facts.join("\n") }, ...shown.map((line) => fittedLine("", line, 0.85, width)));
+  return element("div", { class: "facts", title: facts.join("\n") }, ...shown.map((line) => fittedLine("", line, 1, width)));
 }
 
 // visibleColumns returns the indexes of count columns: the last ones that hold a cell, followed by

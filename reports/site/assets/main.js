@@ -140,6 +140,7 @@ function openAddress() {
     if (isInterrupted()) return;
     if (Object.keys(link).every((name) => name === "lang") && (link.lang ?? "") === lang) return showHome();
     showNotice(label("page.loading"), "");
+    byId("notice").querySelector("p").replaceWith(loadingProgress);
     await showView(await request({ do: "open", link }));
     if (view.Link.protocol && currentStep() === 0 && !reducedMotion.matches && !isInterrupted()) play();
   });

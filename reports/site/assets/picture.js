@@ -19,7 +19,7 @@ function resetPicture() {
   picture = layoutKey = undefined;
   factRoom = { count: 0, width: 0 };
   tileColours.clear();
-  for (const id of ["cards", "messages", "links", "logs"]) byId(id).replaceChildren();
+  for (const id of ["cards", "countdowns", "messages", "links", "logs"]) byId(id).replaceChildren();
 }
 
 // updateLayout divides the picture's area between the network and the logs, and lays out the network.
@@ -54,7 +54,7 @@ function drawPicture(next) {
 async function animatePicture(next, duration) {
   updateLayout(next);
   const hasArrivals = moveMessages(placeMessages(next), 0.55 * duration);
-  if (hasArrivals) await sleep(0.55 * duration);
+  if (runDownCountdowns(next, 0.55 * duration) || hasArrivals) await sleep(0.55 * duration);
   updateLayout(next); // The window may have been resized meanwhile.
   drawState(next, true);
   const hasDepartures = drawMessages(placeMessages(next), 0.45 * duration);
@@ -66,6 +66,7 @@ function drawState(next, isAnimated) {
   const before = isAnimated ? picture : undefined;
   picture = next;
   drawCards(before);
+  drawCountdowns();
   drawLinks();
   drawLogs(before);
   byId("variables").replaceChildren(...picture.Variables.map(([name, value]) => element("tr", {}, element("th", { scope: "row" }, name), element("td", {}, value))));
@@ -118,10 +119,13 @@ function nodeLines(node, box) {
 }
 
 // clientLines returns the content of a client's card: its name, and its latest request with the outcome.
+// On a narrow screen, where a smaller font would be too small to read, the request may take two lines.
 function clientLines(client, box) {
   const width = box.w / layout.fontSize - 0.9;
   const state = 0.7 * textWidth(client.State) > width ? client.State.replace(/(: |：).*/, "") : client.State; // The tooltip has the reason.
-  return [fittedLine("name", client.Name, 0.95, width), fittedLine("state", state || label("page.client"), 0.82, width)];
+  const halves = layout.isNarrow && 0.82 * textWidth(state) > width && (state.match(/(.+) (→ .+)/) ?? state.match(/(.+,) (.+)/));
+  const lines = halves ? halves.slice(1) : [state || label("page.client")];
+  return [fittedLine("name", client.Name, 0.95, width), ...lines.map((line) => fittedLine("state", line, 0.82, width))];
 }
 
 const lineBetween = (a, b, kind, more) => element(":line", { x1: a.x, y1: a.y, x2: b.x, y2: b.y, class: kind, ...more });

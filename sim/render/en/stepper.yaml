@@ -120,8 +120,8 @@ stepper.partition.minority: "minority with {{.Node}}"
 stepper.partition.leader: "isolate the leader{{if .Node}} {{.Node}}{{end}}"
 stepper.partition.isolate: "isolate {{.Node}}"
 stepper.partition.one-way: "one way, from {{.From}} to {{.To}}"
-stepper.partition.ring: "ring"
-stepper.partition.bridge: "bridge over {{.Node}}"
+stepper.partition.ring: "ring: each node reaches only its two neighbours"
+stepper.partition.bridge: "bridge: two halves, connected only through {{.Node}}"
 
 # Work in progress, and the results of commands
 stepper.activity.executing: "executing {{.Name}}"

@@ -116,8 +116,8 @@ stepper.partition.minority: "包含 {{.Node}} 的少数派"
 stepper.partition.leader: "隔离领导者{{if .Node}} {{.Node}}{{end}}"
 stepper.partition.isolate: "隔离 {{.Node}}"
 stepper.partition.one-way: "单向切断 {{.From}} 到 {{.To}}"
-stepper.partition.ring: "环形"
-stepper.partition.bridge: "以 {{.Node}} 为桥"
+stepper.partition.ring: "环形：每个节点只与相邻的两个节点连通"
+stepper.partition.bridge: "桥接：分成两半，仅通过 {{.Node}} 相连"
 
 # Work in progress, and the results of commands
 stepper.activity.executing: "正在执行 {{.Name}}"
