@@ -240,7 +240,7 @@ func TestKeysLook(t *testing.T) {
 	s.says(`\[1\] <terminal.panel.node-inbox Node=N1>`)
 	s.press("2", "enter")
 	s.says(`═ \[3\] <terminal.panel.inspector>`)
-	s.press("?", "partition")
+	s.press("?", s.render(i18n.New("keys.help.heal")))
 	s.says(`<keys.help.heal>`)
 	s.press("esc", "]", "]", "[")
 	if playbackSpeeds[s.speedIndex] != 10 {
