@@ -59,7 +59,7 @@ func (m *Model) diagramLines(b box) []string {
 	if m.isSimple { // Step numbers make way for the labels.
 		l.numberWidth = 0
 		if b.width < minFivePanelWidth {
-			const minLaneWidth, lanesWidth = 5, 36
+			const minLaneWidth, lanesWidth = 5, 40
 			l.laneWidth = min(l.laneWidth, max(minLaneWidth, min(widestName(t.NodeNames())+1, lanesWidth/(l.nodeLanes+1))))
 		}
 	}

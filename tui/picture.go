@@ -145,7 +145,7 @@ func (g *logGrid) indexLine(s *stepper.Scene) string {
 // nodeHeadings returns the beginning of each node's line, with its name, its role and its term. All
 // have the same width.
 func (m *Model) nodeHeadings(nodes []stepper.SceneNode) []string {
-	const maxFieldWidth = 18
+	const maxFieldWidth = 24
 	fields := make([][3]string, len(nodes))
 	var widths [3]int
 	for i := range nodes {
@@ -266,7 +266,7 @@ func (m *Model) pictureLegend(s *stepper.Scene) string {
 	}
 	add(isPaxos, "@", i18n.New("terminal.picture.ballot"))
 	add(!isPaxos && slices.ContainsFunc(cells, func(c display.Cell) bool { return c.Term != 0 && !isZxid(c) }), "@", display.Word("term"))
-	add(isPaxos, glyphCommitted, i18n.New("terminal.picture.chosen"))
+	add(isPaxos, glyphCommitted, i18n.New("terminal.picture.learned"))
 	add(!isPaxos && len(cells) > 0, glyphCommitted, i18n.New("terminal.picture.committed"))
 	add(slices.ContainsFunc(cells, func(c display.Cell) bool { return c.Unsynced }), glyphUnsynced, i18n.New("terminal.picture.unsynced"))
 	add(len(removed) > 0, glyphRemoved, i18n.New("terminal.picture.removed"))

@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
 )
 
 // nodeName returns the name that the scenario gives a node, or a default name.
@@ -43,9 +44,14 @@ func describeSlot(term, slot uint64) i18n.Message {
 }
 
 // describeValue returns a phrase for a value that a node proposed or delivered: the client request
-// that it represents, or else the value in Go syntax.
+// that it represents, with what that writes, or else the value in Go syntax.
 func (s *Set) describeValue(value any) i18n.Message {
 	if q := requestOf(value); q.client != 0 {
+		if carrier, ok := value.(protocols.CommandCarrier); ok {
+			if c, ok := carrier.ClientCommand().(kv.Command); ok && (c.Op == kv.Put || c.Op == kv.CAS) {
+				return i18n.New("invariant.write-request", "Client", s.clientName(q.client), "Request", q.number, "Write", c.Key+"="+c.Value)
+			}
+		}
 		return i18n.New("invariant.request", "Client", s.clientName(q.client), "Request", q.number)
 	}
 	return i18n.Plain(formatValue(value))

@@ -38,6 +38,20 @@ type Abbreviator interface {
 	Abbreviate() string
 }
 
+// TermNamer is a node that has its own word for the number in the Term field of some notes.
+type TermNamer interface {
+	// TermName returns a word such as "epoch", or "" if the node has no word for this kind of note.
+	// TermName is called on the nil node in Protocol.Types, and must not use its receiver.
+	TermName(kind protocols.NoteKind) string
+}
+
+// ValueAbbreviator is an application that encodes several fields in the values that it stores.
+type ValueAbbreviator interface {
+	// AbbreviateValue returns one word for a stored value, or "" if the value is not in the application's
+	// encoding. AbbreviateValue is called on the nil node in Protocol.Types, and must not use its receiver.
+	AbbreviateValue(value string, f Formatter) string
+}
+
 // Routine is a message that may be sent only to show that its sender is alive, such as a heartbeat.
 // Pictures hide such messages unless they change something.
 type Routine interface {
@@ -59,6 +73,8 @@ type Formatter struct {
 	// Command returns the short form of a client's command, such as "x=A" for a write. It also
 	// accepts a log entry that is a protocols.CommandCarrier, and returns NoOp for nil.
 	Command func(protocols.Command) string
+	// Value returns the short form of a stored value; see ValueAbbreviator.
+	Value func(string) string
 }
 
 // Node is what a picture shows of one node.

@@ -1,6 +1,9 @@
 package quorumstore
 
 import (
+	"fmt"
+	"time"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
@@ -8,8 +11,8 @@ import (
 
 // This file says what a picture of a run shows of the quorum store.
 
-// DescribeNode returns the node's role and the hints that it holds for other nodes. It implements
-// display.Describer.
+// DescribeNode returns the node's role, the hints that it holds for other nodes, and the timestamp of
+// its value if it has only one key. It implements display.Describer.
 func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node {
 	d := display.Node{Role: "replica"}
 	if len(n.Operations) > 0 {
@@ -19,7 +22,33 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 		hints := display.List(n.Hints, func(h Hint) string { return h.Key + "=" + valuesText(h.Versions) + "→" + f.NodeName(h.Owner) })
 		d.Facts = append(d.Facts, display.Fact{Name: display.Word("hints"), Value: i18n.Plain(hints)})
 	}
+	if len(n.Cells) == 1 {
+		if stamp := timestampText(n.Cells[sortedKeys(n.Cells)[0]].Versions); stamp != "" {
+			d.Facts = append(d.Facts, display.Fact{Name: display.Word("timestamp"), Value: i18n.Plain(stamp)})
+		}
+	}
 	return d
+}
+
+// timestampText returns the highest timestamp of the versions, or "" if they have none. A timestamp
+// that is too large for a logical clock is the reading of a real one, and is shown as a time.
+func timestampText(versions []Version) string {
+	switch stamp := time.Duration(maxTimestamp(versions)); {
+	case stamp == 0:
+		return ""
+	case stamp < time.Millisecond:
+		return fmt.Sprint(int64(stamp))
+	default:
+		return fmt.Sprint(stamp.Truncate(time.Millisecond))
+	}
+}
+
+// withTimestamp adds the timestamp of the versions that a message carries, if any, to its label.
+func withTimestamp(label string, versions []Version) i18n.Message {
+	if stamp := timestampText(versions); stamp != "" {
+		return i18n.New("display.quorumstore.timestamp", "Label", label, "Timestamp", stamp)
+	}
+	return i18n.Plain(label)
 }
 
 // valuesText returns the values of concurrent versions, or a dash if there is no value.
@@ -36,12 +65,12 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 	case Fetch:
 		return i18n.Plain("Fetch " + m.Key)
 	case FetchReply:
-		return i18n.Plain("FetchReply " + valuesText(m.Versions))
+		return withTimestamp("FetchReply "+valuesText(m.Versions), m.Versions)
 	case Store:
 		if m.HintFor != 0 {
 			return i18n.New("display.quorumstore.hint", "Key", m.Key, "Value", valuesText(m.Versions), "Node", f.NodeName(m.HintFor))
 		}
-		return i18n.Plain("Store " + m.Key + "=" + valuesText(m.Versions))
+		return withTimestamp("Store "+m.Key+"="+valuesText(m.Versions), m.Versions)
 	case StoreReply:
 		return i18n.New("display.quorumstore.stored", "Key", m.Key)
 	case Digest:

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // DescribeNode returns what a picture shows of the bank: its balances, its reservations, and the
@@ -83,3 +85,75 @@ func postingsFact(name string, postings []Posting) display.Fact {
 
 // postingLabel returns a posting's account and amount, such as "shelf-20".
 func postingLabel(p Posting) string { return fmt.Sprintf("%s%+d", p.Account, p.Amount) }
+
+// DescribeNode returns what a picture shows of a client of a lock: whether it believes that it holds
+// the lock, its fencing token, and with ZooKeeper its own znode and the one that it waits for.
+func (c *LockClient) DescribeNode(display.DiskLog, display.Formatter) (d display.Node) {
+	addFact := func(name, value string) {
+		d.Facts = append(d.Facts, display.Fact{Name: display.Word(name), Value: i18n.Plain(value)})
+	}
+	if c.HasLock {
+		d.Role = "holds the lock"
+	}
+	if l, ok := c.Lock.(*ZnodeLock); ok && l.OwnPath != "" {
+		addFact("znode", tree.ShortName(l.OwnPath))
+		if l.WatchedPath != "" && l.WatchedPath != l.OwnPath {
+			d.Role = "waiting"
+			addFact("watches", tree.ShortName(l.WatchedPath))
+		}
+	}
+	if c.HasLock && c.Token != 0 {
+		addFact("token", fmt.Sprint(c.Token))
+	}
+	return d
+}
+
+// DescribeMessage returns the zero Message, for the same reason as Bank.DescribeMessage.
+func (*LockClient) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
+	return i18n.Message{}
+}
+
+// AbbreviateValue returns the holder of a lease, or "free". It implements display.ValueAbbreviator.
+func (*LockClient) AbbreviateValue(value string, f display.Formatter) string {
+	var owner protocols.NodeID
+	var token, heartbeats uint64
+	switch _, err := fmt.Sscan(value, &owner, &token, &heartbeats); {
+	case err != nil:
+		return ""
+	case owner == 0:
+		return "free"
+	}
+	return f.NodeName(owner)
+}
+
+// AbbreviateValue returns the worker that a job's Row names, or else "idle", and the due time of the
+// run, as in "ann@5s". It implements display.ValueAbbreviator.
+func (*Worker) AbbreviateValue(value string, f display.Formatter) string {
+	row, err := ParseRow(value)
+	if err != nil || value == "" {
+		return ""
+	}
+	if id, err := strconv.ParseUint(row.Worker, 10, 16); err == nil {
+		return f.NodeName(protocols.NodeID(id)) + "@" + row.Running.String()
+	}
+	return "idle@" + row.Instant.String()
+}
+
+// TermName returns "token" for the note about a refused Write. It implements display.TermNamer.
+func (*Resource) TermName(kind protocols.NoteKind) string {
+	if kind == TokenRejected {
+		return "token"
+	}
+	return ""
+}
+
+// addDisplayTypes adds to a protocol's types those of an application that the narration of a run
+// looks for there.
+func addDisplayTypes(protocol, application protocols.Types) {
+	for _, name := range slices.Sorted(maps.Keys(application)) {
+		switch value := application[name]; value.(type) {
+		case display.ValueAbbreviator, display.TermNamer:
+			protocol[name] = value
+		}
+	}
+}

@@ -90,6 +90,7 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 		}
 		p.Lab.Invariants = append(p.Lab.Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
 		p.Lab.OtherNotes, p.Lab.SummaryFields = append(p.Lab.OtherNotes, r.Notes...), append(p.Lab.SummaryFields, r.SummaryFields...)
+		addDisplayTypes(p.Types, r.Types)
 	}
 	if service.New != nil {
 		p.Lab.Applications, p.SupportsLearners = count, true // Applications never vote.

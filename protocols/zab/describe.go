@@ -111,3 +111,23 @@ func (Pong) IsRoutine() bool { return true }
 
 // IsRoutine reports true, so that pictures hide a Touch that changes nothing.
 func (Touch) IsRoutine() bool { return true }
+
+// IsRoutine reports whether no client waits for the answer. A ZooKeeper server sends such a ReadIndex
+// at every tick, to check that its leader still has a quorum.
+func (m ReadIndex) IsRoutine() bool { return m.Client == 0 }
+
+// IsRoutine reports true, so that pictures hide the answer to a routine ReadIndex.
+func (ReadIndexReply) IsRoutine() bool { return true }
+
+// IsResponse marks a ReadIndexReply as routine only if the ReadIndex was.
+func (ReadIndexReply) IsResponse() {}
+
+// TermName returns "epoch" for the notes that a Zab node reports. It implements display.TermNamer.
+func (*Node) TermName(kind protocols.NoteKind) string {
+	switch kind {
+	case protocols.Role, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Synchronized,
+		protocols.Diverged, protocols.Halted, protocols.VotesLost, protocols.MembershipChanged, RoleAbandoned, Elected, LogRepaired:
+		return "epoch"
+	}
+	return ""
+}

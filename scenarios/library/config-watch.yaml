@@ -21,20 +21,20 @@ runs:
     check: {idle: 3, timers: 1, hints: all}
     timeline:
       - on: {note: watch-triggered, node: app}
-        say: "app has set a watch, which asks the store for one notification of the next change. admin has created the setting, so the notification arrives. It does not carry the value."
+        say: "app has set a watch, which asks the store for one notification of the next change. admin's first write found no setting, so admin has created it. The notification arrives, but does not carry the value."
       - on: {note: learned, node: app, slot: 1}
-        say: "So app has read the setting, and now uses version 1 (the reply counts from 0). The same read has set a new watch."
+        say: "So app has read the setting. It has been written once, so app now uses version 1. The same read has set a new watch."
       - {at: 900ms, pause: app, for: 800ms}
       - on: {note: published, slot: 3}
         ask: "app is paused for a moment, and meanwhile admin has published versions 2 and 3. Which will app see when it resumes?"
         shows: {note: published, slot: 2}
         state: {app: {status: paused}}
         choices:
-          - text: "2, then 3"
+          - text: "Version 2, then version 3"
             why: "Version 3 has overwritten version 2, and notifications carry no values."
-          - text: "Only 2"
+          - text: "Only version 2"
             why: "Version 2 triggered the notification, but a read returns the current version."
-          - text: "Only 3"
+          - text: "Only version 3"
             correct: true
             why: "The notification makes app read, and the read returns the current version."
       - on: {note: learned, node: app, slot: 3}

@@ -32,7 +32,7 @@ runs:
     timeline:
       - {at: 0s, crash: bob} # so that ann comes first
       - on: {note: acquired, node: ann}
-        say: "Now the lock is a row in the database db. ann has written her ID into it with compare-and-set, which succeeds only if nobody else was faster. The value \"2 1 0\" means holder 2, grant 1, renewal 0."
+        say: "Now the lock is a row in the database db. ann has written her name into it with compare-and-set, which succeeds only if nobody else was faster."
         state: {db: {data: {lock: "2 1 0"}}}
       - {at: 1s, restart: bob}
       - {at: 2s, crash: ann}

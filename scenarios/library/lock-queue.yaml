@@ -16,16 +16,17 @@ links: {delay: 10ms}
 timeline:
   - {at: 0s, crash: [bob, kim]} # so that they arrive in this order
   - on: {note: sequential-created, node: ann}
-    say: "ann has created a sequential znode below /lock: ZooKeeper appends a rising number to its name. Hers is number 0."
+    say: "ann has created a sequential znode below /lock: ZooKeeper appends a rising number N to its name. Hers is lock-0."
   - on: {note: acquired, node: ann}
     say: "ann has listed the znodes below /lock. The lowest number holds the lock, and that is hers."
     shows: [{note: lock-owner-found, node: ann}]
   - {at: 1s, restart: bob}
   - {at: 2s, restart: kim}
   - at: 2500ms
-    say: "bob has created number 1, and kim number 2. Each has set a watch, a request to be notified once of a change, on the znode just before their own."
+    say: "bob has created lock-1, and kim lock-2. Each has set a watch, a request to be notified once of a change, on the znode just before their own."
     shows: [{note: sequential-created, node: bob}, {note: sequential-created, node: kim}]
     never: [{note: acquired}]
+    state: {zk: {facts: {/lock: "lock-0, lock-1, lock-2"}}, bob: {facts: {watches: lock-0}}, kim: {facts: {watches: lock-1}}}
   - on: {note: released, node: ann}
     ask: "ann releases the lock by deleting her znode. Which of the waiting clients will ZooKeeper notify?"
     choices:

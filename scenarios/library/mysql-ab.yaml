@@ -63,9 +63,9 @@ runs:
         ask: "A answers ok at once, and sends x=2 to B in an Append message, which takes two seconds. What does B answer half a second from now?"
         shows: [{send: Append, from: A}]
         choices:
-          - text: "2"
+          - text: "The new value, 2"
             why: "The write is complete, but only A knows."
-          - text: "1"
+          - text: "The old value, 1"
             correct: true
             why: "B answers from its own copy."
           - text: "Nothing until Append arrives"

@@ -70,11 +70,11 @@ runs:
       - ask: "The queue has the second message, but the database crashes before the OK arrives. loyalty credits every message. How many points will there be?"
         state: {queue: {facts: {stored: points+10}}}
         choices:
-          - text: "20"
+          - text: "Twenty points"
             why: "The queue delivers what it has."
-          - text: "30"
+          - text: "Thirty points"
             why: "The message is still in the outbox."
-          - text: "40"
+          - text: "Forty points"
             correct: true
             why: "The database will publish it again."
       - {at: 6s, restart: database}

@@ -27,8 +27,9 @@ runs:
     timeline:
       - {on: {receive: Promise, from: n3}, partition: {cut: [n1 -> n3]}}
       - on: {send: Accepted, from: n2, with: {Ballot: "1.1"}}
-        say: "n1 proposes alice's A in ballot 1.1. n1 and n2 accept it, so A is chosen. The Accept to n3 is lost."
+        say: "n1 proposes alice's A in ballot 1.1. n1 and n2 accept it, so A is chosen. But no node has learned that yet, so A has no ✓. The Accept to n3 is lost."
         shows: [{note: accepted, node: n1, value: A}, {note: accepted, node: n2, value: A}, {lose: Accept, to: n3}]
+        state: {n1: {log: [A], committed: 0}, n2: {log: [A], committed: 0}}
       - {crash: n1, keep: all}
       - {heal: all}
       - on: {send: Prepare, from: n3, to: n2, with: {Ballot: "2.3"}}

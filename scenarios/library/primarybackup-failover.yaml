@@ -46,11 +46,11 @@ runs:
         ask: "n1 has crashed for good, and a backup takes over. The writer was told ok. What will a reader get?"
         state: {n1: {status: down}}
         choices:
-          - text: "200"
+          - text: "The new value, 200"
             why: "The only copy of 200 is on n1's disk."
           - text: "An error"
             why: "The new primary cannot know that something is missing."
-          - text: "100"
+          - text: "The old value, 100"
             correct: true
             why: "Append never arrived."
       - on: {return: reader, value: "100"}

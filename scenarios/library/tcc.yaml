@@ -39,9 +39,9 @@ runs:
         ask: "stock has booked the 20 boxes, but its OK is slow. The shop sends Book again. How many boxes will be on the shelf?"
         state: {stock: {facts: {shelf: 80}}}
         choices:
-          - text: "80"
+          - text: "Still 80"
             why: "This database does not check whether it has seen a request before."
-          - text: "60"
+          - text: "Only 60"
             correct: true
             why: "The repeated request looks like a new one."
       - on: {note: decided, node: stock}

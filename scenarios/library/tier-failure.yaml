@@ -28,12 +28,12 @@ runs:
         state: {db: {data: {x: A}}}
       - ask: "Suppose that each of the three is up 99% of the time, and that they fail independently. How much of the time can ann be served?"
         choices:
-          - text: "99%"
+          - text: "About 99%"
             why: "That would need all three to fail at the same times."
-          - text: "97%"
+          - text: "About 97%"
             correct: true
             why: "All must be up: 99% × 99% × 99%."
-          - text: "99.9999%"
+          - text: "About 99.9999%"
             why: "That would hold if any one of them were enough."
       - {at: 2s, crash: web1}
       - on: {return: ann, operation: read}
@@ -49,11 +49,11 @@ runs:
       - {at: 2s, crash: web1}
       - ask: "web1 crashes again, but now there is web2. Suppose that each is down 1% of the time, independently. How often is the web tier down?"
         choices:
-          - text: "2%"
+          - text: "About 2%"
             why: "That is about how often at least one is down."
-          - text: "0.5%"
+          - text: "About 0.5%"
             why: "Independent probabilities multiply."
-          - text: "0.01%"
+          - text: "About 0.01%"
             correct: true
             why: "Both must be down: 1% of 1%."
       - on: {return: ann, operation: read, value: A}

@@ -36,11 +36,11 @@ runs:
       - ask: "Ten more boxes are to move. stock has subtracted them, and then the shop crashes. What will the sum be, long after its restart?"
         state: {stock: {facts: {shelf: 70}}}
         choices:
-          - text: "100: stock rolls back"
+          - text: "Still 100: stock rolls back"
             why: "stock has committed its own transaction, and waits for nothing."
-          - text: "100: the shop continues"
+          - text: "Still 100: the shop continues"
             why: "Only its memory knew of the transfer."
-          - text: "90"
+          - text: "Only 90"
             correct: true
             why: "Nobody knows that a second step is missing."
       - {at: 6s, restart: shop}

@@ -156,12 +156,24 @@ func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.
 			if state.Step > maxStep || !takesPlace || time != b.Time(state.Step) || entry.IsNarration() || isRepair(entry.Action) || b.isCancelled(i+1) {
 				continue
 			}
-			if before < state.Step {
+			if before < state.Step && !b.isRepairedAt(state.Step, before) {
 				return Position{b, before}, trace.Intervention{Cancel: i + 1}, state.Step
 			}
 		}
 	}
 	return at, intervention, 0
+}
+
+// isRepairedAt reports whether a scheduled repair that comes after the step numbered earliest has
+// caused the given step. Such a step may have the same time as the fault before it.
+func (b *Branch) isRepairedAt(step, earliest int) bool {
+	for i, entry := range b.Run.Timeline {
+		before, time, takesPlace := b.plannedAt(i)
+		if takesPlace && isRepair(entry.Action) && time == b.Time(step) && earliest < before && before < step {
+			return true
+		}
+	}
+	return false
 }
 
 // isCancelled reports whether, in this run, the user has cancelled a fault that the scenario

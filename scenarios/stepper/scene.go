@@ -176,6 +176,8 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 		}
 		if w.Nodes[i].Up {
 			addFacts(&nodes[i], w, narrator)
+		} else if nodes[i].IsApplication && t.startsLater(id) {
+			nodes[i].Status, nodes[i].Role = "", "not started"
 		}
 	}
 	alignLogs(nodes)
@@ -191,6 +193,17 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 		}
 	}
 	return nodes
+}
+
+// startsLater reports whether the last crash of a node, up to the step that the user is viewing, was at
+// time 0. That is how a scenario makes an application start later than the others.
+func (t *Tree) startsLater(node protocols.NodeID) bool {
+	for step := t.at.Step; step > 0; step-- {
+		if outline := t.at.Branch.Outline(step); outline.Kind == StepCrash && outline.Node == node {
+			return t.at.Branch.Time(step) == 0
+		}
+	}
+	return false
 }
 
 // addFacts adds the first keys of the store to the facts of a running node. If the node does not

@@ -195,7 +195,9 @@ func (r *branchRecorder) recordSends(step *sim.Step) (hasNews bool) {
 			} else {
 				hasNews = true
 			}
-			delete(r.owesReply, link)
+			if isResponse || !narrate.IsRoutine(effect.Message) { // A ping answers nothing.
+				delete(r.owesReply, link)
+			}
 			sent = sent[at+1:]
 		}
 	}

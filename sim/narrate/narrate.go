@@ -23,7 +23,10 @@ type Narrator struct {
 	MaxValueLength int
 
 	types      protocols.Types     // types lists the types of the protocol, or is nil if they are unknown.
-	describers []display.Describer // describers caches the result of findDescribers.
+	describers []display.Describer // describers caches the types that describe nodes and messages.
+
+	termNamers   []display.TermNamer        // termNamers caches the types that have a word for "term".
+	abbreviators []display.ValueAbbreviator // abbreviators caches the types that abbreviate stored values.
 }
 
 // defaultMaxValueLength is the number of characters that are shown of a value that shares a

@@ -80,7 +80,7 @@ func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	case notes.ConfigPublished, notes.ConfigLearned:
 		return i18n.New("narrate.note.with-version", "Action", action, "Version", note.Slot)
 	}
-	action = withSlot(withTerm(action, note), note)
+	action = withSlot(n.withTerm(action, note), note)
 	switch value := note.Value.(type) {
 	case nil:
 		return action
@@ -93,14 +93,27 @@ func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 // withTerm adds the term, epoch or ballot to action, the description of a milestone that a node has
 // reported: "leads" becomes "leads, term 3". The number comes from note.Term, and is left out if it
 // is 0. For a milestone about a lock, it is shown as a fencing token.
-func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
+func (n *Narrator) withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch {
 	case note.Term == 0:
 		return action
 	case note.Kind == notes.LockAcquired || note.Kind == notes.TokenAccepted:
 		return i18n.New("narrate.note.with-token", "Action", action, "Token", note.Term)
 	}
-	return i18n.New("narrate.note.with-term", "Action", action, "Term", display.Term(note.Term))
+	return i18n.New("narrate.note.with-term", "Action", action, "Name", display.Word(n.termName(note)), "Term", display.Term(note.Term))
+}
+
+// termName returns the protocol's English word for the number in note.Term.
+func (n *Narrator) termName(note *protocols.Note) string {
+	for _, namer := range implementers(n.types, &n.termNamers) {
+		if name := namer.TermName(note.Kind); name != "" {
+			return name
+		}
+	}
+	if protocols.Ballot(note.Term).Count() != 0 {
+		return "ballot"
+	}
+	return "term"
 }
 
 // withSlot adds a log position to action, the description of a milestone that a node has reported.

@@ -15,23 +15,39 @@ import (
 // This file says what a picture of a run shows of nodes, messages and commands. It asks the protocol
 // if that implements display.Describer.
 
-// findDescribers returns the node types of the protocol that implement display.Describer, each as a
-// nil pointer. A protocol that wraps another one has the types of both.
-func (n *Narrator) findDescribers() []display.Describer {
-	if n.describers == nil {
-		n.describers = []display.Describer{}
-		for _, name := range slices.Sorted(maps.Keys(n.types)) {
-			if describer, ok := n.types[name].(display.Describer); ok {
-				n.describers = append(n.describers, describer)
+// implementers returns the types of the protocol that implement the interface T, each as a zero value
+// or a nil pointer. A protocol that wraps another one has the types of both. cache keeps the result.
+func implementers[T any](types protocols.Types, cache *[]T) []T {
+	if *cache == nil {
+		*cache = []T{}
+		for _, name := range slices.Sorted(maps.Keys(types)) {
+			if implementer, ok := types[name].(T); ok {
+				*cache = append(*cache, implementer)
 			}
 		}
 	}
-	return n.describers
+	return *cache
+}
+
+// abbreviateValue returns the short form of a value that an application has stored, or else the value.
+func (n *Narrator) abbreviateValue(value string) string {
+	for _, abbreviator := range implementers(n.types, &n.abbreviators) {
+		if short := abbreviator.AbbreviateValue(value, n.formatter()); short != "" {
+			return short
+		}
+	}
+	return value
+}
+
+// abbreviateCommand returns a command with the short forms of its values.
+func (n *Narrator) abbreviateCommand(c kv.Command) kv.Command {
+	c.Value, c.Expect = n.abbreviateValue(c.Value), n.abbreviateValue(c.Expect)
+	return c
 }
 
 // formatter returns the functions with which a protocol formats node names and commands.
 func (n *Narrator) formatter() display.Formatter {
-	return display.Formatter{NodeName: n.NodeName, Command: n.ShortCommand}
+	return display.Formatter{NodeName: n.NodeName, Command: n.ShortCommand, Value: n.abbreviateValue}
 }
 
 // DescribeNode returns the role, the term and the log of a node of w. Of a node that is down it
@@ -40,7 +56,7 @@ func (n *Narrator) formatter() display.Formatter {
 func (n *Narrator) DescribeNode(w *sim.World, id protocols.NodeID) display.Node {
 	machine := &w.Nodes[id-1]
 	node := machine.Node
-	if !machine.Up && len(n.findDescribers()) > 0 {
+	if !machine.Up && len(implementers(n.types, &n.describers)) > 0 {
 		node = recoveredNode(w, machine)
 	}
 	describer, ok := protocols.As[display.Describer](node)
@@ -84,7 +100,7 @@ func recoveredNode(w *sim.World, machine *sim.Machine) (node protocols.Node) {
 
 // MessageLabel returns the short label of a message in a picture: its name and what it carries.
 func (n *Narrator) MessageLabel(message protocols.Message) i18n.Message {
-	for _, describer := range n.findDescribers() {
+	for _, describer := range implementers(n.types, &n.describers) {
 		if label := describer.DescribeMessage(message, n.formatter()); !label.IsZero() {
 			return label
 		}
@@ -117,7 +133,11 @@ func (n *Narrator) ShortCommand(command protocols.Command) string {
 	case display.Abbreviator:
 		text = c.Abbreviate()
 	case kv.Command:
-		text = shortKVCommand(c)
+		short := n.abbreviateCommand(c)
+		if short.Op == kv.CAS && short.Value != c.Value { // There is room for only one such value.
+			short.Op = kv.Put
+		}
+		text = shortKVCommand(short)
 	case kv.Transaction:
 		text = display.List(c.Commands, shortKVCommand)
 	case protocols.Reconfigure:

@@ -151,6 +151,12 @@ func (n *Narrator) labelFromFields(message protocols.Message) string {
 	var names, all, chosen []string
 	n.visitLeaves(reflect.ValueOf(message), "", true, func(path string, v reflect.Value) {
 		name, text := path[strings.LastIndexByte(path, '.')+1:], n.Value(v.Interface())
+		switch value := v.Interface().(type) {
+		case kv.Command:
+			text = n.Value(n.abbreviateCommand(value))
+		case string:
+			text = n.Value(n.abbreviateValue(value))
+		}
 		switch v.Interface().(type) {
 		case protocols.Nonce, protocols.ClientID:
 		case kv.Command, kv.Transaction:

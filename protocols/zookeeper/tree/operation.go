@@ -2,6 +2,7 @@ package tree
 
 import (
 	"path"
+	"regexp"
 	"slices"
 
 	"quorumlab/protocols/display"
@@ -333,7 +334,8 @@ type Outcome struct {
 }
 
 // Abbreviate returns the batch in a few characters, for a cell in the picture of a log. "+lock"
-// creates the znode /a/lock, "-lock" deletes it, and "lock=A" writes it.
+// creates the znode /a/lock, "-lock" deletes it, and "lock=A" writes it. In "+lock-N", N stands for
+// a sequence number, which is assigned only when the batch is executed.
 func (b Batch) Abbreviate() string {
 	if len(b.Entries) == 0 {
 		return display.NoOp
@@ -341,11 +343,17 @@ func (b Batch) Abbreviate() string {
 	return display.List(b.Entries, func(e Entry) string {
 		switch o := &e.Operation; o.Op {
 		case Create, CreateStat, CreateContainer, CreateTTL:
-			return "+" + path.Base(o.Path)
+			if o.Flags == EphemeralSequential || o.Flags == PersistentSequential || o.Flags == SequentialWithTTL {
+				return "+" + ShortName(o.Path+"N")
+			}
+			return "+" + ShortName(o.Path)
 		case Delete, DeleteContainer:
-			return "-" + path.Base(o.Path)
+			return "-" + ShortName(o.Path)
 		case SetData:
-			return path.Base(o.Path) + "=" + o.Data
+			if o.Data == "" {
+				return "write " + ShortName(o.Path)
+			}
+			return ShortName(o.Path) + "=" + o.Data
 		case CreateSession, ReopenSession:
 			return "+session"
 		case CloseSession, ExpireSession:
@@ -361,4 +369,14 @@ func (b Batch) Abbreviate() string {
 		}
 		return "read"
 	})
+}
+
+// nameClutter matches the parts of a znode's name that pictures omit: the session ID with which a
+// client marks its znode as its own, and the zeros before a sequence number.
+var nameClutter = regexp.MustCompile(`^_c_[0-9a-f-]{16,}-|-[0-9a-f]{16}$|0{5,9}([0-9]+)$`)
+
+// ShortName returns the last element of a znode's path as pictures show it, such as "lock-7" for
+// "/a/_c_0000000000000001-lock-0000000007".
+func ShortName(znodePath string) string {
+	return nameClutter.ReplaceAllString(path.Base(znodePath), "$1")
 }

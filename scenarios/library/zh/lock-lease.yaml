@@ -7,8 +7,8 @@ run lease: "会过期的锁"
 run late-release: "迟到的释放"
 "Each program locks a mutex, as threads would. Both succeed, since each mutex is in its own machine's memory. The lock must be in one place that both can reach.":
   "两个程序像线程那样各自锁住一个互斥锁。两者都成功了，因为每个互斥锁都在各自机器的内存里。锁必须放在双方都能访问的同一个地方。"
-"Now the lock is a row in the database db. ann has written her ID into it with compare-and-set, which succeeds only if nobody else was faster. The value \"2 1 0\" means holder 2, grant 1, renewal 0.":
-  "现在锁是数据库 db 中的一行。ann 用比较并交换（CAS）把自己的 ID 写了进去；只有没被别人抢先，这个操作才会成功。值“2 1 0”表示持有者 2、第 1 次授予、续约 0 次。"
+"Now the lock is a row in the database db. ann has written her name into it with compare-and-set, which succeeds only if nobody else was faster.":
+  "现在锁是数据库 db 中的一行。ann 用比较并设置（compare-and-set）把自己的名字写了进去，只有没被别人抢先时这个操作才会成功。"
 "bob keeps reading the row, and waits until it is free. ann crashes. When does bob get the lock?":
   "bob 不断读取这一行，等它空出来。ann 崩溃了。bob 什么时候能得到锁？"
 "At once":

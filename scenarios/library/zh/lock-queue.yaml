@@ -1,12 +1,12 @@
 # The narration of lock-queue in Chinese, by the English line.
 title: "在 ZooKeeper 中等待锁"
 about: "ann、bob 和 kim 想要同一把锁。ZooKeeper 保存一棵由小条目（znode）组成的树，并能在某个条目变化时通知客户端。用这些就足以构造一把无需轮询的锁。这里用一台服务器 zk 代表整个集群。"
-"ann has created a sequential znode below /lock: ZooKeeper appends a rising number to its name. Hers is number 0.":
-  "ann 在 /lock 下创建了一个顺序 znode：ZooKeeper 在它的名字后面加上递增的编号。她的编号是 0。"
+"ann has created a sequential znode below /lock: ZooKeeper appends a rising number N to its name. Hers is lock-0.":
+  "ann 在 /lock 下创建了一个顺序 znode：ZooKeeper 在它的名字后面加上递增的编号 N。她的是 lock-0。"
 "ann has listed the znodes below /lock. The lowest number holds the lock, and that is hers.":
   "ann 列出了 /lock 下的 znode。编号最小的持有锁，那正是她的。"
-"bob has created number 1, and kim number 2. Each has set a watch, a request to be notified once of a change, on the znode just before their own.":
-  "bob 创建了 1 号，kim 创建了 2 号。两人各自在紧排在自己前面的 znode 上设置了监视（watch），即请求在它变化时得到一次通知。"
+"bob has created lock-1, and kim lock-2. Each has set a watch, a request to be notified once of a change, on the znode just before their own.":
+  "bob 创建了 lock-1，kim 创建了 lock-2。两人各自在紧排在自己前面的 znode 上设置了监视（watch），即请求在它变化时得到一次通知。"
 "ann releases the lock by deleting her znode. Which of the waiting clients will ZooKeeper notify?":
   "ann 删除自己的 znode 来释放锁。ZooKeeper 会通知哪些正在等待的客户端？"
 "bob and kim":

@@ -43,3 +43,7 @@ run strong: "B 先问 A 再回答"
   "A 作了答复，B 把日志执行到那个位置，然后回答 2。这次读取花了一个来回：四秒。"
 "This is strong consistency, or linearizability: the system behaves like a single copy. Each read sees every write that completed before the read began. The price is waiting for messages.":
   "这就是强一致性，也叫线性一致性：系统表现得就像只有一份数据。每次读取都能看到在它开始之前完成的所有写入。代价是要等消息。"
+"The new value, 2":
+  "新值 2"
+"The old value, 1":
+  "旧值 1"

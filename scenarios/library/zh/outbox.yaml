@@ -46,3 +46,9 @@ run redelivered: "接收方停机"
   "loyalty 停机了，但付款照样成功。队列已把消息存到磁盘上。"
 "Even after a crash of its own, the queue has kept retrying. The points arrive late, and once.":
   "即使自己也崩溃过，队列仍不断重试。积分来得晚，但只加了一次。"
+"Twenty points":
+  "积分为 20"
+"Thirty points":
+  "积分为 30"
+"Forty points":
+  "积分为 40"

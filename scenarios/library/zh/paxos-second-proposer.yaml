@@ -2,8 +2,8 @@
 title: "Paxos：第二个提议者"
 about: "一个值只要在同一轮次中被多数接受，就被选定了，哪怕没有人知道。如果提议者恰在此时崩溃，另一个节点又来提议，会怎样？"
 run one-value: "之前有一个值"
-"n1 proposes alice's A in ballot 1.1. n1 and n2 accept it, so A is chosen. The Accept to n3 is lost.":
-  "n1 在轮次 1.1 中提议 alice 的 A。n1 和 n2 接受了它，所以 A 已被选定。发给 n3 的 Accept 丢失了。"
+"n1 proposes alice's A in ballot 1.1. n1 and n2 accept it, so A is chosen. But no node has learned that yet, so A has no ✓. The Accept to n3 is lost.":
+  "n1 在轮次 1.1 中提议 alice 的 A。n1 和 n2 接受了它，所以 A 已被选定。但还没有节点得知这一点，所以 A 上没有 ✓。发给 n3 的 Accept 丢失了。"
 "n1 has crashed before telling anybody. Now bob asks n3 for B. n3 has never seen A, and sends Prepare with a higher ballot, 2.3.":
   "n1 还没来得及告诉任何人就崩溃了。现在 bob 请求 n3 把值定为 B。n3 从未见过 A，它用更高的轮次 2.3 发出 Prepare。"
 "n2's Promise for 2.3 reports: I accepted A in ballot 1.1. With n2, n3 has a majority. Which value will its Accept carry?":

@@ -44,3 +44,7 @@ run cut-off: "旧的主节点回来了"
   "它们此后可能已经接受了与之冲突的写入。"
 "n1 learns of the later term, becomes a backup, and removes 200 from its log. The write is lost although no node crashed.":
   "n1 得知有了更新的任期，变成备份节点，并从日志中删掉 200。没有任何节点崩溃，写入却丢了。"
+"The new value, 200":
+  "新值 200"
+"The old value, 100":
+  "旧值 100"

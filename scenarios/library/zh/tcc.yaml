@@ -37,3 +37,7 @@ run guarded: "数据库先核对每次搬运的记录"
   "Cancel 又一次赶在了 Reserve 前面。stock 没有什么可撤销的，但会记下这次搬运已取消。"
 "So stock refuses the late Reserve. TCC needs all three rules: count a repeated request once, accept a cancel without a try, and refuse a try after its cancel.":
   "于是 stock 拒绝了迟到的 Reserve。TCC 需要全部三条规则：重复的请求只算一次（幂等），接受没有尝试的取消（空回滚），拒绝取消之后的尝试（防悬挂）。"
+"Still 80":
+  "仍是 80"
+"Only 60":
+  "只剩 60"

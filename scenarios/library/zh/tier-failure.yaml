@@ -25,3 +25,15 @@ run spare: "第二台 Web 服务器"
   "必须两台都停机：1% 的 1%。"
 "lb has tried web1 in vain and turned to web2, and ann gets A. A spare helps only if it does not fail for the same reason, such as a shared power supply.":
   "lb 试了 web1 没有成功，便转向 web2，ann 得到 A。备用节点只有不因同一原因（比如共用电源）而出故障，才帮得上忙。"
+"About 99%":
+  "约 99%"
+"About 97%":
+  "约 97%"
+"About 99.9999%":
+  "约 99.9999%"
+"About 2%":
+  "约 2%"
+"About 0.5%":
+  "约 0.5%"
+"About 0.01%":
+  "约 0.01%"

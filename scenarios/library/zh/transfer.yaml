@@ -9,12 +9,12 @@ run saga: "Saga 模式"
   "第二步，shipping 给卡车加上了 20。总数又是 100。"
 "Ten more boxes are to move. stock has subtracted them, and then the shop crashes. What will the sum be, long after its restart?":
   "还要再搬 10 个。stock 已经减去了它们，这时商店崩溃了。商店重启很久以后，总数是多少？"
-"100: stock rolls back":
-  "100：stock 回滚"
+"Still 100: stock rolls back":
+  "仍是 100：stock 回滚"
 "stock has committed its own transaction, and waits for nothing.":
   "stock 已经提交了自己的事务，不在等待任何东西。"
-"100: the shop continues":
-  "100：商店接着做"
+"Still 100: the shop continues":
+  "仍是 100：商店接着做"
 "Only its memory knew of the transfer.":
   "这次搬运只记在它的内存里。"
 "Nobody knows that a second step is missing.":
@@ -43,3 +43,5 @@ run saga: "Saga 模式"
   "商店重启，发现了未完成的搬运。它不知道自己做到了哪一步，于是向两个数据库都发送补偿请求 Cancel。"
 "stock has put the ten boxes back, and shipping had nothing to undo. A saga is all or nothing in the end, but not at every moment.":
   "stock 把 10 个箱子加了回去，shipping 没有什么可撤销的。Saga 最终是要么全做、要么全不做，但并非每时每刻都如此。"
+"Only 90":
+  "只有 90"

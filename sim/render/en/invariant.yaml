@@ -2,6 +2,7 @@
 invariant.node-set: "[{{.Nodes}}]"
 invariant.slot: "slot {{.Slot}}"
 invariant.slot-of-epoch: "slot {{.Slot}} of epoch {{.Epoch}}"
+invariant.write-request: "{{.Write}} ({{.Client}}'s request {{.Request}})"
 invariant.request: "{{.Client}}'s request {{.Request}}"
 invariant.txn: "{{.Slot}} ({{.Value}})"
 invariant.session: "session {{.Session}} on {{.Node}}"

@@ -2,6 +2,7 @@
 invariant.node-set: "[{{.Nodes}}]"
 invariant.slot: "槽位 {{.Slot}}"
 invariant.slot-of-epoch: "纪元 {{.Epoch}} 的槽位 {{.Slot}}"
+invariant.write-request: "{{.Write}}（{{.Client}} 的请求 {{.Request}}）"
 invariant.request: "{{.Client}} 的请求 {{.Request}}"
 invariant.txn: "{{.Slot}}（{{.Value}}）"
 invariant.session: "{{.Node}} 上的会话 {{.Session}}"

@@ -1,0 +1,118 @@
+package zookeeper
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// This file says what a picture of a run shows of a server and of the messages of its clients.
+
+// DescribeNode returns the role and the log of the server's consensus protocol, and facts about its
+// znodes. It implements display.Describer.
+func (s *Server) DescribeNode(disk display.DiskLog, f display.Formatter) (d display.Node) {
+	if replicator, ok := protocols.As[display.Describer](s.Replicator); ok {
+		d = replicator.DescribeNode(disk, f)
+	}
+	if replica, ok := protocols.As[protocols.Replica](s.Replicator); ok {
+		if state, ok := replica.StateMachine().(*Replica); ok {
+			d.Facts = append(d.Facts, znodeFacts(&state.Tree)...)
+		}
+	}
+	return d
+}
+
+// maxZnodeFacts is the number of facts about znodes that a picture shows of one server.
+const maxZnodeFacts = 2
+
+// znodeFacts lists the ephemeral znodes below each parent in the order of their creation, which is
+// the queue of a lock. It also says how often each znode without data has been written.
+func znodeFacts(t *tree.Tree) (facts []display.Fact) {
+	ephemerals := map[string][]tree.Znode{}
+	for z := range t.Znodes() {
+		switch stat, _ := t.Stat(z.Path); {
+		case stat.EphemeralOwner > 0:
+			ephemerals[path.Dir(z.Path)] = append(ephemerals[path.Dir(z.Path)], z)
+		case z.Data == "" && z.Version > 0 && !strings.HasPrefix(z.Path, "/zookeeper/"):
+			facts = append(facts, display.Fact{Name: i18n.Plain(z.Path), Value: describeWrites(z.Version)})
+		}
+	}
+	for _, parent := range slices.Sorted(maps.Keys(ephemerals)) {
+		slices.SortStableFunc(ephemerals[parent], func(a, b tree.Znode) int { return int(a.Czxid - b.Czxid) })
+		names := display.List(ephemerals[parent], func(z tree.Znode) string { return tree.ShortName(z.Path) })
+		facts = append(facts, display.Fact{Name: i18n.Plain(parent), Value: i18n.Plain(names)})
+	}
+	return facts[:min(len(facts), maxZnodeFacts)]
+}
+
+// describeWrites says how often a znode with the given version has been written, counting its creation.
+func describeWrites(version int32) i18n.Message {
+	return i18n.New("display.zookeeper.writes", "Count", int(version)+1)
+}
+
+// DescribeMessage returns the label of a message between a client and a server. It implements
+// display.Describer.
+func (*Server) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
+	switch m := message.(type) {
+	case Request:
+		if m.Operation.Op == tree.Create && m.Operation.Flags == tree.EphemeralSequential {
+			m.Operation.Path += "N"
+		}
+		m.Operation.Path = shortPath(m.Operation.Path)
+		return i18n.Plain(m.Describe())
+	case Response:
+		return m.label(f)
+	case WatchEvent:
+		m.Change.Path = shortPath(m.Change.Path)
+		return i18n.Plain(m.Describe())
+	}
+	return i18n.Message{}
+}
+
+// label returns the label of the response in a picture.
+func (r Response) label(f display.Formatter) i18n.Message {
+	switch result := &r.Result; {
+	case result.Code != tree.OK:
+	case result.Op == tree.GetData && result.Data == "":
+		return i18n.New("display.zookeeper.read", "Writes", describeWrites(result.Stat.Version))
+	case opNames[result.Op] == "list":
+		names := make([]string, len(result.Children))
+		for i, name := range result.Children {
+			names[i] = tree.ShortName(name)
+		}
+		return i18n.Plain("children [" + display.List(names, func(name string) string { return name }) + "]")
+	}
+	r.Result.Path, r.Result.Data, r.Result.Parts = shortPath(r.Result.Path), f.Value(r.Result.Data), slices.Clone(r.Result.Parts)
+	for i := range r.Result.Parts {
+		r.Result.Parts[i].Data = f.Value(r.Result.Parts[i].Data)
+	}
+	return i18n.Plain(r.Describe())
+}
+
+// shortPath returns the short name of a znode if it has one, and otherwise its whole path.
+func shortPath(znodePath string) string {
+	if name := tree.ShortName(znodePath); name != path.Base(znodePath) {
+		return name
+	}
+	return znodePath
+}
+
+// TermName says what the Term field of a note about a session holds. It implements display.TermNamer.
+func (*Server) TermName(kind protocols.NoteKind) string {
+	switch kind {
+	case ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired:
+		return "session"
+	case SequentialCreated:
+		return "number"
+	}
+	return ""
+}
+
+// IsRoutine reports true, so that pictures hide a follower's report that its clients are alive.
+func (TouchSessions) IsRoutine() bool { return true }
