@@ -34,7 +34,7 @@ func ExampleLab_Check() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	result, err := lab.Check(context.Background(), scenario, scenarios.CheckOptions{Run: "figure-3-answer"})
+	result, err := lab.Check(context.Background(), scenario, scenarios.CheckOptions{Run: "stale-answer"})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -213,7 +213,7 @@ func TestCheckListsUnusedMessageTypes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{Run: "figure-3-answer"})
+	result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{Run: "stale-answer"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,9 +29,9 @@ func ExampleLab_Run() {
 	}
 	fmt.Println("as expected:", report.Passed())
 	// Output:
-	// figure-1-2: holds
-	// figure-3-answer: violated
-	// figure-3-block: holds
+	// no-fault: holds
+	// stale-answer: violated
+	// no-answer: holds
 	// as expected: true
 }
 

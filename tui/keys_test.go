@@ -97,16 +97,16 @@ func TestLesson(t *testing.T) {
 		t.Errorf("found %+v", v)
 	}
 	s.press("z")
-	s.shows("cap-partition/figure-3-answer  ")
+	s.shows("cap-partition/stale-answer  ")
 	s.press("v", "V", "v")
 	s.press("v")
 	s.at(23) // v wraps around to the first violation.
 	s.press("ctrl+r")
 	s.says(`↳ <stepper.branch.default-name Number=1>`)
 	s.press("b")
-	s.says(`<stepper.branch.fork Parent=figure-3-answer Step=12>`)
+	s.says(`<stepper.branch.fork Parent=stale-answer Step=12>`)
 	s.press("k", "k", "enter")
-	s.shows("cap-partition/figure-3-answer  ")
+	s.shows("cap-partition/stale-answer  ")
 }
 
 // TestPlan prevents a planned fault from the inbox.
@@ -118,9 +118,9 @@ func TestPlan(t *testing.T) {
 	s.press("x")
 	s.says(`<stepper.notice.no-longer-violated>`)
 	s.press("R")
-	s.shows("cap-partition/figure-3-block  ")
+	s.shows("cap-partition/no-answer  ")
 	s.press("R")
-	s.shows("cap-partition/figure-1-2  ")
+	s.shows("cap-partition/no-fault  ")
 }
 
 func TestKeysAct(t *testing.T) {

@@ -138,15 +138,15 @@ func saw(clients ...string) func(student) string {
 func capForks() []fork {
 	return []fork{
 		{
-			"cap-partition", "figure-1-2",
+			"cap-partition", "no-fault",
 			func(s student) student { return s.after("1900ms").cut("1") }, saw("B read"), `B: V0, waits; violated: availability`,
 		},
 		{
-			"cap-partition", "figure-3-answer",
+			"cap-partition", "stale-answer",
 			func(s student) student { return s.after("6s").press("X") }, saw("B read"), `B: V0, V1, V1; violated: `,
 		},
 		{
-			"cap-partition", "figure-3-block",
+			"cap-partition", "no-answer",
 			func(s student) student { return s.after("6s").press("X") }, saw("B read"), `B: V0, V1, V1; violated: `,
 		},
 		{

@@ -67,7 +67,7 @@ func send(t testing.TB, s *site.Session, c site.Request) (v *site.View, problem 
 // same view in another session.
 func TestLesson(t *testing.T) {
 	s := newSession(t)
-	v := mustSend(t, s, openRequest(site.Link{Scenario: "cap-partition", Run: "figure-3-answer", Seed: 1}))
+	v := mustSend(t, s, openRequest(site.Link{Scenario: "cap-partition", Run: "stale-answer", Seed: 1}))
 	if v.Link.Step != 0 || len(v.Branches) != 3 || !v.Branches[1].IsCurrent || len(v.Picture.Nodes) != 2 || v.Violations != nil {
 		t.Fatalf("at the start one sees %+v", v)
 	}
@@ -202,7 +202,7 @@ func FuzzBranch(f *testing.F) {
 	mustSend(f, s, openRequest(site.Link{Scenario: "cap-partition"}))
 	mustSend(f, s, request(stepper.Command{Name: site.SetDetail, Number: 1}))
 	f.Fuzz(func(t *testing.T, interventions string) {
-		link := site.Link{Scenario: "cap-partition", Run: "figure-3-answer", Seed: 1, Branch: branch(interventions), Step: 30}
+		link := site.Link{Scenario: "cap-partition", Run: "stale-answer", Seed: 1, Branch: branch(interventions), Step: 30}
 		v, problem := send(t, s, openRequest(link))
 		if problem != "" {
 			return

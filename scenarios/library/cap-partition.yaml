@@ -55,7 +55,7 @@ timeline:
     explains: true
 
 runs:
-  figure-1-2:
+  no-fault:
     title: no fault
     topics:
       CAP proof, no partition: "As long as the message M arrives, both nodes agree, and nothing has to be given up."
@@ -77,7 +77,7 @@ runs:
         say: "M has arrived, and B reads V1 at N2. While the network works, the system is both consistent and available."
         shows: [{receive: Append, node: N2}]
 
-  figure-3-answer:
+  stale-answer:
     title: the link is cut, and N2 answers from its own copy
     topics:
       CAP proof, stale answer: "N2 answers with the old value from its own copy: available, not consistent."
@@ -116,7 +116,7 @@ runs:
         say: "The link is healed, M has arrived, and B reads V1. The copies agree again, but the stale answer cannot be taken back."
         shows: [{receive: Append, node: N2}]
 
-  figure-3-block:
+  no-answer:
     title: the link is cut, and N2 asks N1 first
     topics:
       CAP proof, no answer: "N2 waits until the cut is healed: consistent, not available."
@@ -124,18 +124,18 @@ runs:
     parameters: {reads: confirmed}
 
 expect:
-  figure-1-2:
+  no-fault:
     linearizable: holds
     availability: {N1: 100%, N2: 100%}
     happens:
       - {operation: read, side: N2, value: V1, outcome: ok, phrase: N2 answers V1}
-  figure-3-answer:
+  stale-answer:
     linearizable: violated
     availability: {N1: 100%, N2: 100%}
     happens:
       - {operation: read, side: N2, during: partition, outcome: ok, value: V0, phrase: N2 answers the old V0 during the partition}
       - {operation: read, side: N2, during: after, outcome: ok, value: V1, phrase: N2 answers V1 once healed}
-  figure-3-block:
+  no-answer:
     linearizable: holds
     availability: {N1: 100%, N2: 0%}
     waits:

@@ -60,7 +60,8 @@ timeline:
 until: 11s
 # A write has two phases, and each waits about a tick for the owners.
 deadline: 3s
-check: {operations: 2, idle: 0, cuts: 0}
+# A node turns to a stand-in only when a timer has fired.
+check: {operations: 2, timers: 1, idle: 0, cuts: 0}
 
 expect:
   all:

@@ -30,7 +30,7 @@ func runCAPScenario(t *testing.T, interventions ...trace.Intervention) (*Runner,
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, err := findRun(scenario, "figure-3-answer")
+	run, err := findRun(scenario, "stale-answer")
 	if err != nil {
 		t.Fatal(err)
 	}

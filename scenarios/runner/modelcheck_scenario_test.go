@@ -61,8 +61,8 @@ func TestCheckBuiltinScenarios(t *testing.T) {
 		steps         int
 	}{
 		{"zab-partition", "three-nodes", "", 0},
-		{"cap-partition", "figure-3-answer", "linearizable", 2},
-		{"cap-partition", "figure-3-block", "", 0},
+		{"cap-partition", "stale-answer", "linearizable", 2},
+		{"cap-partition", "no-answer", "", 0},
 		{"2pc-coordinator-crash", "undecided", "", 0},
 		{"mysql-ab", "weak", "linearizable", 2},
 		{"paxos-late-ballots", "main", "", 0},

@@ -230,7 +230,7 @@ func TestSaveReplays(t *testing.T) {
 		t.Fatal(err)
 	}
 	source, runs, err := stepper.NewTraceSource(tree.Lab, bytes.NewReader(file.Bytes()))
-	if err != nil || !slices.Equal(runs, []string{"figure-3-block"}) {
+	if err != nil || !slices.Equal(runs, []string{"no-answer"}) {
 		t.Fatalf("found %v, %v", runs, err)
 	}
 	again, err := stepper.NewTree(context.Background(), source, 2)

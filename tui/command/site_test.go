@@ -149,7 +149,7 @@ func playsLessonByClicks(b *browser) {
 	b.shows(`#course a[href*="=paxos-second-proposer&"]`, "✓")
 
 	// A violation is explained, and can be prevented.
-	b.goTo("scenario=cap-partition&run=figure-3-answer&seed=1")
+	b.goTo("scenario=cap-partition&run=stale-answer&seed=1")
 	b.press("v")
 	b.shows("#caption .violated", linearizableViolated)
 	b.expect(`document.querySelector(".partition")`)
@@ -353,7 +353,7 @@ func followsLinks(b *browser, page string) {
 		b.goTo(fragment)
 		b.shows("#notice", message)
 	}
-	b.openSite(page + "#scenario=cap-partition&run=figure-3-answer&seed=1&lang=zh")
+	b.openSite(page + "#scenario=cap-partition&run=stale-answer&seed=1&lang=zh")
 	b.waitFor("view")
 	b.press("v")
 	b.showsIn("zh", "#caption", `<verdict.property.linearizable>`)

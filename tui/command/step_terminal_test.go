@@ -104,8 +104,8 @@ func refusalPattern(reasonID string) string {
 
 // TestStepOnATerminal presses every key in a real terminal, and checks its effect on the screen.
 func TestStepOnATerminal(t *testing.T) {
-	term := onTmux(t, 80, 24, nil, "quorumlab step cap-partition --run figure-3-answer")
-	term.shows("cap-partition/figure-3-answer", " 0/66 ", `═ \[2\] <terminal.panel.first-page>`, `<terminal.verdicts.hold Count=\d+>`)
+	term := onTmux(t, 80, 24, nil, "quorumlab step cap-partition --run stale-answer")
+	term.shows("cap-partition/stale-answer", " 0/66 ", `═ \[2\] <terminal.panel.first-page>`, `<terminal.verdicts.hold Count=\d+>`)
 	pressed := map[string]bool{}
 	for _, step := range []struct{ keys, want string }{
 		{"n", " 6/66 "},
@@ -133,10 +133,10 @@ func TestStepOnATerminal(t *testing.T) {
 		{"t", `<terminal.narration>`},
 		{"esc", `═ \[2\] <terminal.panel.diagram>`},
 		{"X", `<stepper.notice.no-longer-violated>`},
-		{"z", "figure-3-answer     "},
+		{"z", "stale-answer     "},
 		{"ctrl+r", `↳ <stepper.branch.default-name Number=1>`},
 		{"b", `▸ 4 <stepper.branch.default-name Number=1>`},
-		{"esc z", "figure-3-answer     "},
+		{"esc z", "stale-answer     "},
 		{"m", `<keys.help.mark>`},
 		{"a G", " 66/66 "},
 		{"' a", " 23/66 "},
@@ -162,10 +162,10 @@ func TestStepOnATerminal(t *testing.T) {
 		{"/", "\n/"},
 		{"esc :", "\n:"},
 		{"esc ]", `═ \[2\] `},
-		{"R", "figure-3-block"},
+		{"R", "no-answer"},
 		{"e", `<terminal.export.trace>`},
-		{"esc e 2", `<terminal.prompt.file>cap-partition-figure-3-block\.html`},
-		{"enter", `<terminal.export.written File=cap-partition-figure-3-block\.html>`},
+		{"esc e 2", `<terminal.prompt.file>cap-partition-no-answer\.html`},
+		{"enter", `<terminal.export.written File=cap-partition-no-answer\.html>`},
 		{"?", `<terminal.hint.search>`},
 		{"esc D", `<terminal.inbox.select-first>`},
 		{"1 x", refusalPattern("stepper.refusal.operation-no-loss")},
@@ -186,7 +186,7 @@ func TestStepOnATerminal(t *testing.T) {
 	term.keys("q")
 	term.shows(`<terminal.contents.title>`, `▸ +<terminal.contents.minutes Minutes=4>  The CAP theorem`) // The lesson has no tick, because the end of its last run was not seen.
 	term.keys("q")
-	term.shows("ended", "quorumlab step cap-partition --seed 1 --run figure-3-block --branch ")
+	term.shows("ended", "quorumlab step cap-partition --seed 1 --run no-answer --branch ")
 	pressed["q"], pressed["ctrl+c"] = true, true // ctrl+c is pressed below
 	for _, key := range tui.Keys() {
 		if !pressed[key] {

@@ -1,9 +1,9 @@
 # The narration of cap-partition in Chinese, by the English line.
 title: "CAP 定理"
 about: "两个节点各存一份 V。我们想要一致性（C）：每次读取都能看到最近完成的写入。我们也想要可用性（A）：每个正在运行的节点都回答每个请求。而网络可能发生分区（P）：节点之间的消息送不到了。"
-run figure-1-2: "没有故障"
-run figure-3-answer: "链路断开，N2 用自己的副本回答"
-run figure-3-block: "链路断开，N2 先问 N1"
+run no-fault: "没有故障"
+run stale-answer: "链路断开，N2 用自己的副本回答"
+run no-answer: "链路断开，N2 先问 N1"
 "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2.":
   "N1 和 N2 各存一份 V，都是 V0。客户端 A 连 N1，客户端 B 连 N2。"
 "Again the link is cut, A has written V1, and B reads. This time N2 asks N1 before it answers. How long will B wait?":

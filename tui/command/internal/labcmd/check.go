@@ -66,7 +66,7 @@ func newCheck(l *lab) *cobra.Command {
 			"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
 			"As a control, it also searches the same bounds without the bug.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab check twophase --set rms=7\n" +
-			"  quorumlab check cap-partition --run figure-3-answer\n" +
+			"  quorumlab check cap-partition --run stale-answer\n" +
 			"  quorumlab check register-paxos --set clients=3 --workers 2 --json\n" +
 			"  quorumlab check paxoscommit-spec --symmetry --coverage\n" +
 			"  quorumlab check --mutant all paxos zab",

@@ -46,8 +46,8 @@ func newStep(l *lab) *cobra.Command {
 			"Keys:\n" + tui.KeyTable("    ") + "\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab step\n" +
 			"  quorumlab step cap-partition\n" +
-			"  quorumlab step cap-partition --run figure-3-answer --at violation\n" +
-			"  quorumlab step cap-partition --run figure-3-answer | grep asks\n" +
+			"  quorumlab step cap-partition --run stale-answer --at violation\n" +
+			"  quorumlab step cap-partition --run stale-answer | grep asks\n" +
 			"  quorumlab step --node node.wasm --workload broadcast --faults partition --at violation",
 		Args: flags.program.validateArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
